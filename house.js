@@ -41,8 +41,16 @@ export const ROOMS = {
     'kube/error.ts',
     'kube/object.ts',
   ],
+  'local/placement': [
+    'local',
+    'runtime/package-root.ts',
+    'kube/client.ts',
+    'kube/error.ts',
+    'kube/object.ts',
+  ],
   workflows: ['api'],
-  activities: ['api', 'kube', ...CONTRACTS, ...SEALS],
+  // Those of Terraform runs start runners, and bring home what dead ones have left.
+  activities: ['api', 'kube', 'runtime', 'runner', ...CONTRACTS, ...SEALS],
   worker: ['api', 'kube', 'runtime', 'workflows', 'activities'],
   'client/runs': ['api', 'kube', 'runtime', ...CONTRACTS],
   // The command line brings up the embedded default too, and tries plans by the code that carries them out.
@@ -90,11 +98,13 @@ export const CORES = {
 /** What workflow code may import of `api/`: what runs in Temporal's sandbox has no schemas, YAML, Node or clients. */
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|sha256|trace-context)',
+  'placement/token',
   'plan/(progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
   'plan/order/(hooks|nesting)',
   'plan/snapshot/(parts|run|views)',
   'plan/undo/(lean-outputs|shared-views|trace|undo)',
+  'terraform/(engine|operation|operation-result|operation-terms|plan-facts|run-ends|task-digest|verdict)',
 ];
 
 /**

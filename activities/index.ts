@@ -1,11 +1,25 @@
 /** The activities of a worker: one line a system. */
+import type { PlacementActivities } from '../workflows/placement/contract-activities.js';
 import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
 import { createActionActivities } from './actions/activities.js';
 import type { ActivityDeps } from './core/deps.js';
 import { createEntityActivities } from './core/entities.js';
+import { createTerraformActivities, type TerraformActivities } from './terraform/activities.js';
+import { createPlacementActivities } from './placement/activities.js';
+import type { PlacementDeps } from './placement/deps.js';
+import type { TerraformDeps } from './terraform/deps.js';
 
-/** Makes the activities of all systems. */
-export const createActivities = (deps: ActivityDeps): WorkerActivities => ({
+/**
+ * Makes the activities of all systems, as they are on the main queue.
+ *
+ * @param systems.terraform absent: the worker serves no Terraform runs
+ */
+export const createActivities = (
+  deps: ActivityDeps,
+  systems: { placement?: PlacementDeps; terraform?: TerraformDeps | undefined } = {},
+): WorkerActivities & Partial<PlacementActivities & TerraformActivities> => ({
   ...createEntityActivities(deps.sealer),
   ...createActionActivities(deps),
+  ...(systems.placement !== undefined && createPlacementActivities(systems.placement)),
+  ...(systems.terraform !== undefined && createTerraformActivities(systems.terraform, deps)),
 });

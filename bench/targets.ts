@@ -122,4 +122,16 @@ export const TARGETS: readonly Target[] = [
     must: { atMost: 19_999 },
     sizes: { stages: 200, actions: 10 },
   },
+  {
+    scenario: 'terraform',
+    figure: 'callback p50',
+    must: { atMost: 20 },
+    sizes: { callbacks: 1000, rate: 100 },
+  },
+  {
+    scenario: 'terraform',
+    figure: 'callbacks on one core',
+    must: { atLeast: 100 },
+    sizes: { callbacks: 1000 },
+  },
 ];

@@ -55,6 +55,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
     work === undefined ? [] : [{ work, queue: createRowQueue(cache.kind, work, services) }],
   );
 
+  const peering = services.peers.run(abort.signal);
   const running = caches.run(abort.signal);
   const synced = caches.whenSynced().then(() => {
     for (const { work, queue } of lanes) for (const wake of work.wakes) wake.connect(queue);
@@ -119,7 +120,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
       abort.abort();
       await admitting.catch(() => undefined);
       await webhook.stop();
-      await Promise.all([running, sweeping, gating]);
+      await Promise.all([running, peering, sweeping, gating]);
     },
   };
 }

@@ -5,7 +5,7 @@ import { isAccountName } from '../api/plan/authority.js';
 import { PREVIOUS_CONTROLLER_NAMES } from '../kube/previous-controller.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, Program, ValueType } from '../runtime/options/option.js';
-import { INSTALLATION, KEYS, portClashes, portsOf, probes } from '../runtime/options/shared.js';
+import { IAC_SERVER, INSTALLATION, KEYS, portClashes, portsOf, probes } from '../runtime/options/shared.js';
 import {
   count,
   host,
@@ -225,6 +225,20 @@ const CODEC = group('Codec endpoint', {
   }),
 });
 
+const IAC = group('Terraform runs', {
+  'iac-global-namespace': optional(
+    { ...text, placeholder: 'name' },
+    {
+      means: 'namespace whose global run tasks and notification targets are for all workspaces',
+      otherwise: 'none',
+    },
+  ),
+  'iac-kill-after': setting(duration, '1m', {
+    means:
+      'time from the interrupt of an engine to the earliest kill, in which it saves what it knows; a plan is killed then by itself',
+  }),
+});
+
 const OPTIONS = {
   ...INSTALLATION,
   ...RIGHTS,
@@ -232,6 +246,8 @@ const OPTIONS = {
   ...WEBHOOK,
   ...KEYS,
   ...CODEC,
+  ...IAC_SERVER,
+  ...IAC,
   ...TIMES,
   ...RETENTION,
   ...PACE,
@@ -249,10 +265,14 @@ export const BRIDGE: Program<typeof OPTIONS> = {
   options: OPTIONS,
   check: (values) => {
     const { 'webhook-cert': cert, 'webhook-key': key, 'codec-port': codec, 'encryption-keys': keys } = values;
+    const { 'iac-server-url': url, 'iac-server-token': token } = values;
     return [
       ...((cert === undefined) === (key === undefined)
         ? []
         : ['--webhook-cert and --webhook-key are given together or not at all']),
+      ...((url === undefined) === (token === undefined)
+        ? []
+        : ['--iac-server-url and --iac-server-token are given together or not at all']),
       ...(codec === undefined || keys !== undefined
         ? []
         : ['--codec-port needs --encryption-keys: there is nothing to decode']),

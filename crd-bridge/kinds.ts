@@ -2,9 +2,14 @@
 import type { Row } from './core/row.js';
 import type { Services } from './core/services.js';
 import { planRows } from './plan/rows.js';
+import { terraformSystem } from './terraform/rows.js';
 
 /** Makes the rows of all systems. */
-export const createRows = (services: Services): Row[] => [
-  // One line a system.
-  ...planRows(services),
-];
+export function createRows(services: Services): Row[] {
+  const terraform = terraformSystem(services);
+  return [
+    // One line a system; actions of plans make runs of workspaces.
+    ...planRows(services, terraform.actionRuns),
+    ...terraform.rows,
+  ];
+}

@@ -1,4 +1,5 @@
-# The image of bridge and worker: the arguments of a container say which (dist/programs/crd-bridge.js, dist/programs/worker.js).
+# The image of all programs: the arguments of a container say which (dist/programs/crd-bridge.js, dist/programs/worker.js,
+# dist/programs/drover-server.js; dist/programs/runner.js is started by workers).
 # deploy/docker-bake.hcl builds it for both architectures, with bill of materials and provenance.
 #
 # What is built is JavaScript, so all of it runs on the machine that builds: nothing is emulated. What differs from one

@@ -9,6 +9,11 @@ import { planSpecSchema } from '../api/plan/schema/plan.js';
 import { workflowSpecSchema } from '../api/plan/schema/workflow.js';
 import { takeSnapshot } from '../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../api/plan/types.js';
+import { notificationTargetSpecSchema } from '../api/terraform/schema/notification-target.js';
+import { runTaskSpecSchema } from '../api/terraform/schema/run-task.js';
+import { runTriggerSpecSchema, type RunTriggerSpec } from '../api/terraform/schema/run-trigger.js';
+import { runSpecSchema, type TerraformRunSpec } from '../api/terraform/schema/run.js';
+import { workspaceSpecSchema, type WorkspaceSpec } from '../api/terraform/schema/workspace.js';
 import { validateExecutionSpec, validatePlan, validateWorkflow } from '../api/plan/validate/index.js';
 
 interface Loaded {
@@ -40,6 +45,11 @@ const SCHEMAS: Record<string, z.ZodObject> = {
   DRWorkflow: workflowSpecSchema.strict(),
   DRPlan: planSpecSchema.strict(),
   DRPlanExecution: executionSpecSchema.strict(),
+  Workspace: workspaceSpecSchema.strict(),
+  TerraformRun: runSpecSchema.strict(),
+  RunTask: runTaskSpecSchema.strict(),
+  RunTrigger: runTriggerSpecSchema.strict(),
+  NotificationTarget: notificationTargetSpecSchema.strict(),
 };
 
 test.each(objects.filter(({ kind }) => kind in SCHEMAS))(
@@ -87,4 +97,28 @@ test('the README shows the minimal plan as it is', async () => {
   const plan = await readFile(`${folder}minimal/plan.yaml`, 'utf8');
   expect(readme).toContain(plan);
   expect(plan.trim().split('\n')).toHaveLength(15);
+});
+
+test('what workspaces, runs and triggers of an example name is there', () => {
+  const named = (kind: string): Set<string> =>
+    new Set(all<Loaded>(kind).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+  const is = (kind: string, namespace: string | undefined, name: string): void => {
+    expect(named(kind), `${kind} ${name}`).toContain(`${namespace}/${name}`);
+  };
+  const workspaces = all<Loaded & { spec: WorkspaceSpec }>('Workspace');
+  expect(workspaces.length).toBeGreaterThan(1);
+  for (const { metadata, spec } of workspaces) {
+    for (const { name } of spec.runTasks ?? []) is('RunTask', metadata.namespace, name);
+    for (const { name } of spec.notifications ?? []) is('NotificationTarget', metadata.namespace, name);
+    for (const { sourceWorkspace } of spec.remoteData ?? [])
+      is('Workspace', metadata.namespace, sourceWorkspace);
+    if (spec.serviceAccountName !== undefined)
+      is('ServiceAccount', metadata.namespace, spec.serviceAccountName);
+  }
+  for (const { metadata, spec } of all<Loaded & { spec: TerraformRunSpec }>('TerraformRun'))
+    is('Workspace', metadata.namespace, spec.workspaceRef.name);
+  for (const { metadata, spec } of all<Loaded & { spec: RunTriggerSpec }>('RunTrigger')) {
+    is('Workspace', metadata.namespace, spec.source.name);
+    is('Workspace', metadata.namespace, spec.target.name);
+  }
 });

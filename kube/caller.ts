@@ -35,6 +35,37 @@ interface SubjectAccessReview {
   status?: { allowed?: boolean };
 }
 
+/** The pod that a projected token of a service account is bound to. */
+export interface TokenPod {
+  /** `system:serviceaccount:NAMESPACE:NAME`. */
+  user: string;
+  pod: string;
+}
+
+/**
+ * Asks the API server which pod a token was given to (TokenReview).
+ *
+ * @returns undefined for a token that is not for this audience, or is no pod's
+ * @throws KubeError when the API server cannot be asked
+ */
+export async function reviewPod(
+  kube: Pick<KubeClient, 'create'>,
+  token: string,
+  audience: string,
+): Promise<TokenPod | undefined> {
+  const { status } = await kube.create<TokenReview>({
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenReview',
+    metadata: { name: '' },
+    spec: { token, audiences: [audience] },
+  });
+  const user = status?.user?.username;
+  const pod = status?.user?.extra?.['authentication.kubernetes.io/pod-name']?.[0];
+  // An API server that knows no audiences would let every token pass.
+  const isForUs = status?.authenticated === true && status.audiences?.includes(audience) === true;
+  return isForUs && user !== undefined && pod !== undefined ? { user, pod } : undefined;
+}
+
 /**
  * Asks the API server whose token it is (TokenReview), and whether that person may (SubjectAccessReview).
  *

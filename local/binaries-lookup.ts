@@ -23,8 +23,8 @@ export const programNames = [
   'temporal',
 ] as const;
 
-/** A program that only tests and scripts use. */
-export type ToolName = 'helm' | 'promtool';
+/** A program that only tests, scripts and `drover up --placement` use. */
+export type ToolName = 'helm' | 'promtool' | 'rclone';
 
 /** The name of one needed program, or of a tool. */
 export type ProgramName = (typeof programNames)[number] | ToolName;
@@ -47,11 +47,16 @@ export interface LookupResult {
 const VERSION_ARGUMENTS: Partial<Record<ProgramName, string[]>> = {
   kubectl: ['version', '--client'],
   helm: ['version', '--short'],
+  rclone: ['version'],
 };
+
+/** Whether a program comes as a Python wheel where no release can be had. */
+export const isWheel = (name: ProgramName): name is 'temporal' | 'rclone' =>
+  name === 'temporal' || name === 'rclone';
 
 /** The committed module that a program is built from; undefined for one that is not built. */
 export function recipeOf(name: ProgramName): BuildRecipe['name'] | undefined {
-  if (name === 'temporal') return undefined;
+  if (isWheel(name)) return undefined;
   return name === 'kwok' || name === 'helm' || name === 'promtool' ? name : 'kubernetes';
 }
 
@@ -61,7 +66,7 @@ const controlPlane: readonly ProgramName[] = ['kube-apiserver', 'kube-controller
 /** The pinned version of a program. */
 export function pinnedVersion(name: ProgramName): string {
   if (name === 'promtool') return versions.prometheus;
-  return name === 'etcd' || name === 'kwok' || name === 'temporal' || name === 'helm'
+  return name === 'etcd' || name === 'kwok' || name === 'helm' || isWheel(name)
     ? versions[name]
     : versions.kubernetes;
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { answersOk } from './answers-ok.js';
+import { iacEnvironment } from './drover-server.js';
 import { ownEndpoints } from './off-limits.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';
@@ -16,6 +17,8 @@ export interface ChildContext {
   embedded: boolean;
   /** True when the bridge is to serve admission. */
   webhook: boolean;
+  /** `drover-server` beside them, and where engines are; absent: Terraform runs are not served. */
+  iac?: { engines: string | undefined };
   paths: DataPaths;
   ports: Record<PortName, number>;
 }
@@ -44,6 +47,7 @@ export function childSpec(
       DROVER_EGRESS_ALLOW_LOOPBACK: context.embedded ? 'true' : undefined,
       ...(name === 'worker' && egressEnvironment(context)),
       ...(name === 'bridge' && context.webhook && webhookEnvironment(context.ports.bridgeWebhook)),
+      ...(context.iac !== undefined && iacEnvironment(name, { ...context, ...context.iac })),
       ...child.env,
     },
     log: join(context.paths.logs, `${name}.log`),

@@ -26,6 +26,7 @@ const USERS = {
   kwok: identities.kwok,
   bridge: identities.bridge,
   worker: identities.worker,
+  server: identities.server,
   clusternet: identities.clusternet,
 } as const;
 const ADMIN = 'drover:admin';

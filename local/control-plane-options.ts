@@ -1,6 +1,6 @@
 import type { ProgramName, ToolName } from './binaries-lookup.js';
 import type { DataPaths } from './paths.js';
-import type { PortName, ProcessName } from './state.js';
+import type { ProcessName } from './state.js';
 
 /** The processes of the control plane. */
 export type ControlPlaneProcess = Extract<
@@ -14,11 +14,11 @@ export type ControlPlaneProgram = Exclude<ProgramName, 'kubectl' | 'temporal' | 
 /**
  * What the control plane is laid out from.
  *
- * Seam: a second control plane, such as another hub, is one more call with folders and ports of its own.
+ * A second control plane is one more call with folders and ports of its own, as for the clusters of a placement.
  */
 export interface ControlPlaneOptions {
   paths: DataPaths;
-  ports: Record<PortName, number>;
+  ports: Record<'etcd' | 'etcdPeer' | 'apiserver', number>;
   programs: Record<ControlPlaneProgram, { path: string }>;
   /** Skips fsync: faster, and data may be lost when the machine (not just a process) dies. */
   ephemeral: boolean;

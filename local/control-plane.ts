@@ -16,7 +16,7 @@ export interface ControlPlane {
   /** A client with the administrator's certificate. */
   admin: KubeClient;
   /** Kubeconfig files of our own processes. */
-  kubeconfigs: { bridge: string; worker: string; clusternet: string };
+  kubeconfigs: { bridge: string; worker: string; server: string; clusternet: string };
 }
 
 /** Writes certificates, kubeconfigs and configuration files, and says how to start each process. */
@@ -29,12 +29,12 @@ export async function layOutControlPlane(options: ControlPlaneOptions): Promise<
   await writeWhole(schedulerConfig, schedulerConfiguration(credentials.kubeconfigs.scheduler));
   await writeWhole(stages, stagesFile());
   const admin = createEndpointClient(certificateEndpoint({ server, ...credentials.admin }));
-  const { bridge, worker, clusternet } = credentials.kubeconfigs;
+  const { bridge, worker, server: states, clusternet } = credentials.kubeconfigs;
   return {
     server,
     specs: controlPlaneProcesses(options, { credentials, admin, schedulerConfig, stages }),
     admin,
-    kubeconfigs: { bridge, worker, clusternet },
+    kubeconfigs: { bridge, worker, server: states, clusternet },
   };
 }
 

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { withLock } from './lock.js';
 import { dataPaths } from './paths.js';
+import { stopStand } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes.js';
 import type { Progress } from './progress.js';
 import { readState, writeJson, type ProcessName, type State } from './state.js';
@@ -23,6 +24,8 @@ export interface DownResult {
 /** A process ends before those that it uses; those in one row end together. */
 const order: readonly (readonly ProcessName[])[] = [
   ['worker', 'bridge'],
+  ['agents', 'ocmHub'],
+  ['server', 's3'],
   ['temporal', 'clusternet', 'kwok', 'scheduler', 'controllerManager'],
   ['apiserver'],
   ['etcd'],
@@ -46,6 +49,12 @@ export async function down(options: DownOptions): Promise<DownResult> {
   return withLock(paths.lock, { timeoutMs: 10 * 60 * 1000, onWait }, async () => {
     const state = await readState(paths.state);
     if (state === undefined) return { known: false, processes: {} };
+    const stopSite = (records: State['processes'], site: string): Promise<unknown> =>
+      stopInOrder(records, {
+        ...options,
+        progress: (event) => options.progress({ ...event, subject: `${site}: ${event.subject}` }),
+      });
+    await stopStand(paths, stopSite);
     const processes = await stopInOrder(state.processes, options);
     const stopped: State = { ...state, processes: {} };
     await writeJson(paths.state, stopped);
@@ -54,6 +63,7 @@ export async function down(options: DownOptions): Promise<DownResult> {
     if (state.mode.cluster !== 'embedded') await rm(paths.kubeconfig, { force: true });
     if (state.mode.ephemeral) {
       await rm(paths.etcdEphemeral, { recursive: true, force: true });
+      await rm(paths.server.storeEphemeral, { recursive: true, force: true });
     }
     return { known: true, processes };
   });

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { serverUrl } from './server-url.js';
 import type { State } from './state.js';
 
 /** The content of `endpoints.json`. A null stands for what this data dir does not run. */
@@ -12,8 +13,10 @@ export interface Endpoints {
   temporalUi: string | null;
   /** Path of the Temporal command line. */
   temporalCli: string | null;
+  /** URL of `drover-server`, which keeps states of Terraform runs. */
+  server: string | null;
   /** URLs of the Prometheus pages. */
-  metrics: { bridge: string | null; worker: string | null };
+  metrics: { bridge: string | null; worker: string | null; server: string | null };
   pids: {
     etcd: number | null;
     apiserver: number | null;
@@ -23,6 +26,7 @@ export interface Endpoints {
     temporal: number | null;
     bridge: number | null;
     worker: number | null;
+    server: number | null;
     /** The simulator of Clusternet's controllers. */
     clusternet: number | null;
   };
@@ -40,7 +44,7 @@ export interface EndpointSources {
 /** Builds the content of `endpoints.json`. */
 export function endpointsOf(sources: EndpointSources): Endpoints {
   const { processes, ports } = sources.state;
-  const metrics = (name: 'bridge' | 'worker'): string | null =>
+  const metrics = (name: 'bridge' | 'worker' | 'server'): string | null =>
     processes[name] === undefined ? null : `http://127.0.0.1:${ports[`${name}Metrics`]}/metrics`;
   const pid = (name: keyof Endpoints['pids']): number | null => processes[name]?.pid ?? null;
   return {
@@ -49,7 +53,8 @@ export function endpointsOf(sources: EndpointSources): Endpoints {
     temporalNamespace: sources.temporalNamespace,
     temporalUi: processes.temporal === undefined ? null : `http://127.0.0.1:${ports.temporalUi}`,
     temporalCli: sources.temporalCli,
-    metrics: { bridge: metrics('bridge'), worker: metrics('worker') },
+    server: processes.server === undefined ? null : serverUrl({ server: ports.server ?? 0 }),
+    metrics: { bridge: metrics('bridge'), worker: metrics('worker'), server: metrics('server') },
     pids: {
       etcd: pid('etcd'),
       apiserver: pid('apiserver'),
@@ -59,6 +64,7 @@ export function endpointsOf(sources: EndpointSources): Endpoints {
       temporal: pid('temporal'),
       bridge: pid('bridge'),
       worker: pid('worker'),
+      server: pid('server'),
       clusternet: pid('clusternet'),
     },
   };

@@ -3,7 +3,7 @@ import { pathToFileURL } from 'node:url';
 import type { ChildCommand } from './options.js';
 
 /** Megabytes of heap: half of the memory that the manifest of the program grants (`deploy/programs`). */
-const HEAP_MB = { 'crd-bridge': 256, worker: 512 } as const;
+const HEAP_MB = { 'crd-bridge': 256, worker: 512, 'drover-server': 128 } as const;
 
 /**
  * How one of Drover's programs is started, as its image and manifest do it: in a container Node takes half of the memory

@@ -1,5 +1,7 @@
 import type { Endpoints } from './endpoints.js';
 import type { TypedObject } from '../kube/object.js';
+import type { SiteAddress } from './placement/records.js';
+import type { PlacementOptions } from './placement/stand.js';
 import type { Progress } from './progress.js';
 
 /** A program of ours that `up` starts once Kubernetes and Temporal serve. */
@@ -34,6 +36,10 @@ export interface UpOptions {
   webhook?: boolean;
   /** Not started when absent. */
   worker?: ChildCommand;
+  /** `drover-server`. Not started when absent: bridge and worker then serve no Terraform runs. */
+  server?: ChildCommand;
+  /** Two managed clusters with simulated agents beside the embedded control plane. Absent: only what is there already is revived. */
+  placement?: PlacementOptions;
   progress: Progress;
   /**
    * Ends it early: what this call has started is stopped again, what ran before is left alone, and {@link UpInterrupted} is
@@ -56,6 +62,8 @@ export interface UpResult {
   kubeconfig: string;
   /** Path of a kubectl, when one was found or built. */
   kubectl: string | null;
+  /** The managed clusters beside it; empty without any. */
+  sites: SiteAddress[];
   /** The processes started by this call; empty when all was up already. */
   started: string[];
   elapsedSeconds: number;

@@ -16,13 +16,30 @@ export interface DataPaths {
   pki: string;
   /** The keys with which bridge and worker seal what they vouch for (mode 0600). */
   sealRing: string;
+  /** What `drover-server` and hosts of engines keep. */
+  server: ServerPaths;
   temporalDb: string;
+}
+
+/** Where states, their keys and the tokens to reach them are. */
+export interface ServerPaths {
+  root: string;
+  /** The ring: without it nothing in the store can be read. */
+  keys: string;
+  store: string;
+  /** The store of an ephemeral `up`; `down` throws it away. */
+  storeEphemeral: string;
+  /** Files of tokens (mode 0600). */
+  tokens: { bridge: string; worker: string };
+  /** Work folder of the worker as a host of engines. */
+  work: string;
 }
 
 /** The files and folders inside a data dir (see {@link DataPaths}); creates nothing. */
 export function dataPaths(dataDir: string): DataPaths {
   const root = resolve(dataDir);
   const data = join(root, 'data');
+  const server = join(data, 'server');
   return {
     root,
     kubeconfig: join(root, 'kubeconfig'),
@@ -35,6 +52,14 @@ export function dataPaths(dataDir: string): DataPaths {
     etcdEphemeral: join(data, 'etcd-ephemeral'),
     pki: join(data, 'pki'),
     sealRing: join(data, 'seal-ring.json'),
+    server: {
+      root: server,
+      keys: join(server, 'keys'),
+      store: join(server, 'store'),
+      storeEphemeral: join(server, 'store-ephemeral'),
+      tokens: { bridge: join(server, 'bridge.token'), worker: join(server, 'worker.token') },
+      work: join(data, 'iac'),
+    },
     temporalDb: join(data, 'temporal.db'),
   };
 }

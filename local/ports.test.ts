@@ -38,6 +38,19 @@ describe('choosePorts', () => {
     expect(other.a).not.toBe(busy);
   });
 
+  it('waits a moment for a remembered port that what has died still holds', async () => {
+    const free = [false, false, true];
+    const request = { names: ['a'], remembered: { a: 23456 }, keep: () => false };
+    const isFree = (): Promise<boolean> => Promise.resolve(free.shift() ?? false);
+    expect(await choosePorts({ ...request, isFree })).toEqual({ a: 23456 });
+    const taken = await choosePorts({
+      ...request,
+      patienceMs: 0,
+      isFree: (port) => Promise.resolve(port !== 23456),
+    });
+    expect(taken.a).not.toBe(23456);
+  });
+
   it('never gives a new name the port another one remembers', async () => {
     const ports = await choosePorts({
       names: ['fresh', 'old'],

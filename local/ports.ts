@@ -1,4 +1,5 @@
 import { createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
  * Listening ports are taken from below the ephemeral ranges of Linux (32768+)
@@ -17,6 +18,21 @@ export function isPortFree(port: number): Promise<boolean> {
   });
 }
 
+const LOOK_MS = 50;
+
+/** A process that was killed holds its port for a moment longer. */
+async function becomesFree(
+  port: number,
+  { isFree = isPortFree, patienceMs = 2000 }: Pick<PortRequest<string>, 'isFree' | 'patienceMs'>,
+): Promise<boolean> {
+  const deadline = Date.now() + patienceMs;
+  for (;;) {
+    if (await isFree(port)) return true;
+    if (Date.now() >= deadline) return false;
+    await sleep(LOOK_MS);
+  }
+}
+
 /** What to choose ports from. */
 export interface PortRequest<Name extends string> {
   /** The ports wanted, by name. */
@@ -25,6 +41,8 @@ export interface PortRequest<Name extends string> {
   remembered: Partial<Record<Name, number>>;
   /** True for a port whose own process is alive: it is in use, and rightly so. */
   keep: (name: Name) => boolean;
+  /** How long a remembered port may be taken by what has just died, in milliseconds (default 2,000). */
+  patienceMs?: number;
   /** Replaceable for tests. */
   isFree?: (port: number) => Promise<boolean>;
   /** Replaceable for tests; a number in [0, 1). */
@@ -46,7 +64,11 @@ export async function choosePorts<Name extends string>(
   const taken = new Set<number>();
   for (const name of request.names) {
     const port = request.remembered[name];
-    if (port !== undefined && !taken.has(port) && (request.keep(name) || (await isFree(port)))) {
+    if (
+      port !== undefined &&
+      !taken.has(port) &&
+      (request.keep(name) || (await becomesFree(port, request)))
+    ) {
       chosen.set(name, port);
       taken.add(port);
     }

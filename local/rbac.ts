@@ -4,6 +4,7 @@ import type { TypedObject } from '../kube/object.js';
 export const identities = {
   bridge: 'drover:bridge',
   worker: 'drover:worker',
+  server: 'drover:server',
   kwok: 'drover:kwok',
   clusternet: 'drover:clusternet-simulator',
 } as const;
@@ -24,12 +25,35 @@ function binding(name: string, roleName: string, user: string): TypedObject {
   };
 }
 
+/**
+ * Who speaks for the person at the keyboard to `drover-server`: it wants a token that is for it alone, and the
+ * administrator has a certificate.
+ */
+export function embeddedPerson(namespace: string): TypedObject[] {
+  const name = 'drover-person';
+  const rules = [
+    { apiGroups: ['iac.drover.dev'], resources: ['workspaces/state'], verbs: ['get', 'update'] },
+    { apiGroups: ['iac.drover.dev'], resources: ['workspaces'], verbs: ['unlock'] },
+    { apiGroups: ['iac.drover.dev'], resources: ['terraformruns/log'], verbs: ['get'] },
+  ];
+  return [
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace } },
+    role('drover-embedded-person', rules),
+    binding('drover-embedded-person', 'drover-embedded-person', `system:serviceaccount:${namespace}:${name}`),
+  ];
+}
+
 /** What each identity of the embedded default may do, all named `drover-embedded-*`. */
 export function embeddedRbac(): TypedObject[] {
   const every = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
   return [
     binding('drover-embedded-bridge', 'cluster-admin', identities.bridge),
     binding('drover-embedded-worker', 'cluster-admin', identities.worker),
+    role('drover-embedded-server', [
+      { apiGroups: ['authentication.k8s.io'], resources: ['tokenreviews'], verbs: ['create'] },
+      { apiGroups: ['authorization.k8s.io'], resources: ['subjectaccessreviews'], verbs: ['create'] },
+    ]),
+    binding('drover-embedded-server', 'drover-embedded-server', identities.server),
     role('drover-embedded-kwok', [
       {
         apiGroups: [''],

@@ -8,7 +8,7 @@ import { fakeNode, fakeNodeName, fakeNodeStatus } from './fake-node/node.js';
 import type { UpOptions } from './options.js';
 import type { DataPaths } from './paths.js';
 import { allOf } from './progress.js';
-import { embeddedRbac } from './rbac.js';
+import { embeddedPerson, embeddedRbac } from './rbac.js';
 import type { Runner } from './runner.js';
 import { removeWebhooks, systemNamespace } from './system-namespace.js';
 
@@ -35,13 +35,18 @@ export async function startControlPlane(
     runner.ensure(plane.specs.controllerManager),
     runner.ensure(plane.specs.scheduler),
     ensureFakeNode(admin),
-    applyObject(admin, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: systemNamespace } }),
+    applySystemNamespace(admin),
     options.webhook === false ? removeWebhooks(admin) : Promise.resolve(),
     applyCustomResources(options, admin).then(() =>
       runner.ensure(simulatorSpec(paths, plane.kubeconfigs.clusternet, admin)),
     ),
   ]);
   await Promise.all([waitNode(admin, options.signal), waitDefaultServiceAccount(admin, options.signal)]);
+}
+
+async function applySystemNamespace(admin: KubeClient): Promise<void> {
+  await applyObject(admin, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: systemNamespace } });
+  await Promise.all(embeddedPerson(systemNamespace).map((object) => applyObject(admin, object)));
 }
 
 async function applyCustomResources(options: UpOptions, admin: KubeClient): Promise<void> {

@@ -12,6 +12,10 @@ export const processNames = [
   'kwok',
   'clusternet',
   'temporal',
+  'server',
+  's3',
+  'agents',
+  'ocmHub',
   'bridge',
   'worker',
 ] as const;
@@ -33,6 +37,13 @@ export const portNames = [
   'bridgeWebhook',
   'workerMetrics',
   'workerHealth',
+  'server',
+  'serverPublic',
+  'serverMetrics',
+  'serverHealth',
+  's3',
+  'agents',
+  'ocmHub',
 ] as const;
 
 /** The name of one port of the embedded default. */

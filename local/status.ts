@@ -18,7 +18,7 @@ export interface ProcessStatus {
 
 /** One thing that should answer. `problem` is undefined when it does. */
 export interface ServiceStatus {
-  name: 'kubernetes' | 'temporal' | 'temporalUi' | 'bridge' | 'worker';
+  name: 'kubernetes' | 'temporal' | 'temporalUi' | 'bridge' | 'worker' | 'server';
   address: string;
   problem?: string;
 }
@@ -98,14 +98,14 @@ function serviceChecks(
     problem: Promise<string | undefined>,
   ): Promise<ServiceStatus> => ({ name, address, problem: await problem });
   const { kubernetes, temporal, temporalNamespace, temporalUi, metrics } = endpoints;
-  const health = (name: 'bridge' | 'worker'): string =>
+  const health = (name: 'bridge' | 'worker' | 'server'): string =>
     `http://127.0.0.1:${state?.ports[`${name}Health`]}/readyz`;
   return [
     check('kubernetes', kubernetes, pingKubernetes(kubeconfigFile, state?.mode.cluster === 'embedded')),
     check('temporal', temporal, checkTemporal(temporal, temporalNamespace)),
     ...(temporalUi === null ? [] : [check('temporalUi', temporalUi, answers(temporalUi))]),
-    ...(['bridge', 'worker'] as const)
-      .filter((name) => metrics[name] !== null)
+    ...(['bridge', 'worker', 'server'] as const)
+      .filter((name) => (metrics[name] ?? null) !== null)
       .map((name) => check(name, health(name), answers(health(name)))),
   ];
 }

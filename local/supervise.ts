@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../api/core/backoff.js';
 import type { UpOptions } from './options.js';
 import { dataPaths } from './paths.js';
+import { standRecords } from './placement/records.js';
 import { isAlive, readState } from './state.js';
 import { up } from './up.js';
 
@@ -31,7 +32,8 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
     const state = await readState(paths.state);
     const records = Object.values(state?.processes ?? {});
     if (records.length === 0) return 'taken-down';
-    const alive = await Promise.all(records.map((record) => isAlive(record)));
+    const all = [...records, ...(await standRecords(paths))];
+    const alive = await Promise.all(all.map((record) => isAlive(record)));
     if (alive.every(Boolean)) {
       failures = 0;
       continue;

@@ -3,10 +3,16 @@ import { lookup, type ProgramName } from './binaries-lookup.js';
 import { childSpec, type ChildContext } from './children.js';
 import { layOutControlPlane, type ControlPlane } from './control-plane.js';
 import { makeDataDir } from './data-dir.js';
+import { ensureServerFiles, serverSpec } from './drover-server.js';
+import { stopInOrder } from './down.js';
 import { endpointsOf } from './endpoints.js';
+import { withBuiltEngine } from './engines.js';
 import { withLock } from './lock.js';
-import { UpInterrupted, type UpOptions, type UpResult } from './options.js';
+import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from './options.js';
+import { stopProcess } from './processes.js';
 import { dataPaths, type DataPaths } from './paths.js';
+import { hasStand, siteAddresses, stopStand } from './placement/records.js';
+import { startStand } from './placement/stand.js';
 import { choosePorts } from './ports.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
 import { allOf, type Progress } from './progress.js';
@@ -52,6 +58,13 @@ const portOwner: Readonly<Record<PortName, ProcessName>> = {
   bridgeWebhook: 'bridge',
   workerMetrics: 'worker',
   workerHealth: 'worker',
+  server: 'server',
+  serverPublic: 'server',
+  serverMetrics: 'server',
+  serverHealth: 'server',
+  s3: 's3',
+  agents: 'agents',
+  ocmHub: 'ocmHub',
 };
 
 /**
@@ -90,12 +103,22 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     findPrograms({ names: programsFor(mode), progress, env }),
     options.signal,
   );
+  const placement = options.placement ?? ((await hasStand(paths)) ? {} : undefined);
+  if (placement !== undefined && mode.cluster !== 'embedded')
+    throw new Error('managed clusters are brought up beside the embedded control plane alone');
+  const stand =
+    placement === undefined
+      ? undefined
+      : await unlessAborted(findPrograms({ names: ['rclone'], progress, env }), options.signal);
   const tools = await lookup(['kubectl', 'temporal'], env);
+  const before = state.ports;
   state.ports = await choosePortsFor(state);
   const ports = state.ports as Record<PortName, number>;
+  await stopMisled(state, before);
   const runner = new Runner({ state, paths, progress, signal: options.signal });
   await runner.save();
   await ensureSealRing(paths.sealRing);
+  if (options.server !== undefined) await ensureServerFiles(paths);
 
   const cluster: ControlPlane | UserCluster =
     userCluster ?? (await layOutControlPlane({ paths, ports, programs, ephemeral: mode.ephemeral }));
@@ -103,10 +126,22 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   try {
     // Before anything is changed in a cluster: what the user named must answer.
     if (options.temporal !== undefined) await useTemporal(temporal, namespace, progress);
-    await allOf([
+    const planeReady =
       'specs' in cluster
         ? startControlPlane(options, cluster, runner, paths)
-        : prepareUserCluster(options, cluster, paths),
+        : prepareUserCluster(options, cluster, paths);
+    await allOf([
+      planeReady,
+      ...('specs' in cluster && stand !== undefined && placement !== undefined
+        ? [
+            startStand({
+              ...{ admin: cluster.admin, runner, paths, progress, signal: options.signal, placement },
+              programs: { ...programs, ...stand },
+              ocmHubPort: ports.ocmHub,
+              hubReady: planeReady,
+            }),
+          ]
+        : []),
       ...(options.temporal === undefined
         ? [startTemporal(runner, paths, programs.temporal.path, namespace)]
         : []),
@@ -114,6 +149,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     await startChildren(options, runner, { cluster, temporal, namespace, paths, ports });
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
+    if (stand !== undefined) await stopStand(paths, (processes) => stopInOrder(processes, { progress }));
     throw new UpInterrupted(await runner.stopStarted());
   } finally {
     await runner.save();
@@ -131,6 +167,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     endpoints,
     kubeconfig: paths.kubeconfig,
     kubectl: tools.found.kubectl?.path ?? null,
+    sites: await siteAddresses(paths),
     started: runner.started,
   };
 }
@@ -147,7 +184,7 @@ const programsFor = ({ cluster, temporal }: Mode): Exclude<ProgramName, 'kubectl
   ...(temporal === 'embedded' ? (['temporal'] as const) : []),
 ];
 
-/** Starts bridge and worker, as far as they are wanted. */
+/** Starts server, bridge and worker, as far as they are wanted. */
 async function startChildren(
   options: UpOptions,
   runner: Runner,
@@ -158,8 +195,19 @@ async function startChildren(
   const { cluster, ...surroundings } = context;
   const kubeconfigs = 'kubeconfigs' in cluster ? cluster.kubeconfigs : undefined;
   const embedded = kubeconfigs !== undefined;
-  await allOf(
-    (['bridge', 'worker'] as const).map(async (name) => {
+  const { server } = options;
+  const startServer = async (command: ChildCommand): Promise<void> =>
+    runner.ensure(
+      serverSpec(command, {
+        ...surroundings,
+        kubeconfig: kubeconfigs?.server ?? context.paths.kubeconfig,
+        ephemeral: runner.state.mode.ephemeral,
+      }),
+    );
+  const { DROVER_ENGINES: engines } = await withBuiltEngine(options.env ?? process.env);
+  await allOf([
+    ...(server === undefined ? [] : [startServer(server)]),
+    ...(['bridge', 'worker'] as const).map(async (name) => {
       const child = options[name];
       if (child === undefined) return;
       const spec = childSpec(name, child, {
@@ -167,10 +215,11 @@ async function startChildren(
         kubeconfig: kubeconfigs?.[name] ?? context.paths.kubeconfig,
         embedded,
         webhook: embedded && options.webhook !== false,
+        ...(server !== undefined && { iac: { engines } }),
       });
       await runner.ensure(spec);
     }),
-  );
+  ]);
 }
 
 /** Waits for work unless the signal aborts; a download or build that has begun goes on by itself. */
@@ -232,6 +281,23 @@ async function choosePortsFor(state: State): Promise<Record<PortName, number>> {
     remembered: state.ports,
     keep: (name) => alive.has(portOwner[name]),
   });
+}
+
+/** What a program that is started anew may take to stop, in milliseconds. */
+const STOP_MS = 15_000;
+/** Ports by which bridge and worker reach what they stand on. */
+const STOOD_ON = ['apiserver', 'temporal', 'server'] as const satisfies PortName[];
+
+/**
+ * Somebody has taken the port of a program that had died: bridge and worker were told its old address, and would ask there
+ * for ever. They are started anew.
+ */
+async function stopMisled(state: State, before: State['ports']): Promise<void> {
+  const hasMoved = STOOD_ON.some((name) => before[name] !== undefined && before[name] !== state.ports[name]);
+  if (!hasMoved) return;
+  await Promise.all(
+    (['bridge', 'worker'] as const).map((name) => stopProcess(state.processes[name], STOP_MS)),
+  );
 }
 
 async function startTemporal(

@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { FoundState } from '../api/terraform/operation-result.js';
-import { ServerRefused, type ServerClient } from './server-client.js';
+import { ServerRefused } from '../runtime/server-requests.js';
+import type { ServerClient } from './server-client.js';
 import { lastWhole } from './state-file.js';
 
 const PAUSE_MS = 1000;

@@ -88,13 +88,24 @@ describe('an engine', () => {
   it('is not killed before the time after an interrupt is over, and never without one', async () => {
     const end = run('trap "" INT; echo up; exec sleep 0.6');
     await up();
-    interruption.kill('asked');
+    interruption.kill({ reason: 'asked' });
     await sleep(250);
     expect(await Promise.race([end, sleep(1, 'runs')])).toBe('runs');
     interruption.interrupt({ by: 'request' });
     await sleep(100);
     expect(await Promise.race([end, sleep(1, 'runs')])).toBe('runs');
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
+  });
+
+  it('is killed as long after its interrupt as who has it killed says [T7.7] [T15.2]', async () => {
+    const end = run('trap "" INT; echo up; exec sleep 30', { isKilledBySelf: true, killAfterMs: 20_000 });
+    await up();
+    interruption.interrupt({ by: 'request' });
+    const began = Date.now();
+    interruption.kill({ reason: 'asked', afterMs: 300 });
+    expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
+    expect(Date.now() - began).toBeGreaterThanOrEqual(290);
+    expect(Date.now() - began).toBeLessThan(10_000);
   });
 
   it('is interrupted when its time is over, and not killed for it', async () => {

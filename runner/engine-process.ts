@@ -19,7 +19,7 @@ export interface EngineRun {
   interruption: Interruption;
   /** Interrupts it after so many milliseconds, by `timeout`. */
   timeoutMs?: number;
-  /** From the interrupt on; before that a kill waits. In milliseconds. */
+  /** From the interrupt on; before that a kill waits that says no other time. In milliseconds. */
   killAfterMs: number;
   /** Whether it is killed then without being told to. */
   isKilledBySelf: boolean;
@@ -90,7 +90,7 @@ function steer(
   const { interruption, killAfterMs } = run;
   const timers: NodeJS.Timeout[] = [];
   let interruptedAt: number | undefined;
-  let isKillDue = false;
+  let killsAt = Infinity;
   let hasKilled = false;
   let hasStopped = false;
 
@@ -107,10 +107,13 @@ function steer(
       // Should the note of it not be written, the engine is interrupted all the same.
       void interrupt().catch(() => hasStopped || child.kill('SIGINT'));
     }
-    const isAsked = run.isKilledBySelf || interruption.killReason() !== undefined;
-    if (interruptedAt === undefined || !isAsked || isKillDue) return;
-    isKillDue = true;
-    timers.push(setTimeout(kill, Math.max(0, interruptedAt + killAfterMs - Date.now())));
+    const order = interruption.killOrder();
+    if (interruptedAt === undefined || (order === undefined && !run.isKilledBySelf)) return;
+    const due =
+      interruptedAt + Math.min(order?.afterMs ?? killAfterMs, run.isKilledBySelf ? killAfterMs : Infinity);
+    if (due >= killsAt) return;
+    killsAt = due;
+    timers.push(setTimeout(kill, Math.max(0, due - Date.now())));
   };
   const unwatch = interruption.watch(look);
   if (run.timeoutMs !== undefined) {

@@ -6,7 +6,7 @@ import { readText } from './folder.js';
 import { writeOnce } from '../runtime/durable-files.js';
 import { Refused } from './refused.js';
 import { untilAnswered } from './retry.js';
-import { ServerRefused } from './server-client.js';
+import { ServerRefused } from '../runtime/server-requests.js';
 
 const NONCE_BYTES = 32;
 

@@ -5,7 +5,7 @@ import type { ArtefactName, Variable } from '../api/terraform/operation-terms.js
 import type { Context } from './context.js';
 import { Refused } from './refused.js';
 import { untilAnswered } from './retry.js';
-import { ServerRefused } from './server-client.js';
+import { ServerRefused } from '../runtime/server-requests.js';
 
 /**
  * Fetches an artefact into a file; one that the operation does not have leaves none.

@@ -1,12 +1,14 @@
 /** The one interrupt that an operation gets, and a kill after it (T7.7). */
+import type { KillOrder } from '../api/terraform/operation.js';
 import type { InterruptCause } from '../api/terraform/operation-result.js';
 
 /** Whether an operation is to end early. The first cause counts; what comes later changes nothing. */
 export interface Interruption {
   cause(): InterruptCause | undefined;
-  killReason(): string | undefined;
+  /** The first that was given. */
+  killOrder(): KillOrder | undefined;
   interrupt(cause: Omit<InterruptCause, 'at'>): void;
-  kill(reason: string): void;
+  kill(order: KillOrder): void;
   /** Called at each change, and at once where there was one already. @returns takes the listener off */
   watch(listener: () => void): () => void;
 }
@@ -15,26 +17,26 @@ export interface Interruption {
 export function createInterruption(now: () => Date = () => new Date()): Interruption {
   const listeners = new Set<() => void>();
   let cause: InterruptCause | undefined;
-  let reason: string | undefined;
+  let kill: KillOrder | undefined;
   const tell = (): void => {
     for (const listener of [...listeners]) listener();
   };
   return {
     cause: () => cause,
-    killReason: () => reason,
+    killOrder: () => kill,
     interrupt(first) {
       if (cause !== undefined) return;
       cause = { ...first, at: now().toISOString() };
       tell();
     },
-    kill(why) {
-      if (reason !== undefined) return;
-      reason = why;
+    kill(order) {
+      if (kill !== undefined) return;
+      kill = order;
       tell();
     },
     watch(listener) {
       listeners.add(listener);
-      if (cause !== undefined || reason !== undefined) listener();
+      if (cause !== undefined || kill !== undefined) listener();
       return () => void listeners.delete(listener);
     },
   };

@@ -17,7 +17,7 @@ export interface OrphanedEngine {
   wasInterrupted: boolean;
   /** Before it is sent one. @returns false where somebody has done so already */
   noteInterrupt: () => Promise<boolean>;
-  /** From the interrupt to a kill at the earliest, in milliseconds. */
+  /** From the interrupt to a kill that says no other time, in milliseconds. */
   killAfterMs: number;
 }
 
@@ -32,8 +32,10 @@ export async function orphanedEngine(options: OrphanedEngine): Promise<void> {
       interruptedAt = Date.now();
       if (!wasInterrupted && (await noteInterrupt())) signal(processes, 'SIGINT');
     }
-    const isDue = interruptedAt !== undefined && Date.now() >= interruptedAt + killAfterMs;
-    if (isDue && interruption.killReason() !== undefined) signal(processes, 'SIGKILL');
+    const order = interruption.killOrder();
+    const isDue =
+      interruptedAt !== undefined && Date.now() >= interruptedAt + (order?.afterMs ?? killAfterMs);
+    if (isDue && order !== undefined) signal(processes, 'SIGKILL');
     await sleep(LOOK_MS);
   }
 }

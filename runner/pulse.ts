@@ -1,4 +1,4 @@
-/** A sign of life each second: brings output and progress to the server, and back what it wants (T7.3). */
+/** A sign of life each second, and at once when the engine begins something: brings output and progress to the server, and back what it wants (T7.3). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redactor } from '../api/core/redact.js';
 import type { EngineProgress } from '../api/terraform/apply-progress.js';
@@ -46,6 +46,9 @@ export interface Pulse {
   /** Beats no more. */
   stop(): Promise<void>;
 }
+
+/** At the output of the engine, between two beats. */
+const LOOKS = 5;
 
 /** In bytes of UTF-8: a part may end that much before it is full. */
 const WIDEST_CHARACTER = 4;
@@ -134,14 +137,25 @@ export function startPulse(options: PulseOptions): Pulse {
         failures += 1;
         onFailure(error, failures);
       }
-      const rest = Math.max(0, began + everyMs - Date.now());
-      await sleep(rest, undefined, { signal: stopped.signal }).catch(() => undefined);
+      await rest(began + everyMs);
     }
   })();
+
+  /** Until the next beat. What the engine begins is said sooner: of a host that is lost, nobody else could say it. */
+  async function rest(until: number): Promise<void> {
+    while (!isStopped && Date.now() < until) {
+      const left = until - Date.now();
+      const ms = failures > 0 ? left : Math.min(left, everyMs / LOOKS);
+      await sleep(ms, undefined, { signal: stopped.signal }).catch(() => undefined);
+      // What cannot be read now is read by the next beat, which says so.
+      if (!isStopped && failures === 0) await inOrder(() => read(false)).catch(() => undefined);
+      if ([...waiting.values()].some(({ status }) => status === 'applying')) return;
+    }
+  }
   return pulse;
 }
 
 function obey({ interrupt, kill }: Control, interruption: Interruption): void {
   if (interrupt !== undefined) interruption.interrupt(interrupt);
-  if (kill !== undefined) interruption.kill(kill.reason);
+  if (kill !== undefined) interruption.kill(kill);
 }

@@ -22,7 +22,8 @@ import { lookAtRunner } from './look.js';
 import { statePaths } from './make-apply.js';
 import { orphanedEngine } from './orphaned-engine.js';
 import { startPulse, type Pulse } from './pulse.js';
-import { ServerRefused, type ServerClient } from './server-client.js';
+import { ServerRefused } from '../runtime/server-requests.js';
+import type { ServerClient } from './server-client.js';
 import { readStateFile, readStateInstances, type StateFile } from './state-file.js';
 import { mirrorState } from './state-mirror.js';
 import { workdirOf } from './work-folder.js';
@@ -51,6 +52,8 @@ interface Orphan {
   client: ServerClient;
   log: Logger;
   runner: RunnerIdentity;
+  /** Of the session that still has processes of it; undefined where nothing is left. Its number may be a stranger's then. */
+  leader: number | undefined;
   content: FolderContent;
   pulse: Pulse;
   interruption: Interruption;
@@ -83,6 +86,7 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
   });
   const orphan: Orphan = {
     ...{ paths, order, times, client, log, runner, content },
+    leader: look.kind === 'orphaned' ? runner.pid : undefined,
     ...{ pulse, interruption, progress, redact },
   };
   try {
@@ -102,17 +106,22 @@ async function redactorOf(paths: FolderPaths): Promise<(text: string) => string>
   return secrets.redact;
 }
 
+/** Ends what the dead runner has left in its session. */
+async function endLeft({ leader, times }: Orphan): Promise<void> {
+  if (leader !== undefined) await endSession(leader, times.endSession);
+}
+
 /** @returns undefined where the operation had not begun */
 async function endOrphan(orphan: Orphan, proof: DeathProof): Promise<OperationRecord | undefined> {
-  const { content, client, paths, runner, times } = orphan;
+  const { content, client, paths } = orphan;
   if (content.result !== undefined) {
     const { result } = content;
-    await endSession(runner.pid, times.endSession);
+    await endLeft(orphan);
     const statePath = await contentPath(orphan, result.state);
     return conclude(orphan, { state: result.state, statePath }, () => client.result(result));
   }
   if (!content.isSpawning) {
-    await endSession(runner.pid, times.endSession);
+    await endLeft(orphan);
     const isRevoked = await insist(orphan, 'the operation is not revoked yet', () => revoke(orphan));
     if (isRevoked) return undefined;
     const found = await resultOf(orphan, { isSpawning: false });
@@ -161,7 +170,7 @@ async function revoke({ client }: Orphan): Promise<boolean> {
 async function followApply(
   orphan: Orphan,
 ): Promise<{ state: FoundState; statePath: string; result: OperationResult }> {
-  const { paths, order, times, client, log, runner, content, interruption, pulse, progress } = orphan;
+  const { paths, order, times, client, log, leader, content, interruption, pulse, progress } = orphan;
   const folder = await workdirOf(paths.work, order.operation.workdir);
   const before = await stateBefore(orphan);
   const files = statePaths(folder);
@@ -174,15 +183,17 @@ async function followApply(
     lookMs: times.mirror,
     onProblem: (problem) => log.warn({ problem }, 'a new content of the state is not stored yet'),
   });
-  await orphanedEngine({
-    engine: content.engine,
-    leader: runner.pid,
-    interruption,
-    wasInterrupted: content.interrupted !== undefined,
-    noteInterrupt: async () => writeOnce(paths.interrupted, JSON.stringify(interruption.cause())),
-    killAfterMs: times.kill,
-  });
-  await endSession(runner.pid, times.endSession);
+  if (leader !== undefined) {
+    await orphanedEngine({
+      engine: content.engine,
+      leader,
+      interruption,
+      wasInterrupted: content.interrupted !== undefined,
+      noteInterrupt: async () => writeOnce(paths.interrupted, JSON.stringify(interruption.cause())),
+      killAfterMs: times.kill,
+    });
+  }
+  await endLeft(orphan);
   pulse.step = 'saving_state';
   const { state, path } = await mirror.finish();
   await pulse.readOutput();

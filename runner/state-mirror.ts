@@ -3,8 +3,9 @@
  * place: what is read may be torn or empty, and then it is read again. A content is copied before it is looked at, so that
  * what was looked at is what is stored.
  */
-import { constants } from 'node:fs';
-import { copyFile, rename, rm, stat } from 'node:fs/promises';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { rename, rm, stat } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FoundState } from '../api/terraform/operation-result.js';
 import type { Digest } from '../api/terraform/operation-terms.js';
@@ -67,7 +68,8 @@ export function mirrorState(options: MirrorOptions): StateMirror {
   async function take(path: string): Promise<StateFile> {
     const copy = `${kept}.copy`;
     try {
-      await copyFile(path, copy, constants.COPYFILE_FICLONE);
+      // Not copyFile: it goes round for ever, with a thread of its own, where the engine cuts the file meanwhile.
+      await pipeline(createReadStream(path), createWriteStream(copy));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { kind: 'none' };
       throw error;

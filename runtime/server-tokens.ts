@@ -5,15 +5,15 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import type { EncryptionKey, KeyRing } from './encryption/key-ring.js';
 
-/** What tokens are for; `operation` and `pool` name one. */
-export const TOKEN_PURPOSES = ['bridge', 'worker', 'pool', 'operation'] as const;
+/** What tokens are for; `pool`, `operation` and `task` name one. */
+export const TOKEN_PURPOSES = ['bridge', 'worker', 'pool', 'operation', 'task'] as const;
 /** One of {@link TOKEN_PURPOSES}. */
 export type TokenPurpose = (typeof TOKEN_PURPOSES)[number];
 
 /** Whom a token is for. */
 export interface TokenBearer {
   purpose: TokenPurpose;
-  /** Which operation or pool; empty for bridge and worker. */
+  /** Which pool, operation or task result; empty for bridge and worker. */
   id: string;
 }
 

@@ -11,7 +11,7 @@ const LOOK_MS = 50;
  * too, but for what has opened a session of its own. Without sessions that `ps` tells, as on macOS, those of the group of
  * the leader.
  *
- * @param leader its pid; 1 is all processes that there are, as in a container
+ * @param leader its pid; to process 1 itself, as in a container, all processes that there are belong to its session
  */
 export async function processesOfSession(leader: number): Promise<number[]> {
   if (process.platform !== 'linux') return processesOfGroup(leader);
@@ -22,7 +22,8 @@ export async function processesOfSession(leader: number): Promise<number[]> {
       .map(async (name): Promise<number[]> => {
         const stat = parseProcStat(await readFile(`/proc/${name}/stat`, 'utf8').catch(() => ''));
         if (stat === undefined || stat.state === 'Z' || stat.state === 'X') return [];
-        return leader === 1 || stat.session === leader ? [Number(name)] : [];
+        const isOfAll = leader === 1 && process.pid === 1;
+        return isOfAll || stat.session === leader ? [Number(name)] : [];
       }),
   );
   return found.flat().filter((pid) => pid !== leader && pid !== process.pid);

@@ -24,18 +24,21 @@ import { packageRoot } from '../runtime/package-root.js';
 import { checkRevert, checkSetUp, checkSwitchover } from './demo/checks.js';
 import type { Check, Places } from './demo/checks.js';
 import { NAMESPACE, PLAN, readExecution, readPlan } from './demo/shop.js';
+import { demoTerraform } from './demo/terraform.js';
 import { startTrafficProcess, stopTrafficProcess } from './demo/traffic-process.js';
 
 const HELP = `Brings everything up on this machine, moves the example shop to another site and back, and checks every effect.
 
   npm run demo                 and takes everything down at the end
+  npm run demo -- terraform    runs of Terraform in place of the shop: needs terraform on the PATH
   npm run demo -- --keep       leaves everything up, to look around
   npm run demo -- --down       takes down what --keep has left
   npm run demo -- --data-dir DIR   (default .drover-demo)
 `;
 
 const root = packageRoot();
-const { values: flags } = parseArgs({
+const { values: flags, positionals } = parseArgs({
+  allowPositionals: true,
   options: {
     keep: { type: 'boolean', default: false },
     down: { type: 'boolean', default: false },
@@ -65,11 +68,15 @@ async function drover(...args: string[]): Promise<number> {
   });
 }
 
-async function mustRun(...args: string[]): Promise<void> {
+const mustRun = (...args: string[]): Promise<void> => mustEnd(0, ...args);
+
+async function mustEnd(wanted: number, ...args: string[]): Promise<void> {
   const code = await drover(...args);
   if (interrupted) throw new Error('interrupted');
-  if (code !== 0)
-    throw new Error(`drover ${args[0]} ended with ${code}; logs are in ${join(dataDir, 'logs')}`);
+  if (code !== wanted)
+    throw new Error(
+      `drover ${args[0]} ended with ${code}, not ${wanted}; logs are in ${join(dataDir, 'logs')}`,
+    );
 }
 
 function heading(text: string): void {
@@ -144,6 +151,10 @@ async function demo(): Promise<void> {
   await mustRun('up', '--ephemeral');
   const endpoints = await readEndpoints(paths.endpoints);
   const kube = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
+  if (positionals[0] === 'terraform') {
+    await demoTerraform({ kube, paths, out, heading, report, mustEnd });
+    return;
+  }
   const traffic = await startTrafficProcess(paths.root);
   const places: Places = { kube, trafficManager: traffic.url };
   out(`  a traffic manager listens at ${traffic.url}`);
@@ -206,7 +217,7 @@ async function main(): Promise<number> {
     problem = error instanceof Error ? error.message : String(error);
   }
   if (!flags.keep || interrupted) {
-    heading('5. Take everything down');
+    heading('Take everything down');
     await takeDown();
   }
 

@@ -3,15 +3,16 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { generatedFiles } from './generate.js';
 import { KINDS } from '../api/kinds.js';
-import { TERRAFORM_KINDS } from '../api/terraform/kinds.js';
 import { kindSchema } from './generate/crd.js';
 import { structuralSchema } from './generate/structural.js';
 import type { StructuralSchema } from './generate/structural.js';
 
+const IAC = ['workspaces', 'terraformruns', 'runtasks', 'runtriggers', 'notificationtargets'];
 const CHART = [
   ...['drworkflows', 'drplans', 'drplanexecutions', 'drpolicies'].map(
     (plural) => `files/crds/dr.bkbcs.tencent.com_${plural}.yaml`,
   ),
+  ...IAC.map((plural) => `files/crds/iac.drover.dev_${plural}.yaml`),
   ...['overview', 'run', 'capacity'].map((name) => `files/dashboards/drover-${name}.json`),
   'files/alerts.yaml',
   ...[
@@ -32,36 +33,33 @@ function* nodes(schema: StructuralSchema, path: string): Generator<[string, Stru
   if (schema.additionalProperties !== undefined) yield* nodes(schema.additionalProperties, `${path}{}`);
 }
 
-describe.each([...KINDS, ...TERRAFORM_KINDS].map((row) => [row.kind, row] as const))(
-  'CRD of %s',
-  (kind, row) => {
-    const all = [...nodes(kindSchema(row), kind)];
+describe.each(KINDS.map((row) => [row.kind, row] as const))('CRD of %s', (kind, row) => {
+  const all = [...nodes(kindSchema(row), kind)];
 
-    it('describes every field [S1.7]', () => {
-      const silent = all.filter(
-        ([path, node]) => node.description === undefined && !/(\[\]|\{\}|\.metadata)$/.test(path),
-      );
-      expect(silent.map(([path]) => path)).toEqual([]);
-    });
+  it('describes every field [S1.7]', () => {
+    const silent = all.filter(
+      ([path, node]) => node.description === undefined && !/(\[\]|\{\}|\.metadata)$/.test(path),
+    );
+    expect(silent.map(([path]) => path)).toEqual([]);
+  });
 
-    it('has one type a node, or keeps what it does not know', () => {
-      for (const [path, node] of all) {
-        const known = typeof node.type === 'string' || node['x-kubernetes-preserve-unknown-fields'] === true;
-        expect(known, path).toBe(true);
-        // Alternatives are of values, never of types.
-        for (const one of (node.anyOf ?? []) as object[]) expect(one, path).not.toHaveProperty('type');
-      }
-    });
+  it('has one type a node, or keeps what it does not know', () => {
+    for (const [path, node] of all) {
+      const known = typeof node.type === 'string' || node['x-kubernetes-preserve-unknown-fields'] === true;
+      expect(known, path).toBe(true);
+      // Alternatives are of values, never of types.
+      for (const one of (node.anyOf ?? []) as object[]) expect(one, path).not.toHaveProperty('type');
+    }
+  });
 
-    it('bounds every list [S1.7]', () => {
-      const open = all.filter(
-        ([path, { type, maxItems }]) =>
-          type === 'array' && !path.endsWith('.conditions') && typeof maxItems !== 'number',
-      );
-      expect(open.map(([path]) => path)).toEqual([]);
-    });
-  },
-);
+  it('bounds every list [S1.7]', () => {
+    const open = all.filter(
+      ([path, { type, maxItems }]) =>
+        type === 'array' && !path.endsWith('.conditions') && typeof maxItems !== 'number',
+    );
+    expect(open.map(([path]) => path)).toEqual([]);
+  });
+});
 
 describe('generated files', () => {
   const files = generatedFiles();
@@ -72,9 +70,11 @@ describe('generated files', () => {
       'deploy/crds/dr.bkbcs.tencent.com_drplans.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drplanexecutions.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drpolicies.yaml',
+      ...IAC.map((plural) => `deploy/crds/iac.drover.dev_${plural}.yaml`),
       'docs/reference.md',
       'docs/settings.md',
       'docs/limits.md',
+      'docs/placement-steps.md',
       'deploy/webhook/configurations.yaml',
       'docs/metrics.md',
       'deploy/observability/prometheus-rule.yaml',

@@ -22,7 +22,9 @@ const packages = await layOut({
   root: packageRoot(),
   to: values.to,
   platform: { os: 'linux', arch },
-  programs: ['crd-bridge', 'worker'],
+  programs: ['crd-bridge', 'worker', 'drover-server', 'runner'],
   also: ['deploy/healthcheck.js'],
 });
-console.log(`${values.to}: bridge and worker for linux/${values.arch}, ${packages.length} packages`);
+console.log(
+  `${values.to}: bridge, worker, drover-server and runner for linux/${values.arch}, ${packages.length} packages`,
+);

@@ -31,7 +31,7 @@ const DEPLOYED = [
 ];
 /** Of the command line, of tests, and of docker-compose.yml itself. */
 const OTHER_VARIABLES =
-  /^DROVER_(DEBUG|ENGINES|(TEST|BIG|FUZZ)_[A-Z_]+|RECORD|KUBECONFIG_FILE|NODE|RELEASE_KEY|USER|VERSION)$/;
+  /^DROVER_(DEBUG|ENGINES|(TEST|BIG|FUZZ)_[A-Z_]+|RECORD|KUBECONFIG_FILE|NODE|RELEASE_KEY|TF_ACCOUNT|USER|VERSION)$/;
 
 describe('the pages', () => {
   it('lead to files and headings that exist', () => {

@@ -8,7 +8,7 @@
  * What has to be true of a tree that is released is looked at first: a dry run tells it and goes on, a release ends with 1.
  * DROVER_RELEASE_KEY holds the key that signs, as PEM.
  */
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { packageRoot } from '../runtime/package-root.js';
 import { buildRelease } from './release/build.js';
@@ -47,13 +47,16 @@ const pem = process.env.DROVER_RELEASE_KEY;
 if (!dry && !pem) refuse('a release needs the key that signs, in DROVER_RELEASE_KEY', USAGE_ERROR);
 
 const root = packageRoot();
+const to = values.to === undefined ? undefined : resolve(values.to);
+// Paths of what builds the manual are relative to where it runs.
+process.chdir(root);
 const tree = await readTree(root, tag);
 const problems = problemsOf(tree);
 for (const problem of problems) console.error(`${dry ? 'before a release' : 'error'}: ${problem}`);
 if (!dry && problems.length > 0) process.exit(1);
 
 const { version } = tree;
-const folder = values.to ?? join(root, 'dist', 'release', version);
+const folder = to ?? join(root, 'dist', 'release', version);
 const files = await buildRelease(folder, {
   root,
   version,

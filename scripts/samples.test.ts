@@ -5,6 +5,7 @@ import ipaddr from 'ipaddr.js';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { readOptions } from '../runtime/options/read-options.js';
+import { SERVER } from '../server/config.js';
 import { WORKER } from '../worker/config.js';
 
 interface Peer {
@@ -16,19 +17,19 @@ interface Manifest {
   metadata: { name: string };
   spec: {
     egress?: { to?: Peer[]; ports: { port: number }[] }[];
-    template?: { spec: { containers: { env: { name: string; value: string }[] }[] } };
+    template?: { spec: { containers: { env: { name: string; value?: string }[] }[] } };
   };
 }
 
 async function read(file: string): Promise<Manifest[]> {
-  const path = fileURLToPath(new URL(`../deploy/programs/${file}`, import.meta.url));
+  const path = fileURLToPath(new URL(`../deploy/${file}`, import.meta.url));
   return parseAllDocuments(await readFile(path, 'utf8'), { merge: true }).map(
     (document) => document.toJS() as Manifest,
   );
 }
 
 test('what a network policy lets actions reach is neither Temporal nor Drover, by block or by namespace [F18]', async () => {
-  const policies = await read('network-policy.yaml');
+  const policies = await read('programs/network-policy.yaml');
   const peers = policies
     .find(({ metadata }) => metadata.name === 'drover-actions')
     ?.spec.egress?.flatMap(({ to = [] }) => to);
@@ -46,7 +47,7 @@ test('what a network policy lets actions reach is neither Temporal nor Drover, b
 });
 
 test("the sample worker knows Temporal's Web UI and the bridge's Service [F18]", async () => {
-  const worker = (await read('worker.yaml')).find(({ kind }) => kind === 'Deployment');
+  const worker = (await read('programs/worker.yaml')).find(({ kind }) => kind === 'Deployment');
   const env = worker?.spec.template?.spec.containers[0]?.env ?? [];
   const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
   expect(readOptions(WORKER, [], variables)).toMatchObject({
@@ -57,4 +58,27 @@ test("the sample worker knows Temporal's Web UI and the bridge's Service [F18]",
     },
     warnings: [],
   });
+});
+
+test('the sample server starts with the settings that it is given, and only reviews who asks', async () => {
+  const objects = await read('terraform/server.yaml');
+  const server = objects.find(({ kind }) => kind === 'Deployment');
+  const env = server?.spec.template?.spec.containers[0]?.env ?? [];
+  const variables = Object.fromEntries(
+    env.map(({ name, value = 'postgres://store/drover' }) => [name, value]),
+  );
+  expect(readOptions(SERVER, [], variables)).toMatchObject({
+    kind: 'values',
+    values: { host: '0.0.0.0', port: 8444, 'store-url': 'postgres://store/drover' },
+    warnings: [],
+  });
+  const role = objects.find(({ kind }) => kind === 'ClusterRole') as unknown as {
+    rules: { resources: string[]; verbs: string[] }[];
+  };
+  expect(role.rules.flatMap(({ resources, verbs }) => [resources, verbs])).toEqual([
+    ['tokenreviews'],
+    ['create'],
+    ['subjectaccessreviews'],
+    ['create'],
+  ]);
 });

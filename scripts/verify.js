@@ -25,12 +25,12 @@ const nightly = takeFlag('--nightly');
 const MINUTE = 60_000;
 /** Memory of a stack with the tests that run on it, in bytes. */
 const STACK_BYTES = 3 * 1024 ** 3;
-/** Tests wait more than they calculate, so there is one more stack than there are processors. */
+/** One for each processor: with one more, a load of ten made runs stand for a minute that take seconds alone. */
 const STACKS =
   process.env.DROVER_TEST_STACKS ??
-  String(Math.max(1, Math.min(availableParallelism() + 1, Math.floor(totalmem() / STACK_BYTES))));
+  String(Math.max(1, Math.min(availableParallelism(), Math.floor(totalmem() / STACK_BYTES))));
 /** With more failed files than this something is broken, and a second try only takes time. */
-const SECOND_TRIES = 4;
+const SECOND_TRIES = 6;
 const results = mkdtempSync(join(tmpdir(), 'drover-verify-'));
 const hookFailuresOf = (name) => join(results, `${name}.hook-failures.jsonl`);
 const vitest = (name, config) => [

@@ -8,9 +8,12 @@ import { count, host, path, port, text, valueType } from '../runtime/options/typ
 
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|::1)$/;
 
+/** Those of operations and tasks are made when they are asked for. */
+const PRINTED = TOKEN_PURPOSES.filter((each) => each !== 'operation' && each !== 'task');
+
 const bearer = valueType<TokenBearer>('who', 'bridge, worker, or pool/NAME', (value) => {
   const [word, id = '', ...more] = value.split('/');
-  const purpose = TOKEN_PURPOSES.find((each) => each === word && each !== 'operation');
+  const purpose = PRINTED.find((each) => each === word);
   const isRight = purpose !== undefined && more.length === 0 && (purpose === 'pool') === (id !== '');
   return isRight ? { purpose, id } : undefined;
 });
@@ -49,10 +52,28 @@ const LISTENER = group('Listener', {
   }),
 });
 
+const PUBLIC = group('Public listener', {
+  'public-url': optional(
+    { ...text, placeholder: 'url' },
+    {
+      means:
+        'address at which run tasks reach the public listener, such as https://tasks.example.org; absent: no task is called',
+      see: 'server.md#run-tasks',
+    },
+  ),
+  'public-host': setting(host, '127.0.0.1', {
+    means: 'address of the public listener; others than loopback need a certificate',
+  }),
+  'public-port': setting(port, '8445', { means: 'port of the public listener' }),
+  'public-tls-cert': optional(path, { means: 'file of its certificate; read again every minute' }),
+  'public-tls-key': optional(path, { means: 'file of its key' }),
+});
+
 const OPTIONS = {
   ...group('Installation', { kubeconfig: INSTALLATION.kubeconfig }),
   ...STORE,
   ...LISTENER,
+  ...PUBLIC,
   ...probes('none'),
 };
 
@@ -71,12 +92,46 @@ export const SERVER: Program<typeof OPTIONS> = {
     config['token-for'] === undefined
       ? ['either --store-dir or --store-url (or their variables) is needed']
       : []),
-    ...((config['tls-cert'] === undefined) === (config['tls-key'] === undefined)
-      ? []
-      : ['--tls-cert and --tls-key are given together or not at all']),
-    ...(config['tls-cert'] !== undefined || LOOPBACK.test(config.host)
-      ? []
-      : [`--host ${config.host} is not loopback: it needs --tls-cert and --tls-key, as tokens pass`]),
+    ...checkListener({ host: '--host', cert: '--tls-cert', key: '--tls-key' }, config),
+    ...checkListener(
+      { host: '--public-host', cert: '--public-tls-cert', key: '--public-tls-key' },
+      {
+        host: config['public-host'],
+        'tls-cert': config['public-tls-cert'],
+        'tls-key': config['public-tls-key'],
+      },
+    ),
+    ...checkPublicUrl(config['public-url']),
   ],
   editDistance,
 };
+
+function checkListener(
+  names: { host: string; cert: string; key: string },
+  { host: address, 'tls-cert': cert, 'tls-key': key }: Pick<ServerConfig, 'host' | 'tls-cert' | 'tls-key'>,
+): string[] {
+  return [
+    ...((cert === undefined) === (key === undefined)
+      ? []
+      : [`${names.cert} and ${names.key} are given together or not at all`]),
+    ...(cert !== undefined || LOOPBACK.test(address)
+      ? []
+      : [
+          `${names.host} ${address} is not loopback: it needs ${names.cert} and ${names.key}, as tokens pass`,
+        ]),
+  ];
+}
+
+/** It may be that of a proxy, which ends TLS. */
+function checkPublicUrl(written: string | undefined): string[] {
+  if (written === undefined) return [];
+  const url = URL.canParse(written) ? new URL(written) : undefined;
+  const isGood =
+    url !== undefined &&
+    (url.protocol === 'https:' || (url.protocol === 'http:' && LOOPBACK.test(url.hostname))) &&
+    [url.username, url.password, url.search, url.hash].every((part) => part === '') &&
+    url.pathname === '/';
+  return isGood
+    ? []
+    : [`--public-url ${written} must be https://HOST, without a path; http only on loopback, as tokens pass`];
+}

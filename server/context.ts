@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import type { KeyRing } from '../runtime/encryption/key-ring.js';
 import type { StateStore } from '../store/state-store.js';
 import type { ReviewPerson } from './auth/callers.js';
+import type { ReviewPod } from './auth/pods.js';
 
 /** What requests are answered with. */
 export interface ServerContext {
@@ -9,5 +10,10 @@ export interface ServerContext {
   /** Keys of the store, and of tokens. */
   ring: KeyRing;
   reviewPerson: ReviewPerson;
+  reviewPod: ReviewPod;
+  /** Where tasks reach the public listener; absent: none is called. */
+  publicUrl?: string;
   log: Logger;
+  /** Default: the time of this machine. */
+  now?: () => Date;
 }

@@ -5,7 +5,8 @@ import type { Server as TlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Logger } from 'pino';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
-import { authorizePaths, reviewCaller } from '../kube/caller.js';
+import { SERVER_AUDIENCE } from '../api/terraform/run-pin.js';
+import { authorizePaths, reviewCaller, reviewPod } from '../kube/caller.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { keyFolder } from '../runtime/encryption/key-folder.js';
 import { openKeyRing, type KeyRing } from '../runtime/encryption/key-ring.js';
@@ -17,10 +18,12 @@ import { mintToken } from '../runtime/server-tokens.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import { exemplarsOf } from '../runtime/tracing/trace-fields.js';
 import { reviewPersonBy } from './auth/callers.js';
+import { rememberPods } from './auth/pods.js';
+import type { ServerContext } from './context.js';
 import { SERVER, type ServerConfig } from './config.js';
-import { createServerMetrics } from './metrics.js';
+import { createServerMetrics, type ServerMetrics } from './metrics.js';
 import { keepSweeping, openStore } from './open-store.js';
-import { createDroverServer } from './server.js';
+import { createDroverServer, createPublicServer } from './server.js';
 
 const CERTIFICATE_MS = 60_000;
 const CLOSE_MS = 10_000;
@@ -74,25 +77,36 @@ async function serve(
     },
   });
   const reviewPerson = reviewPersonBy((token, options) => reviewCaller(kube, token, options));
-  const tls = await certificateOf(config);
-  const server = createDroverServer(
-    { store, ring, reviewPerson, log },
-    { metrics, ...(tls !== undefined && { tls }) },
+  const podOf = rememberPods((token) => reviewPod(kube, token, SERVER_AUDIENCE));
+  const publicUrl = config['public-url'];
+  const listeners = await listenAll(
+    config,
+    { store, ring, reviewPerson, reviewPod: podOf, log, ...(publicUrl !== undefined && { publicUrl }) },
+    metrics,
   );
-  const port = await listen(server, config);
   const told = stopped();
   const timers = [
     keepSweeping({ store, log, metrics, onLook: (problem) => tellReady(missing, problem) }),
-    ...(tls === undefined ? [] : [keepCertificate(server as TlsServer, config, log)]),
+    ...listeners.flatMap(({ timer }) => timer ?? []),
   ];
   tellReady(missing, undefined);
-  log.info({ host: config.host, port, ports: probes.ports, tls: tls !== undefined }, 'server is ready');
+  const [{ port, tls }, open] = [listeners[0]!, listeners[1]];
+  log.info(
+    {
+      host: config.host,
+      port,
+      ports: probes.ports,
+      tls,
+      ...(open !== undefined && { publicPort: open.port }),
+    },
+    'server is ready',
+  );
   try {
     await Promise.race([told, lost]);
   } finally {
     missing.add('stopping');
     for (const timer of timers) clearInterval(timer);
-    await close(server);
+    await Promise.all(listeners.map(({ server }) => close(server)));
     await store.close();
     await Promise.all([probes.close(), profiles.close()]);
   }
@@ -104,16 +118,64 @@ function tellReady(missing: Set<string>, problem: string | undefined): void {
   if (problem !== undefined) missing.add(problem);
 }
 
-async function certificateOf(config: ServerConfig): Promise<{ cert: string; key: string } | undefined> {
-  const { 'tls-cert': cert, 'tls-key': key } = config;
+/** A listener that listens. */
+interface Listener {
+  server: Server;
+  port: number;
+  tls: boolean;
+  /** Reads its certificate again. */
+  timer?: NodeJS.Timeout;
+}
+
+/** Where a listener is, and its certificate. */
+interface Place {
+  host: string;
+  port: number;
+  cert: string | undefined;
+  key: string | undefined;
+}
+
+/** The listener of the programs, then the public one, where there is one. */
+async function listenAll(
+  config: ServerConfig,
+  context: ServerContext,
+  metrics: ServerMetrics,
+): Promise<Listener[]> {
+  const { host, port, 'tls-cert': cert, 'tls-key': key } = config;
+  const own = await listenAt({ host, port, cert, key }, context.log, (tls) =>
+    createDroverServer(context, { metrics, ...tls }),
+  );
+  if (context.publicUrl === undefined) return [own];
+  const place = {
+    ...{ host: config['public-host'], port: config['public-port'] },
+    ...{ cert: config['public-tls-cert'], key: config['public-tls-key'] },
+  };
+  return [own, await listenAt(place, context.log, (tls) => createPublicServer(context, { metrics, ...tls }))];
+}
+
+async function listenAt(
+  place: Place,
+  log: Logger,
+  create: (tls: { tls?: { cert: string; key: string } }) => Server,
+): Promise<Listener> {
+  const tls = await certificateOf(place);
+  const server = create(tls === undefined ? {} : { tls });
+  const port = await listen(server, place);
+  return {
+    ...{ server, port, tls: tls !== undefined },
+    ...(tls !== undefined && { timer: keepCertificate(server as TlsServer, place, log) }),
+  };
+}
+
+async function certificateOf({ cert, key }: Place): Promise<{ cert: string; key: string } | undefined> {
   if (cert === undefined || key === undefined) return undefined;
   return { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') };
 }
 
 /** Certificates are renewed under a program. */
-function keepCertificate(server: TlsServer, config: ServerConfig, log: Logger): NodeJS.Timeout {
+function keepCertificate(server: TlsServer, place: Place, log: Logger): NodeJS.Timeout {
   return setInterval(() => {
-    certificateOf(config)
+    certificateOf(place)
       .then((pair) => {
         if (pair !== undefined) server.setSecureContext(pair);
       })
@@ -123,7 +185,7 @@ function keepCertificate(server: TlsServer, config: ServerConfig, log: Logger): 
   }, CERTIFICATE_MS);
 }
 
-async function listen(server: Server, { host, port }: Pick<ServerConfig, 'host' | 'port'>): Promise<number> {
+async function listen(server: Server, { host, port }: Place): Promise<number> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, host, resolve);

@@ -7,9 +7,11 @@ import type { Backend } from './backend.js';
 import type { Documents, Transact } from './documents.js';
 import { appendLog, readLog, type LogPart } from './logs.js';
 import { StoreRefused } from './refused.js';
-import type { BeatRow, ControlRow, OperationRow, RecordRow, VersionRow } from './rows.js';
+import type { BeatRow, ControlRow, OperationRow, PinRow, RecordRow, VersionRow } from './rows.js';
+import { operationsOf } from './operation-rows.js';
 import { heldBy, holdsSlot } from './slots.js';
-import { newestOf } from './versions.js';
+import { refuseOpenTasks, type Gate } from './tasks.js';
+import { makeNewestFinal, newestOf } from './versions.js';
 
 /** An operation with its last sign of life. */
 export interface OperationState {
@@ -27,6 +29,8 @@ export interface Begin {
   serial: number;
   /** Of an apply: digest of the plan that it carries out, which the permit must name. */
   planDigest?: string;
+  /** Tasks that must have passed, or be overridden. */
+  gates?: readonly Gate[];
 }
 
 /** A sign of life. */
@@ -40,7 +44,11 @@ export interface Sync {
 
 /** What is done with operations. */
 export interface Operations {
-  /** Makes an operation, unless it is there. @throws StoreRefused `UnknownOperation` where its run is not pinned */
+  /**
+   * Makes an operation, unless it is there.
+   *
+   * @throws StoreRefused `UnknownOperation` where its run is not pinned, `Ended` where that is over
+   */
   prepare(operation: Pick<OperationRow, 'id' | 'run' | 'kind' | 'spec' | 'hostId'>): Promise<OperationState>;
   /** @throws StoreRefused `UnknownOperation` */
   operation(id: string): Promise<OperationState>;
@@ -54,7 +62,10 @@ export interface Operations {
   end(id: string, end: { runner: unknown; result: unknown; hasBegun: boolean }): Promise<OperationState>;
   /** It has not begun, and never will. @throws StoreRefused `Begun` */
   revoke(id: string, reason: string): Promise<OperationState>;
-  /** It has begun, and its runner is dead. @throws StoreRefused `BadRequest` where it has not begun */
+  /**
+   * It has begun, and its runner is dead. Where nothing of it was found, the newest of its states becomes the final one.
+   * @throws StoreRefused `BadRequest` where it has not begun
+   */
   lose(
     id: string,
     lost: { proof: unknown; found?: unknown; release?: { reason: string } },
@@ -122,6 +133,7 @@ export function createOperations(options: {
       if (workspace === undefined) throw unknown(id);
       const state = await transact(workspace, async (documents) => {
         const before = await documents.get<OperationRow>(`operation/${id}`);
+        await refuseOver(documents, run);
         if (before === undefined) {
           const turn = await turnOf(documents, run, kind);
           const record: RecordRow = { state: 'prepared', at: at() };
@@ -182,7 +194,7 @@ export function createOperations(options: {
         return { ...row, control, record: { state: 'revoked', at: at(), reason } };
       }),
     lose: (id, { proof, found, release }) =>
-      change(id, (row) => {
+      change(id, async (row, documents) => {
         const { record } = row;
         if (record.state === 'lost' || record.state === 'ended') return row;
         if (record.state !== 'started')
@@ -192,7 +204,8 @@ export function createOperations(options: {
             ? row.control
             : { interrupt: { by: 'released', reason: release.reason }, ...row.control };
         const lost: RecordRow = { state: 'lost', at: at(), proof, ...(found !== undefined && { found }) };
-        return { ...row, control, record: lost };
+        const after = found === undefined ? await makeNewestFinal(documents, row) : row;
+        return { ...after, control, record: lost };
       }),
     control: (id, { interrupt, kill }) =>
       change(id, (row) => {
@@ -216,6 +229,12 @@ const unknown = (id: string): StoreRefused =>
     `there is no operation ${id}: it is not prepared, or its run is not pinned`,
   );
 
+/** Nothing is done for a run that is over: nobody would look after it. */
+async function refuseOver(documents: Documents, run: string): Promise<void> {
+  if ((await documents.get<PinRow>(`pin/${run}`))?.endedAt !== undefined)
+    throw new StoreRefused('Ended', `run ${run} is over`);
+}
+
 /** An id begins with the uid of its run. */
 const runOf = (id: string): string => id.slice(0, 36);
 
@@ -223,11 +242,6 @@ async function stateOf(documents: Documents, operation: OperationRow): Promise<O
   const beat = await documents.get<BeatRow>(`beat/${operation.id}`);
   const revision = operation.revision + (beat?.revision ?? 0);
   return { operation, revision, ...(beat !== undefined && { beat }) };
-}
-
-async function operationsOf(documents: Documents, run: string): Promise<OperationRow[]> {
-  const rows = await documents.list<OperationRow>('operation');
-  return rows.map(({ row }) => row).filter((row) => row.run === run);
 }
 
 /** The turn that an operation is bound to: the slot's when a plan is prepared, then the plan's. */
@@ -256,7 +270,9 @@ async function begun(
     throw new StoreRefused('OtherNonce', `operation ${id} has begun with another nonce`);
   if (nonce !== undefined) return row;
   if (record.state !== 'prepared') throw new StoreRefused('Ended', `operation ${id} is over already`);
+  await refuseOver(documents, row.run);
   if (row.kind === 'apply') await refuseApply(documents, row, begin);
+  else await refuseOpenTasks(documents, begin.gates ?? []);
   return {
     ...row,
     nonce: begin.nonce,
@@ -272,6 +288,7 @@ async function refuseApply(documents: Documents, row: OperationRow, begin: Begin
   if (permit === undefined) throw new StoreRefused('NoPermit', `run ${run} has no permit to apply its plan`);
   if (begin.planDigest === undefined || permit.planDigest !== begin.planDigest)
     throw new StoreRefused('NoPermit', `the permit of run ${run} is for another plan`);
+  await refuseOpenTasks(documents, begin.gates ?? []);
   const workspace = await documents.workspaceRow();
   const { held, locked, turn } = workspace;
   if (locked !== undefined) throw new StoreRefused('Locked', `the workspace is locked: ${locked.reason}`);

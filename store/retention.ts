@@ -1,8 +1,9 @@
 /** What is kept no longer (T1.6, T5.1, T9.3). */
 import type { Backend } from './backend.js';
 import type { Documents, Transact } from './documents.js';
-import type { ArtefactRow, OperationRow, PinRow, VersionRow } from './rows.js';
+import type { ArtefactRow, OperationRow, PinRow, TaskRow, VersionRow } from './rows.js';
 import { dropArtefact } from './runs.js';
+import { dropTasks } from './tasks.js';
 import { allOf, remove } from './versions.js';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -57,6 +58,7 @@ async function sweepRuns(documents: Documents, now: number): Promise<void> {
 
 async function forgetRun(documents: Documents, run: string): Promise<void> {
   for (const key of await documents.keys(`artefact/${run}`)) await dropArtefact(documents, key);
+  await dropTasks(documents, run);
   for (const name of ['snapshot', 'permit']) await documents.delete(`${name}/${run}`);
   for (const { key, row } of await documents.list<OperationRow>('operation')) {
     if (row.run !== run) continue;
@@ -68,6 +70,11 @@ async function forgetRun(documents: Documents, run: string): Promise<void> {
 
 async function namedBlobs(documents: Documents): Promise<Set<string>> {
   const artefacts = await documents.list<ArtefactRow>('artefact');
+  const tasks = await documents.list<TaskRow>('task');
   const versions = await allOf(documents);
-  return new Set([...artefacts.map(({ row }) => row.blob), ...versions.map(({ content }) => content.blob)]);
+  return new Set([
+    ...artefacts.map(({ row }) => row.blob),
+    ...versions.map(({ content }) => content.blob),
+    ...tasks.flatMap(({ row }) => (row.outcomes === undefined ? [] : [row.outcomes.blob])),
+  ]);
 }

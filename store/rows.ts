@@ -92,7 +92,7 @@ export type RecordRow =
 /** What an operation's runner is told. */
 export interface ControlRow {
   interrupt?: { by: 'request' | 'revoked' | 'released'; reason: string };
-  kill?: { reason: string };
+  kill?: { reason: string; afterMs?: number };
 }
 
 /** An operation. */
@@ -134,3 +134,33 @@ export interface ArtefactRow extends Content {
   name: string;
   at: string;
 }
+
+/** A task that was called, or is about to be, at a stage of a run (T10.3). */
+export interface TaskRow {
+  id: string;
+  run: string;
+  stage: string;
+  /** As the run names it. */
+  task: string;
+  /** When it was first called, ISO 8601. */
+  at: string;
+  /** Last sign of life of who was called. */
+  heardAt?: string;
+  /** How long it may be silent, and how long it may take in all. */
+  timeoutMs: number;
+  maxRunMs: number;
+  /** Requests that were let out. */
+  sends: number;
+  /** `pending`: nobody has answered yet. */
+  status: 'pending' | 'running' | TaskEnd;
+  message?: string;
+  url?: string;
+  outcomes?: Content;
+  endedAt?: string;
+  /** Whether the task itself has said its result. */
+  isVerdict?: true;
+  override?: { by: string; at: string; comment: string };
+}
+
+/** How a task ends: the first two are what it says itself. */
+export type TaskEnd = 'passed' | 'failed' | 'error' | 'timeout' | 'unreachable' | 'cancelled';

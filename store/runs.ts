@@ -4,6 +4,7 @@ import type { Contents } from './contents.js';
 import type { Documents, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
 import type { ArtefactRow, Content, PinRow } from './rows.js';
+import { endTasks, refuseOpenTasks, type Gate } from './tasks.js';
 
 /** What is done with runs. Each may be asked again, and has the same answer. */
 export interface Runs {
@@ -16,8 +17,14 @@ export interface Runs {
   pin(run: string, workspace: string, pin: unknown): Promise<PinRow>;
   /** @throws StoreRefused `UnknownRun` */
   pinOf(run: string): Promise<PinRow>;
-  /** A document that is written once: `snapshot` or `permit`. @returns what counts */
-  putOnce(run: string, name: OnceName, value: unknown): Promise<unknown>;
+  /**
+   * A document that is written once: `snapshot` or `permit`.
+   *
+   * @param gates tasks that must have passed, or be overridden
+   * @returns what counts
+   * @throws StoreRefused `TasksNotPassed`
+   */
+  putOnce(run: string, name: OnceName, value: unknown, gates?: readonly Gate[]): Promise<unknown>;
   once(run: string, name: OnceName): Promise<unknown>;
   /** Keeps an artefact. @throws StoreRefused `OtherDigest` where another content has its name */
   putArtefact(run: string, name: string, content: Content): Promise<ArtefactRow>;
@@ -67,10 +74,11 @@ export function createRuns(options: {
       });
     },
     pinOf: (run) => within(run, (_, row) => Promise.resolve(row)),
-    putOnce: (run, name, value) =>
+    putOnce: (run, name, value, gates = []) =>
       within(run, async (documents) => {
         const before = await documents.get(`${name}/${run}`);
         if (before !== undefined) return before;
+        await refuseOpenTasks(documents, gates);
         await documents.put(`${name}/${run}`, value);
         return value;
       }),
@@ -100,6 +108,7 @@ export function createRuns(options: {
     finish: (run) =>
       within(run, async (documents, row) => {
         if (row.endedAt !== undefined) return row;
+        await endTasks(documents, run, now());
         const ended: PinRow = { ...row, endedAt: now().toISOString() };
         await documents.put(`pin/${run}`, ended);
         return ended;

@@ -1,7 +1,20 @@
 /** The slot of a workspace: who may change it (T3.2 to T3.4, T8.8, T9.2). */
 import type { Documents, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
-import type { Holding, RecoveryHolding, WorkspaceRow } from './rows.js';
+import { operationsOf } from './operation-rows.js';
+import type { Holding, OperationRow, PinRow, RecoveryHolding, WorkspaceRow } from './rows.js';
+
+/** Where a slot goes that a run gives back. */
+export type SlotEnd =
+  | { kind: 'free' }
+  | { kind: 'recovery'; reason: string }
+  /** It took the slot over from a recovery, which has it again. */
+  | { kind: 'back'; to: RecoveryHolding }
+  /** The run has it still. */
+  | { kind: 'kept'; message: string };
+
+/** Decides that by what is recorded of the run. */
+export type JudgeSlot = (operations: readonly OperationRow[], over: RecoveryHolding | undefined) => SlotEnd;
 
 /** What is done with slots. Each may be asked again, and has the same answer. */
 export interface Slots {
@@ -17,16 +30,22 @@ export interface Slots {
    * Gives the slot to a run: raises the turn by one.
    *
    * @param grant.turn that was read before: no other grant has come between
-   * @throws StoreRefused `OtherTurn`, `Locked`, `NotHolder` where another has it
+   * @throws StoreRefused `OtherTurn`, `Locked`, `Ended` for a run that is over, `NotHolder` where another has it
    */
   grant(workspace: string, grant: { run: string; turn: number; reconcile: boolean }): Promise<WorkspaceRow>;
-  /** The run gives it back; `recovery` keeps it for a run that reconciles. Of a run that has it no more: nothing. */
-  release(
-    workspace: string,
-    release: { run: string; turn: number; to: { kind: 'free' } | { kind: 'recovery'; reason: string } },
-  ): Promise<WorkspaceRow>;
-  /** A person frees it from whoever has it in this turn. */
-  free(workspace: string, turn: number): Promise<WorkspaceRow>;
+  /**
+   * The run gives it back. Of a run that has it no more: nothing.
+   *
+   * @param release.judge decides in the same transaction where it goes
+   * @throws StoreRefused `OtherTurn`, `Begun` where the run has to keep it
+   */
+  release(workspace: string, release: { run: string; turn: number; judge: JudgeSlot }): Promise<WorkspaceRow>;
+  /**
+   * A person frees it from whoever has it in this turn. A run's goes where `judge` says, and a recovery is over.
+   *
+   * @throws StoreRefused `OtherTurn`, `Begun` where the run has to keep it
+   */
+  free(workspace: string, free: { turn: number; judge: JudgeSlot }): Promise<WorkspaceRow>;
   /**
    * A person's engine takes it.
    *
@@ -52,11 +71,11 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
   /** Reads the row, and writes what comes of it. */
   const change = (
     workspace: string,
-    next: (row: WorkspaceRow, documents: Documents) => WorkspaceRow,
+    next: (row: WorkspaceRow, documents: Documents) => WorkspaceRow | Promise<WorkspaceRow>,
   ): Promise<WorkspaceRow> =>
     transact(workspace, async (documents) => {
       const row = await documents.workspaceRow();
-      const after = next(row, documents);
+      const after = await next(row, documents);
       if (after !== row) await documents.putWorkspace(after);
       return after;
     });
@@ -72,9 +91,12 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
         ...(locked !== undefined && { locked: { reason: locked.reason, since: before?.since ?? since() } }),
       })),
     grant: (workspace, { run, turn, reconcile }) =>
-      change(workspace, (row) => {
+      change(workspace, async (row, documents) => {
         const { held, locked } = row;
         if (held?.kind === 'run' && held.holder === run) return row;
+        // Nobody would give it back for it.
+        if ((await documents.get<PinRow>(`pin/${run}`))?.endedAt !== undefined)
+          throw new StoreRefused('Ended', `run ${run} is over`);
         if (row.turn !== turn) throw otherTurn(row, turn);
         if (locked !== undefined)
           throw new StoreRefused('Locked', `the workspace is locked: ${locked.reason}`);
@@ -82,17 +104,17 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
         const over = held?.kind === 'recovery' ? { over: held } : {};
         return { ...row, turn: turn + 1, held: { kind: 'run', holder: run, since: since(), ...over } };
       }),
-    release: (workspace, { run, turn, to }) =>
-      change(workspace, (row) => {
-        const { held, ...rest } = row;
+    release: (workspace, { run, turn, judge }) =>
+      change(workspace, (row, documents) => {
+        const { held } = row;
         if (held?.kind !== 'run' || held.holder !== run) return row;
         if (row.turn !== turn) throw otherTurn(row, turn);
-        if (to.kind === 'free') return rest;
-        return { ...rest, held: { kind: 'recovery', holder: run, since: since(), reason: to.reason } };
+        return givenBack(documents, row, judge, since());
       }),
-    free: (workspace, turn) =>
-      change(workspace, (row) => {
+    free: (workspace, { turn, judge }) =>
+      change(workspace, (row, documents) => {
         if (row.turn !== turn) throw otherTurn(row, turn);
+        if (row.held?.kind === 'run') return givenBack(documents, row, judge, since());
         const { held: _, ...rest } = row;
         return rest;
       }),
@@ -121,6 +143,28 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
       });
     },
   };
+}
+
+/** The row once a run does not have the slot any more. @throws StoreRefused `Begun` */
+async function givenBack(
+  documents: Documents,
+  { held, ...rest }: WorkspaceRow,
+  judge: JudgeSlot,
+  since: string,
+): Promise<WorkspaceRow> {
+  if (held?.kind !== 'run') return { ...rest, ...(held !== undefined && { held }) };
+  const run = held.holder;
+  const end = judge(await operationsOf(documents, run), held.over);
+  switch (end.kind) {
+    case 'free':
+      return rest;
+    case 'recovery':
+      return { ...rest, held: { kind: 'recovery', holder: run, since, reason: end.reason } };
+    case 'back':
+      return { ...rest, held: end.to };
+    case 'kept':
+      throw new StoreRefused('Begun', end.message);
+  }
 }
 
 const otherTurn = ({ turn }: WorkspaceRow, asked: number): StoreRefused =>

@@ -10,6 +10,7 @@ import { sweep } from './retention.js';
 import { createRuns, type Runs } from './runs.js';
 import { createSeals } from './seals.js';
 import { createSlots, type Slots } from './slots.js';
+import { createTasks, type Tasks } from './tasks.js';
 import { createVersions, type Versions } from './versions.js';
 
 /** A store. What it refuses it throws as `StoreRefused`; while it is away, everything throws `StoreUnavailable`. */
@@ -18,9 +19,10 @@ export interface StateStore {
   versions: Versions;
   runs: Runs;
   operations: Operations;
+  tasks: Tasks;
   contents: Contents;
-  /** Calls back after this process has changed an operation. @returns ends that */
-  onChange(operation: string, listener: () => void): () => void;
+  /** Calls back after this process has changed an operation, or the tasks of a run. @returns ends that */
+  onChange(id: string, listener: () => void): () => void;
   /** Whether it can be reached: throws StoreUnavailable where it cannot. */
   look(): Promise<void>;
   /** Removes what is kept no longer, and notes a key that the ring has got. */
@@ -69,10 +71,11 @@ export async function openStateStore(options: {
       ...{ backend, transact, streams, maxLogBytes, now },
       onChange: (id) => changes.emit(id),
     }),
+    tasks: createTasks({ backend, transact, contents, now, onChange: (run) => changes.emit(run) }),
     contents,
-    onChange(operation, listener) {
-      changes.on(operation, listener);
-      return () => changes.off(operation, listener);
+    onChange(id, listener) {
+      changes.on(id, listener);
+      return () => changes.off(id, listener);
     },
     async look() {
       await backend.workspaceOf(ITSELF);

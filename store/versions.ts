@@ -143,11 +143,40 @@ async function makeFinal(documents: Documents, id: string, digest: string): Prom
     return late;
   }
   refuse(found.row.facts, newest?.facts);
-  const final: VersionRow = { ...found.row, kind: 'final' };
-  await documents.delete(found.key);
-  await documents.put(keyOf(final), final);
-  await documents.putWorkspace({ ...row, final: final.n });
+  const final = await finalized(documents, row, found);
   await documents.put(`operation/${id}`, { ...operation, final });
+  return final;
+}
+
+/**
+ * Of an apply whose runner is dead and has left nothing to be brought: the newest content that was stored while it went on
+ * becomes the final one, as later plans must see what was created (T8.6).
+ *
+ * @returns the operation with it
+ */
+export async function makeNewestFinal(documents: Documents, operation: OperationRow): Promise<OperationRow> {
+  const row = await documents.workspaceRow();
+  if (operation.kind !== 'apply' || operation.final !== undefined || !holdsSlot(row, operation))
+    return operation;
+  const stored = await newestOf(documents, row);
+  const found = (await documents.list<VersionRow>(`aside/${operation.id}`))
+    .filter(({ row: { kind, facts } }) => kind === 'temp' && refusalOf(facts, stored?.facts) === undefined)
+    .sort((a, b) => a.row.facts.serial - b.row.facts.serial || a.row.n - b.row.n)
+    .at(-1);
+  if (found === undefined) return operation;
+  return { ...operation, final: await finalized(documents, row, found) };
+}
+
+/** Makes a version the newest final one. */
+async function finalized(
+  documents: Documents,
+  workspace: WorkspaceRow,
+  { key, row }: { key: string; row: VersionRow },
+): Promise<VersionRow> {
+  const final: VersionRow = { ...row, kind: 'final' };
+  await documents.delete(key);
+  await documents.put(keyOf(final), final);
+  await documents.putWorkspace({ ...workspace, final: final.n });
   await trim(documents);
   return final;
 }
@@ -216,16 +245,17 @@ async function trim(documents: Documents): Promise<void> {
   }
 }
 
-function refuse(facts: StateFacts, stored: StateFacts | undefined): void {
-  if (stored === undefined) return;
+/** Why a state may not come after the stored one. */
+function refusalOf(facts: StateFacts, stored: StateFacts | undefined): string | undefined {
+  if (stored === undefined) return undefined;
   if (facts.lineage !== stored.lineage)
-    throw new StoreRefused(
-      'StateRefused',
-      `the state has lineage ${facts.lineage}; the stored one has ${stored.lineage}`,
-    );
-  if (facts.serial < stored.serial)
-    throw new StoreRefused(
-      'StateRefused',
-      `the state has serial ${facts.serial}; the stored one has ${stored.serial} already`,
-    );
+    return `the state has lineage ${facts.lineage}; the stored one has ${stored.lineage}`;
+  return facts.serial < stored.serial
+    ? `the state has serial ${facts.serial}; the stored one has ${stored.serial} already`
+    : undefined;
+}
+
+function refuse(facts: StateFacts, stored: StateFacts | undefined): void {
+  const why = refusalOf(facts, stored);
+  if (why !== undefined) throw new StoreRefused('StateRefused', why);
 }

@@ -73,6 +73,18 @@ describe('the options of the worker', () => {
     );
   });
 
+  it('let engines run only where a server and a folder for them are given [T2.5]', () => {
+    expect(read({})).toMatchObject({ 'iac-local-execution': false, 'iac-pass-env': [] });
+    expect(problem({ DROVER_IAC_LOCAL_EXECUTION: 'true' })).toContain('need --iac-server-url');
+    expect(problem({ DROVER_IAC_SERVER_URL: 'https://s' })).toContain('given together');
+    const server = { DROVER_IAC_SERVER_URL: 'https://s', DROVER_IAC_SERVER_TOKEN: 't' };
+    const host = { ...server, DROVER_IAC_WORK_DIR: 'w' };
+    expect(problem({ ...host, DROVER_IAC_POOL: 'north' })).toContain('--iac-pool and --iac-cluster');
+    const agent = { ...host, DROVER_IAC_POOL: 'north', DROVER_IAC_CLUSTER: '1a2b3c4d' };
+    expect(read(agent)).toMatchObject({ 'iac-pool': 'north' });
+    expect(problem({ ...agent, DROVER_IAC_LOCAL_EXECUTION: 'true' })).toContain('exclude each other');
+  });
+
   it('bound what is done at once', () => {
     expect(problem({ DROVER_MAX_ACTIVITIES: '10001' })).toContain('from 1 to 10000');
     expect(read({ DROVER_MAX_ACTIVITIES: '' })).toMatchObject({ 'max-activities': 200 });

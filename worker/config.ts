@@ -3,7 +3,15 @@ import { readPlace } from '../activities/core/places.js';
 import { editDistance } from '../api/core/near.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, Program } from '../runtime/options/option.js';
-import { INSTALLATION, KEYS, portClashes, portsOf, probes } from '../runtime/options/shared.js';
+import {
+  IAC_SERVER,
+  INSTALLATION,
+  KEYS,
+  PLACEMENTS,
+  portClashes,
+  portsOf,
+  probes,
+} from '../runtime/options/shared.js';
 import { count, listOf, matching, onOff, path, text, valueType } from '../runtime/options/types.js';
 
 const MAX_SLOTS = 10_000;
@@ -90,8 +98,39 @@ const BUILDS = group('Builds', {
   }),
 });
 
+const IAC = group('Terraform runs', {
+  'iac-work-dir': optional(path, {
+    means: 'folder of this host for operations, and for its name; nobody else may read it',
+  }),
+  'iac-local-execution': setting(onOff, 'false', {
+    means: 'engines of workspaces with executionMode local run on this host, as the user of the worker',
+    see: 'terraform-hosts.md',
+  }),
+  'iac-pool': optional(label, {
+    means:
+      'be an agent of this pool: run engines of workspaces that name it, and nothing else; needs no Kubernetes',
+    see: 'terraform-hosts.md#agents',
+  }),
+  'iac-cluster': optional(matching('id', '8 hexadecimal digits', /^[0-9a-f]{8}$/), {
+    means: "of an agent: first eight characters of the uid of the cluster's namespace kube-system",
+  }),
+  'iac-max-operations': optional(count({ max: 1000 }), {
+    means: 'engines that this host runs at once',
+    otherwise: '2 for each processor, at least 4',
+  }),
+  'iac-pass-env': setting(listOf({ ...text, placeholder: 'name' }), '', {
+    means: "variables of the worker that engines get, such as a proxy's; * is all of them",
+  }),
+  'iac-cli-config': optional(path, {
+    means: 'configuration file that engines get, such as one that names a mirror of providers',
+  }),
+});
+
 const OPTIONS = {
   ...INSTALLATION,
+  ...IAC_SERVER,
+  ...IAC,
+  ...PLACEMENTS,
   ...EGRESS,
   ...CAPACITY,
   ...BUILDS,
@@ -107,6 +146,26 @@ export const WORKER: Program<typeof OPTIONS> = {
   name: 'worker',
   summary: 'Carries runs out. Temporal itself is configured by the standard TEMPORAL_* variables.',
   options: OPTIONS,
-  check: (values) => portClashes(portsOf(values)),
+  check: (values) => [...iacProblems(values), ...portClashes(portsOf(values))],
   editDistance,
 };
+
+function iacProblems(values: WorkerConfig): string[] {
+  const { 'iac-server-url': url, 'iac-server-token': token, 'iac-work-dir': workDir } = values;
+  const { 'iac-pool': pool, 'iac-cluster': cluster, 'iac-local-execution': isLocal } = values;
+  const runs = isLocal || pool !== undefined;
+  return [
+    ...((url === undefined) === (token === undefined)
+      ? []
+      : ['--iac-server-url and --iac-server-token are given together or not at all']),
+    ...(runs && (url === undefined || workDir === undefined)
+      ? ['--iac-local-execution and --iac-pool need --iac-server-url, --iac-server-token and --iac-work-dir']
+      : []),
+    ...(isLocal && pool !== undefined
+      ? ['--iac-local-execution and --iac-pool exclude each other: an agent serves its pool alone']
+      : []),
+    ...((pool === undefined) === (cluster === undefined)
+      ? []
+      : ['--iac-pool and --iac-cluster are given together or not at all']),
+  ];
+}

@@ -6,6 +6,7 @@ import { openProfiles } from '../runtime/profiles/open-profiles.js';
 import { runProgram } from '../runtime/run-program.js';
 import type { ProgramContext } from '../runtime/run-program.js';
 import { runWorkers } from '../runtime/run-worker.js';
+import { runAgent } from './agent.js';
 import { assemble } from './assemble.js';
 import type { Build } from './build.js';
 import { WORKER } from './config.js';
@@ -14,7 +15,12 @@ import { connect } from './connect.js';
 import { becomeCurrent } from './current-build.js';
 import { serveProbes } from './probes.js';
 
-async function run({ config, log, stopped, tracing }: ProgramContext<WorkerConfig>): Promise<void> {
+function run(context: ProgramContext<WorkerConfig>): Promise<void> {
+  const pool = context.config['iac-pool'];
+  return pool === undefined ? runWorker(context) : runAgent(context, pool);
+}
+
+async function runWorker({ config, log, stopped, tracing }: ProgramContext<WorkerConfig>): Promise<void> {
   const probes = await serveProbes(config, { log, tracing });
   const ending = new AbortController();
   const connected = await connect(config, {
@@ -34,7 +40,7 @@ async function run({ config, log, stopped, tracing }: ProgramContext<WorkerConfi
     log,
   });
   const ports = [...probes.ports, ...profiles.ports];
-  const { build, workers } = await assemble(config, { connected, ports, log, tracing });
+  const { build, workers, end } = await assemble(config, { connected, ports, log, tracing });
 
   const shutDown = (why: string): void => {
     probes.notReady([why]);
@@ -59,6 +65,7 @@ async function run({ config, log, stopped, tracing }: ProgramContext<WorkerConfi
     if (lost !== undefined) throw lost;
   } finally {
     ending.abort();
+    end();
     await Promise.all([probes.close(), profiles.close()]);
     // A worker that has not ended still holds the connection.
     await connected.connection.close().catch((error: unknown) => {

@@ -20,6 +20,7 @@ jobs:
           - fuzz -- --cases 100000
           - faults -- --faults 330 --seed ${{ github.run_number }}
           - faults -- --faults 120 --replicas 2 --seed ${{ github.run_number }}
+          - faults -- terraform --seed ${{ github.run_number }}
           - mutation-check
           - test:big -- --exclude 'test/big/{manual,screenshots,site,upgrade}/**'
           # Every command of the manual, and its site in a browser: Chrome is there.

@@ -24,6 +24,12 @@ export interface EgressPolicy {
    */
   connector(options: ConnectorOptions): buildConnector.connector;
   /**
+   * The addresses of a host, each of them checked: for a program that connects by itself, and is to connect to no other.
+   *
+   * @throws EgressRefused, and the errors of the network
+   */
+  addresses(host: string, port: number): Promise<{ address: string; family: number }[]>;
+  /**
    * A plain connection, for what is not HTTP.
    *
    * @throws EgressRefused, and the errors of the network
@@ -82,6 +88,7 @@ export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve
       return rules.refuseHost(host, portOf(url));
     },
     refuseHost: (host, port) => rules.refuseHost(normalHost(host), port),
+    addresses: (host, port) => permitted(normalHost(host), port),
     connector: (how) => connectorOf(permitted, how),
     connect: (target) => openSocket(permitted, target),
   };

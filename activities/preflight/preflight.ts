@@ -27,6 +27,7 @@ import type { Finding } from '../core/finding.js';
 import type { EgressPolicy } from '../core/egress.js';
 import type { Attempt, Handler } from '../core/handler.js';
 import { fromKubeError } from '../core/kube-errors.js';
+import { lookAtWorkspace } from './look-at-workspace.js';
 import { createForesight, tryWrites, warnUnchecked } from './preflight-writes.js';
 import type { Foresight } from './preflight-writes.js';
 import { createTargets } from '../core/target.js';
@@ -220,6 +221,10 @@ async function tryHandler(
 ): Promise<void> {
   const { findings, type } = result;
   const way = findDescriptor(type)?.preflight ?? 'nothing';
+  if (type === 'Terraform') {
+    findings.push(await lookAtWorkspace(attempt));
+    return;
+  }
   if (way === 'nothing' || isStepType(type)) {
     findings.push(untried(`${type} changes nothing in a cluster`));
     return;

@@ -14,12 +14,25 @@ export interface PrinterColumn {
 export interface AdmissionStamps {
   /** Annotations that only admission and the bridge may write. */
   guarded: readonly string[];
-  /** Annotation by which a person cancels; whoever sets it is recorded. */
-  cancel: string;
+  /** Annotation by which a person cancels; whoever sets it is recorded. Absent: that is a request. */
+  cancel?: string;
+  /**
+   * Annotations by which people ask for something; admission takes them off and records them, also on an object that is being
+   * deleted.
+   */
+  requests?: readonly string[];
 }
 
 /** Roles of `deploy/rbac`: the programs, and what people are given. */
-export type AccessRole = 'bridge' | 'worker' | 'view' | 'edit' | 'operator' | 'driller';
+export type AccessRole =
+  | 'bridge'
+  | 'worker'
+  | 'view'
+  | 'edit'
+  | 'operator'
+  | 'driller'
+  | 'planner'
+  | 'approver';
 
 /** What a role may do with objects of a kind. */
 export interface Access {
@@ -27,7 +40,7 @@ export interface Access {
   /** Verbs of the API, or of Drover (see docs/authority.md). */
   verbs: readonly string[];
   /** Absent: the object itself. */
-  part?: 'status' | 'finalizers';
+  part?: 'status' | 'finalizers' | 'log' | 'state';
   /** Stands above the rule. */
   why?: string;
 }

@@ -27,6 +27,8 @@ import { canonicalJson } from './json.js';
  * - `entity`: which workflow looks after an object, in which epoch
  * - `desired`: what an object is to be, as its workflow is told
  * - `retire`: that an object is being deleted, as its workflow is told
+ * - `request`: what somebody asked for at an object, as admission has recorded it
+ * - `resolve`: a person's word to what a workflow waits for, as the bridge hands it over
  */
 export const SEAL_PURPOSES = [
   'run',
@@ -45,6 +47,8 @@ export const SEAL_PURPOSES = [
   'entity',
   'desired',
   'retire',
+  'request',
+  'resolve',
 ] as const;
 /** One of {@link SEAL_PURPOSES}. */
 export type SealPurpose = (typeof SEAL_PURPOSES)[number];

@@ -18,6 +18,7 @@ export type { LocalizationAction } from './actions/localization.js';
 export type { NotifyAction } from './actions/notify.js';
 export type { RetryPolicy } from './schema/actions/retry-policy.js';
 export type { SubscriptionAction } from './actions/subscription.js';
+export type { TerraformAction } from './actions/terraform.js';
 export type { ActionTarget } from './schema/actions/target.js';
 export type { WaitAction } from './actions/wait.js';
 export type { DRWorkflow, DRWorkflowSpec, DRWorkflowStatus } from './schema/workflow.js';

@@ -2,6 +2,7 @@
 import { MAX_DIAGNOSTICS } from './bounds.js';
 import type { Diagnostic, InDoubt, ResourceMove } from './operation-result.js';
 import type { StateInstance } from './state.js';
+import { shortAddress } from './plan-facts.js';
 import { readStreamLine } from './stream.js';
 
 /** What a state knows, by the keys of resources. */
@@ -86,4 +87,32 @@ function doubts(
     const { address, action, id } = each.move;
     return why === undefined ? [] : [{ address, action, ...(id !== undefined && { id }), why }];
   });
+}
+
+/**
+ * What may have been done by an apply of which only its moves are known, as its runner last told them, and the last state that
+ * was stored. An address that is not found in the state as the engine writes it is in doubt.
+ */
+export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInstances): InDoubt[] {
+  const there = new Set([...after.current].map(addressOf));
+  const created = new Set(moves.flatMap(({ action, address }) => (action === 'create' ? [address] : [])));
+  const doubtOf = ({ address, action, status }: ResourceMove): InDoubt['why'] | undefined => {
+    if (status === 'applying') return 'noEnd';
+    if (action === 'update' || (status === 'failed' && action === 'delete')) return undefined;
+    // One that has failed may be there all the same: the state that would say so was lost.
+    if (action === 'create') return there.has(address) ? undefined : 'notInState';
+    return there.has(address) && !created.has(address) ? 'stillInState' : undefined;
+  };
+  return moves.flatMap((move) => {
+    const why = doubtOf(move);
+    const { address, action, id } = move;
+    return why === undefined ? [] : [{ address, action, ...(id !== undefined && { id }), why }];
+  });
+}
+
+/** The address of what a state knows by a key. */
+function addressOf(key: string): string {
+  const [module, type, name, index] = JSON.parse(key) as [string, string, string, string | number | null];
+  const of = index === null ? '' : `[${JSON.stringify(index)}]`;
+  return shortAddress(`${module === '' ? '' : `${module}.`}${type}.${name}${of}`);
 }

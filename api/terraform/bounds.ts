@@ -8,6 +8,8 @@ export const MAX_ARCHIVE_ENTRIES = 10_000;
 export const MAX_STATE_BYTES = 256 * 1024 ** 2;
 /** Of a plan file, and of the JSON of a plan. */
 export const MAX_PLAN_BYTES = 256 * 1024 ** 2;
+/** Of the outputs of another workspace that a run sees. */
+export const MAX_OUTPUTS_BYTES = 4 * 1024 ** 2;
 /** Of a provider lock file. */
 export const MAX_LOCK_FILE_BYTES = 1024 ** 2;
 /** Of the variables of a run with their values. */
@@ -24,3 +26,5 @@ export const MAX_RESOURCE_ROWS = 200;
 export const MAX_DIAGNOSTICS = 20;
 /** Of a result. */
 export const MAX_RESULT_BYTES = 1024 ** 2;
+/** Times that a plan is made whose runner was lost: once, and twice more (T7.4). */
+export const MAX_PLANS = 3;

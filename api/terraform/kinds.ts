@@ -1,10 +1,8 @@
-/**
- * The kinds of Terraform runs (T1.1). Not in the list of `api/kinds.ts` yet: nothing looks after their objects, and a
- * definition without that would take runs that never begin.
- */
+/** The kinds of Terraform runs (T1.1). */
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
+import { IAC_ANNOTATIONS, RUN_REQUEST_VERBS, WORKSPACE_REQUEST_VERBS } from './annotations.js';
 import { WORKSPACE_VERBS } from './authority.js';
-import { TERRAFORM_KIND_NAMES } from './kind-names.js';
+import { TERRAFORM_GROUP, TERRAFORM_KIND_NAMES } from './kind-names.js';
 import { notificationTargetSpecSchema } from './schema/notification-target.js';
 import { runSpecSchema, runStatusSchema } from './schema/run.js';
 import { readyStatusSchema, runTaskSpecSchema } from './schema/run-task.js';
@@ -31,10 +29,16 @@ const MESSAGE: PrinterColumn = {
 
 const READ = ['get', 'list', 'watch'] as const;
 const ACCESS: readonly Access[] = [
-  ...(['bridge', 'view', 'operator'] as const).map((role) => ({ role, verbs: READ })),
+  ...(['bridge', 'view', 'operator', 'planner', 'approver'] as const).map((role) => ({ role, verbs: READ })),
   { role: 'edit', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] },
   { role: 'bridge', part: 'status', verbs: ['patch'] },
 ];
+/** What the bridge writes beside status on what it looks after or runs. */
+const HELD: readonly Access[] = [
+  { role: 'bridge', verbs: ['patch'], why: 'The finalizer.' },
+  { role: 'bridge', part: 'finalizers', verbs: ['update'] },
+];
+const requestsOf = (verbs: readonly string[]): string[] => verbs.map((verb) => `${TERRAFORM_GROUP}/${verb}`);
 
 /** The kinds of Terraform runs. */
 export const TERRAFORM_KINDS = [
@@ -54,7 +58,23 @@ export const TERRAFORM_KINDS = [
       MESSAGE,
     ],
     reviewed: true,
-    access: [...ACCESS, { role: 'operator', verbs: WORKSPACE_VERBS }],
+    stamps: {
+      guarded: [IAC_ANNOTATIONS.requests],
+      requests: requestsOf(WORKSPACE_REQUEST_VERBS),
+    },
+    access: [
+      ...ACCESS,
+      ...HELD,
+      ...(['edit', 'operator'] as const).map((role) => ({ role, verbs: WORKSPACE_VERBS })),
+      { role: 'planner', verbs: ['plan', 'cancel'] },
+      { role: 'approver', verbs: ['approve', 'override'] },
+      {
+        role: 'edit',
+        part: 'state',
+        verbs: ['get', 'update'],
+        why: 'States have secrets, as the Secrets of the namespace do.',
+      },
+    ],
     selectable: ['.status.state'],
   },
   {
@@ -74,9 +94,35 @@ export const TERRAFORM_KINDS = [
       { ...column('Message', '.status.message', 'What happened'), priority: 1 },
     ],
     reviewed: true,
+    stamps: {
+      guarded: [
+        IAC_ANNOTATIONS.requests,
+        IAC_ANNOTATIONS.requestedBy,
+        IAC_ANNOTATIONS.requester,
+        IAC_ANNOTATIONS.admission,
+        IAC_ANNOTATIONS.origin,
+      ],
+      requests: requestsOf(RUN_REQUEST_VERBS),
+    },
     access: [
       ...ACCESS,
-      { role: 'operator', verbs: ['create', 'patch'], why: 'patch: the annotations that answer a run.' },
+      ...HELD,
+      {
+        role: 'bridge',
+        verbs: ['create', 'delete'],
+        why: 'Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.',
+      },
+      ...(['operator', 'planner'] as const).map((role) => ({
+        role,
+        verbs: ['create', 'patch'],
+        why: 'patch: the annotations by which people ask for something at a run.',
+      })),
+      { role: 'approver', verbs: ['patch'], why: 'patch: the annotations that answer a run.' },
+      ...(['edit', 'operator', 'planner', 'approver'] as const).map((role) => ({
+        role,
+        part: 'log' as const,
+        verbs: ['get'],
+      })),
     ],
     selectable: ['.spec.workspaceRef.name', '.status.phase'],
   },
@@ -87,7 +133,7 @@ export const TERRAFORM_KINDS = [
     status: readyStatusSchema,
     columns: [column('Endpoint', '.spec.endpointUrl', 'Where it is called'), ...READY, AGE, MESSAGE],
     reviewed: true,
-    access: ACCESS,
+    access: [...ACCESS, { role: 'worker', verbs: ['get'], why: 'What a ping calls, and with which key.' }],
     selectable: [],
   },
   {
@@ -103,6 +149,7 @@ export const TERRAFORM_KINDS = [
       MESSAGE,
     ],
     reviewed: true,
+    stamps: { guarded: [IAC_ANNOTATIONS.requestedBy, IAC_ANNOTATIONS.requester] },
     access: ACCESS,
     selectable: ['.spec.target.name'],
   },

@@ -17,6 +17,9 @@ export function operationId(
   return operation.kind === 'plan' ? `${run}-plan-${operation.n}` : `${run}-apply`;
 }
 
+/** Name of the Job that carries an operation out (T7.2); its pods are called so and five letters more. */
+export const jobName = (operation: OperationId): string => `drover-${operation}`;
+
 const OPERATION_ID = /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})-(?:plan-([1-9]\d{0,5})|apply)$/;
 
 /** What an id says; undefined for a text that is none. */
@@ -70,7 +73,7 @@ export interface Variable {
 
 /** Which process runs an operation: no other process ever has the same (T7.5). */
 export interface RunnerIdentity {
-  /** Kept in the work folder of the host; in a Job the pod's uid. */
+  /** Kept in the work folder of the host; of a Job its name. */
   hostId: string;
   /** Of the kernel; changes at every boot. */
   bootId: string;

@@ -124,6 +124,8 @@ export interface OperationView {
   /** How far each action came that was begun: one of each address and action, the first 200. */
   moves: ResourceMove[];
   control: Control;
+  /** Its run is over: nobody needs its folder any more. */
+  isRunOver?: true;
 }
 
 /** The fence (T8.2): asked with a nonce that is on disk already, directly before the engine's main step. */
@@ -177,7 +179,7 @@ export interface Control {
   /** One SIGINT for the engine; before `begin`: nothing is begun. */
   interrupt?: InterruptOrder;
   /** SIGKILL for the engine. Only together with `interrupt`. */
-  kill?: { reason: string };
+  kill?: KillOrder;
 }
 
 /** Why a runner is to interrupt its engine. `released`: its run has gone on without it. */
@@ -186,8 +188,15 @@ export interface InterruptOrder {
   reason: string;
 }
 
+/** What an engine is killed for. */
+export interface KillOrder {
+  reason: string;
+  /** So long after its interrupt, in milliseconds; absent: as long as the runner waits by itself. */
+  afterMs?: number;
+}
+
 /** By the bridge: an interrupt or kill that a person asked for, or a cancelled plan's. */
-export type ControlRequest = { kind: 'interrupt'; order: InterruptOrder } | { kind: 'kill'; reason: string };
+export type ControlRequest = { kind: 'interrupt'; order: InterruptOrder } | ({ kind: 'kill' } & KillOrder);
 
 /** A content that is already stored becomes the final one (T8.6); 404 `NotStored` asks for `PUT state` first. */
 export interface FinalStateRequest {
@@ -236,6 +245,8 @@ export const OPERATION_ERRORS = {
   Forbidden: 403,
   /** An apply without its permit. */
   NoPermit: 403,
+  /** A mandatory task has not passed, and nobody has overridden it. */
+  TasksNotPassed: 403,
   /** No run of this id is pinned. */
   UnknownOperation: 404,
   NotStored: 404,
@@ -259,7 +270,14 @@ export const OPERATION_ERRORS = {
   OtherDigest: 409,
   /** The state has another lineage, or a lower serial, than what is stored. */
   StateRefused: 409,
+  /** The task has said another result before. */
+  OtherResult: 409,
+  /** What the task was asked about has gone on without it. */
+  StageOver: 410,
   TooLarge: 413,
+  UnsupportedMediaType: 415,
+  /** What a task says is no result. */
+  InvalidCallback: 422,
   /** The bytes do not have the digest that was said. */
   DigestMismatch: 422,
   /** The bytes are no whole state. */

@@ -31,9 +31,26 @@ export interface PlanFacts {
   driftedCount: number;
 }
 
-/** Longest address that is passed on, in characters: a `for_each` key may be as long as it likes. */
-const MAX_ADDRESS = 1000;
+/**
+ * Characters of an address that are passed on: its beginning, and its end, which tells one of a `for_each` from another. An
+ * apply tells of 200 hundreds of times, and the history of a workflow has an end.
+ */
+const HEAD = 160;
+const TAIL = 95;
 
-/** An address, cut where it is too long; the same in the rows of a plan and in what moves. */
+/** An address, cut in its middle where it is too long; the same in the rows of a plan and in what moves. */
 export const shortAddress = (address: string): string =>
-  address.length > MAX_ADDRESS ? `${address.slice(0, MAX_ADDRESS)}…` : address;
+  address.length > HEAD + TAIL + 1 ? `${address.slice(0, HEAD)}…${address.slice(-TAIL)}` : address;
+
+/** What a plan creates of that which is in doubt. What is beyond the rows of a large plan may be among it. */
+export function doubtedCreations(facts: PlanFacts, inDoubt: readonly string[]): string[] {
+  const { resources, resourceCount } = facts;
+  const creates = new Set(
+    resources.flatMap(({ address, action }) =>
+      action === 'create' || action === 'replace' ? [address] : [],
+    ),
+  );
+  const planned = new Set(resources.map(({ address }) => address));
+  const isWhole = resourceCount <= resources.length;
+  return inDoubt.filter((address) => creates.has(address) || (!isWhole && !planned.has(address)));
+}

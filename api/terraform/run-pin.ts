@@ -7,6 +7,7 @@
  * | `GET pin`             | bridge, worker | -> {@link RunPin}                                                            |
  * | `PUT artefact/<name>` | worker         | bytes of `archive` or `variables` -> digest and size                         |
  * | `GET artefact/<name>` | bridge, worker | -> bytes                                                                     |
+ * | `GET remote/<name>`   | worker         | -> JSON of the outputs of another workspace that the pin lets it see         |
  * | `POST snapshot`       | worker         | {@link SnapshotRequest} -> {@link RunSnapshot}, the first                    |
  * | `GET snapshot`        | bridge, worker | -> {@link RunSnapshot}; 404 `NotStored`                                      |
  * | `GET plan`            | bridge, worker | -> {@link StoredPlan}; 404 `NotStored`                                       |
@@ -18,11 +19,13 @@
  * | `POST finish`         | bridge         | {} -> {}: it is over, and what is kept of it goes in seven days              |
  *
  * And about one workspace, under `/state/v1/<uid of the workspace>/`: `PUT workspace` ({@link WorkspaceFacts}) and
- * `POST free` (`{turn}`) by the bridge, `GET slot` by bridge and worker. Refusals are those of `operation.ts`.
+ * `POST free` (`{turn}`; a run's slot goes where its release would let it, a recovery is
+ * over) by the bridge, `GET slot` by bridge and worker. Refusals are those of `operation.ts`.
  */
 import type { EngineName } from './engine.js';
 import type { PlanFacts } from './plan-facts.js';
 import type { Digest } from './operation-terms.js';
+import type { PinnedSpecs } from './pinned-specs.js';
 
 /** Where runs are served; followed by their uid, then `/` and the request. */
 export const RUNS_PATH = '/runs/v1';
@@ -51,14 +54,65 @@ export interface RunPin {
   agentPool?: string;
   planTimeoutMs: number;
   applyTimeoutMs: number;
-  /** The rest, for those who wrote it: specs of workspace, run, tasks, targets, triggers; the requester. */
-  specs?: unknown;
+  /** Who asked for the run, when, and what for. */
+  about?: { requester: string; createdAt: string; description?: string };
+  /** Services that are asked about the run, those that are switched off too (T10.1). */
+  tasks?: PinnedRunTask[];
+  /** Who is told of the run, those that are switched off too (T11.2). */
+  notifications?: PinnedTarget[];
+  /** Absent only of runs that nothing is fetched for. */
+  specs?: PinnedSpecs;
+}
+
+/** A key of a Secret in the namespace of the object that names it. */
+export interface PinnedKey {
+  name: string;
+  key: string;
+}
+
+/** A RunTask as a run calls it: what counts for its workspace, with all defaults filled in. */
+export interface PinnedRunTask {
+  /** Of the RunTask. */
+  name: string;
+  namespace: string;
+  endpointUrl: string;
+  stages: ('pre_plan' | 'post_plan' | 'pre_apply' | 'post_apply')[];
+  enforcementLevel: 'advisory' | 'mandatory';
+  enabled: boolean;
+  overridable: boolean;
+  timeoutSeconds: number;
+  maxRunSeconds: number;
+  /** Signs the requests; without it they are not signed. Read as {@link PinnedRunTask.serviceAccountName}. */
+  hmacKeySecretRef?: PinnedKey;
+  serviceAccountName?: string;
+}
+
+/** A NotificationTarget as a run tells it, with all defaults filled in. */
+export interface PinnedTarget {
+  /** Of the NotificationTarget. */
+  name: string;
+  namespace: string;
+  notificationType: 'webhook' | 'lark_robot';
+  /** One of the two says where. */
+  endpointUrl?: string;
+  endpointUrlFrom?: PinnedKey;
+  secretRef?: PinnedKey;
+  /** Reads URL and key. */
+  serviceAccountName?: string;
+  customHeaders?: Record<string, string>;
+  events: string[];
+  enabled: boolean;
+  retryCount: number;
+  retryIntervalSeconds: number;
+  timeoutSeconds: number;
 }
 
 /** The worker has stored what it fetched. */
 export interface SnapshotRequest {
   archive: Digest;
   variables: Digest;
+  /** That the archive was made from, where it comes from git. */
+  commit?: string;
 }
 
 /** What a run works from: the server adds the state that there is, and the lock file of the last apply. */
@@ -69,6 +123,7 @@ export interface RunSnapshot {
   /** No state: `''` and 0. */
   lineage: string;
   serial: number;
+  commit?: string;
   at: string;
 }
 
@@ -91,10 +146,12 @@ export interface GrantRequest {
   turn: number;
 }
 
-/** Gives the slot back. */
+/**
+ * Gives the slot back. What becomes of it the server decides by what is recorded: 409 `Begun` while an apply of the run may
+ * be under way; held for a recovery where nobody knows what it did, or a run that was to find out did not; else free.
+ */
 export interface ReleaseRequest {
   turn: number;
-  to: { kind: 'free' } | { kind: 'recovery'; reason: string };
 }
 
 /** The slot of a workspace. */

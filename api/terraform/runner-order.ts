@@ -25,6 +25,18 @@ export const FOLDER_FILES = {
   log: 'runner.log',
 } as const;
 
+/** Variables that tell the runner in a Job's pod what an order tells others. None is secret. */
+export const POD_VARIABLES = {
+  operation: 'DROVER_OPERATION',
+  url: 'DROVER_SERVER_URL',
+  /** Of the token that Kubernetes renews. */
+  tokenFile: 'DROVER_SERVER_TOKEN_FILE',
+  /** Certificates to trust, in PEM. */
+  certificates: 'DROVER_SERVER_CERTIFICATES',
+  /** JSON of {@link RunnerTimes}, those that are not the usual ones. */
+  times: 'DROVER_RUNNER_TIMES',
+} as const;
+
 /** Everything that a runner is told. Secret: it has the operation's token. */
 export interface RunnerOrder {
   operation: Operation;

@@ -11,6 +11,7 @@ import { long } from './long.js';
 import { readmission } from './readmission.js';
 import { resume } from './resume.js';
 import { scale } from './scale.js';
+import { terraform } from './terraform.js';
 import { throughput } from './throughput.js';
 import { waits } from './waits.js';
 import { wide } from './wide.js';
@@ -33,5 +34,6 @@ export const SCENARIOS: readonly Scenario[] = [
   writes,
   commands,
   burst,
+  terraform,
   idle,
 ];

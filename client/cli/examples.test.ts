@@ -56,10 +56,12 @@ const shellBlocks = (page: string): string =>
     .map(([, text]) => text)
     .join('\n');
 
-const commandPaths = build().program.commands.flatMap((command) => [
-  [command.name()],
-  ...command.commands.map((below) => [command.name(), below.name()]),
-]);
+const pathsBelow = (command: CommandLine['program'], path: readonly string[] = []): string[][] =>
+  command.commands.flatMap((below) => {
+    const here = [...path, below.name()];
+    return [here, ...pathsBelow(below, here)];
+  });
+const commandPaths = pathsBelow(build().program);
 const examples: [string, string][] = [];
 for (const path of [[], ...commandPaths]) {
   const [, shown = ''] = (await helpOf(path)).split('Examples:');

@@ -9,6 +9,7 @@ import { addDescribe } from './plan/commands/describe.js';
 import { addDoctor } from './core/commands/doctor.js';
 import { addDown } from './core/commands/down.js';
 import { addEngines } from './terraform/commands/engines.js';
+import { addTf } from './terraform/tf-commands.js';
 import { addGet } from './plan/commands/get.js';
 import { addImport } from './plan/commands/import.js';
 import { addKubectl } from './core/commands/kubectl.js';
@@ -92,7 +93,7 @@ export function buildProgram(parts: ProgramParts): Command {
   program.commandsGroup('The cluster:');
   for (const add of [addUpgrade, addBackup, addRestore, addUninstall]) add(program, perform);
   program.commandsGroup('Terraform:');
-  addEngines(program, perform);
+  for (const add of [addTf, addEngines]) add(program, perform);
   program.commandsGroup('Files:');
   for (const add of [addValidate, addPreflight, addImport]) add(program, perform);
   for (const command of program.commands) command.copyInheritedSettings(program);

@@ -1,4 +1,5 @@
 /** A handle on workflows of all kinds: what a controller asks of Temporal, whatever its workflows do. */
+import { WorkflowNotFoundError, WorkflowUpdateFailedError, WorkflowUpdateStage } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { callsOf, orNone, startOnce, unlessGone } from './calls.js';
 import { readInput } from './run-input.js';
@@ -24,6 +25,13 @@ export interface WorkflowDescription {
   closeTime?: Date;
 }
 
+/** What became of an Update. */
+export type UpdateResult =
+  | { kind: 'accepted' }
+  /** It knows no such Update, or its code has refused it. */
+  | { kind: 'failed'; message: string }
+  | { kind: 'notRunning' };
+
 /**
  * Starts, watches and signals workflows. Methods throw the client library's errors for a Temporal that is unreachable.
  *
@@ -47,6 +55,11 @@ export interface Workflows {
    */
   describe(workflowId: string, runId?: string): Promise<WorkflowDescription | undefined>;
   signal(workflowId: string, name: string, argument?: unknown): Promise<SignalResult>;
+  /**
+   * Asks a workflow for something by an Update, until it has taken it up: from then on it is in its history. The same id is the
+   * same Update, however often it is sent. Rejects when no worker takes it in time.
+   */
+  update(workflowId: string, update: { id: string; name: string; argument: unknown }): Promise<UpdateResult>;
   /** What a run was given; anybody may have started it. Undefined where Temporal does not know it. */
   input(workflowId: string, runId: string): Promise<unknown>;
   /** Result of a workflow that has completed. */
@@ -81,6 +94,19 @@ export function createWorkflows(client: Client): Workflows {
       }),
     signal: (workflowId, name, argument) =>
       unlessGone(() => call(() => client.workflow.getHandle(workflowId).signal(name, argument))),
+    async update(workflowId, { id, name, argument }) {
+      try {
+        const handle = client.workflow.getHandle(workflowId);
+        const { ACCEPTED: waitForStage } = WorkflowUpdateStage;
+        const options = { args: [argument] as [unknown], updateId: id, waitForStage };
+        await call(() => handle.startUpdate<unknown, [unknown]>(name, options));
+        return { kind: 'accepted' };
+      } catch (error) {
+        if (error instanceof WorkflowNotFoundError) return { kind: 'notRunning' };
+        if (!(error instanceof WorkflowUpdateFailedError)) throw error;
+        return { kind: 'failed', message: error.cause?.message ?? error.message };
+      }
+    },
     input: (workflowId, runId) => readInput(client, { workflowId, runId }),
     result: (workflowId) => call(() => client.workflow.getHandle(workflowId).result()),
   };

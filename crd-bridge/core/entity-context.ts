@@ -31,6 +31,8 @@ export interface EntityMemory {
   signalled?: number;
   /** Whether the retirement was signalled. */
   retireSent?: true;
+  /** Deliveries that were accepted already. The workflow heeds each once, so sending one again is harmless. */
+  delivered: Set<string>;
   /** Workflow ids after that of the recorded epoch that strangers have taken. */
   passedOver?: number;
   /** Epochs in a row that ended soon after their start. */

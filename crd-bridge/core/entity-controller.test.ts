@@ -71,6 +71,7 @@ function setup() {
       world.calls.push(`signal ${name}`);
       return Promise.resolve('accepted');
     },
+    update: () => Promise.resolve({ kind: 'notRunning' }),
     input: (workflowId) => Promise.resolve(world.given[workflowId]),
     result: () => Promise.resolve(world.result),
   };

@@ -52,7 +52,7 @@ export function createEntityController<T extends Cacheable>(
     now,
     memoryOf(object) {
       const uid = object.metadata.uid ?? '';
-      const known = memories.get(uid) ?? { lookAt: 0, quickEnds: 0 };
+      const known = memories.get(uid) ?? { lookAt: 0, quickEnds: 0, delivered: new Set<string>() };
       memories.set(uid, known);
       return known;
     },

@@ -26,6 +26,7 @@ export async function followEntity<T extends Cacheable>(
   const memory = memoryOf(object);
   if (isElsewhere(recorded, temporal)) return mismatch(context, object, recorded);
   await tell(context, epochs, object, view);
+  await deliver(context, object, view);
   const wait = memory.lookAt - now();
   if (wait > 0) return view.deleting ? Math.min(wait, POLL_WHILE_DELETING_MS) : wait;
   const found = await workflows.describe(recorded.workflowId);
@@ -70,6 +71,22 @@ async function tell<T extends Cacheable>(
   memory.signalled = generation;
   if (sent === 'notRunning') memory.lookAt = 0;
   log.info({ object: keyOf(object), workflowId, generation, sent }, 'new spec sent');
+}
+
+/** Says what people have asked for; also while the object is being deleted. */
+async function deliver<T extends Cacheable>(
+  { log, memoryOf }: EntityContext<T>,
+  object: T,
+  { recorded, deliveries = [] }: EntityView & { recorded: RecordedEpoch },
+): Promise<void> {
+  const { delivered } = memoryOf(object);
+  for (const { id, about, send } of deliveries) {
+    if (delivered.has(id)) continue;
+    const sent = await send(recorded.workflowId);
+    // One that is gone is followed by the next epoch, which is told.
+    if (sent === 'accepted') delivered.add(id);
+    log.info({ object: keyOf(object), ...about, sent }, 'message delivered to the workflow');
+  }
 }
 
 /** The epoch was ended from outside, or is lost: another one takes over, later each time that one ends at once. */

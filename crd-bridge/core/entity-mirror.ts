@@ -1,5 +1,4 @@
 import { ApplicationFailure } from '@temporalio/common';
-import { LRUCache } from 'lru-cache';
 import { isObject } from '../../api/core/json.js';
 import type { Sealer } from '../../api/core/seal.js';
 import type { Workflows } from '../../client/runs/workflows.js';
@@ -11,6 +10,7 @@ import { createBatches } from './batches.js';
 import type { EntityKind } from './entity.js';
 import type { MirrorRow } from './mirror-endpoint.js';
 import type { Services } from './services.js';
+import { createFirstRuns } from './first-runs.js';
 
 /** What a kind says about laying updates into its status. */
 export interface EntityProjection<T extends Cacheable> {
@@ -48,9 +48,6 @@ export interface EntityMirrorOptions<T extends Cacheable> extends Pick<
 class NotRecordedError extends Error {
   override readonly name = 'NotRecordedError';
 }
-
-/** First runs of so many callers are kept: one never changes. */
-const KEPT_CALLERS = 10_000;
 
 /**
  * How the workflows of a kind of entities get into status. The one who speaks must carry the bridge's seal, be the
@@ -152,15 +149,7 @@ function createEntityVouching<T extends Cacheable>(
   options: Pick<EntityMirrorOptions<T>, 'cache' | 'caller' | 'kind' | 'kube' | 'verify' | 'workflows'>,
 ): (said: MirrorEnvelope) => Promise<void> {
   const { cache, kind, workflows } = options;
-  const firstRuns = new LRUCache<string, string>({ max: KEPT_CALLERS });
-
-  async function firstRunOf(asking: { workflowId: string; runId: string }): Promise<string | undefined> {
-    const known = firstRuns.get(asking.runId);
-    if (known !== undefined) return known;
-    const found = (await workflows.describe(asking.workflowId, asking.runId))?.firstRunId;
-    if (found !== undefined) firstRuns.set(asking.runId, found);
-    return found;
-  }
+  const firstRunOf = createFirstRuns(workflows);
 
   async function objectOf({ namespace, name, uid }: MirrorEnvelope['object']): Promise<T | undefined> {
     const cached = cache.get(namespace, name);

@@ -4,6 +4,7 @@
  */
 import type { Cacheable } from '../../kube/informer.js';
 import type { EntityEnd } from '../../workflows/core/contract-entity.js';
+import type { Delivery } from './kind.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 
 /** The workflow that looks after an object, as its status records it. */
@@ -27,6 +28,8 @@ export interface EntityView {
   observed?: number;
   /** Whether a person released it although its workflow cannot be reached. */
   forceRelease: boolean;
+  /** What its workflow has to be told, earlier messages included. */
+  deliveries?: readonly Delivery[];
 }
 
 /** Whether an object may be looked after. */

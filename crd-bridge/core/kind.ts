@@ -104,6 +104,10 @@ export interface RunKind<T extends Cacheable> {
    * the API server itself.
    */
   isStarting(object: T): Promise<boolean>;
+  /**
+   * Whether somebody vouches for the cancel that an object shows, where the view alone cannot tell. Absent: the view can.
+   */
+  isCancelVouched?(object: T): Promise<boolean>;
   /** Ends an object that was cancelled before anything was started. */
   cancelBeforeStart(object: T, request: CancelRequest): Promise<void>;
   /**

@@ -34,5 +34,7 @@ export interface RunControllerOptions<T extends Cacheable> {
    * controller. The caller that answers no must bring the objects up again later.
    */
   mayBegin?: () => boolean;
+  /** Whether this bridge begins with an object while others look on (default: it is alone). */
+  isFirst?: (uid: string) => boolean;
   now?: () => number;
 }

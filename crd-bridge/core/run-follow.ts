@@ -55,10 +55,20 @@ async function deliver<T extends Cacheable>(
     log.info({ ...kind.logFields(object), workflowId: run.workflowId, sent }, 'cancel sent');
     if (sent === 'notRunning') memory.lookAt = 0;
   }
+  await deliverMessages(context, object, { run, deliveries });
+}
+
+/** What people have asked for and the run was not told yet; also while its object is being deleted. */
+export async function deliverMessages<T extends Cacheable>(
+  { kind, log, memoryOf }: RunContext<T>,
+  object: T,
+  { run, deliveries }: { run: { workflowId: string }; deliveries: RunView['deliveries'] },
+): Promise<void> {
+  const { delivered } = memoryOf(object);
   for (const { id, about, send } of deliveries) {
-    if (memory.delivered.has(id)) continue;
+    if (delivered.has(id)) continue;
     const sent = await send(run.workflowId);
-    memory.delivered.add(id);
+    delivered.add(id);
     log.info({ ...kind.logFields(object), ...about, sent }, 'message delivered to the run');
   }
 }

@@ -10,6 +10,7 @@ import {
   terminateRun,
 } from './run-context.js';
 import type { RunContext } from './run-context.js';
+import { deliverMessages } from './run-follow.js';
 
 /** Lets an object that is being deleted go, once its run has ended: it is cancelled, waited for, and never forgotten. */
 export async function removeRun<T extends Cacheable>(
@@ -49,6 +50,7 @@ export async function removeRun<T extends Cacheable>(
       if (sent === 'accepted') memory.deleteAcceptedAt = now();
       log.info({ ...kind.logFields(object), workflowId, sent }, 'cancel sent for a deletion');
     }
+    if (found?.state === 'Running') await deliverMessages(context, object, { ...view, run: { workflowId } });
   } catch (error) {
     await kind.blocked(
       object,

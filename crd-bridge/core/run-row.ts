@@ -19,6 +19,8 @@ export interface RunRowOptions<T extends Cacheable> extends Pick<Row, 'activitie
   /** How long a run sends nothing even if it is taken up at once, in milliseconds. */
   quietMs: () => number;
   rank: (object: T) => QueueRank;
+  /** How long a deleted object waits for its cancelled run, in milliseconds; default `--delete-wait`. */
+  deleteWaitMs?: number;
   /** What brings an object up beside its own changes. */
   wakes?: readonly Wake[];
 }
@@ -48,7 +50,7 @@ export function runRow<T extends Cacheable>(services: Services, options: RunRowO
     times: {
       silenceMs: config.silence,
       firstLookMs: Math.min(30_000, config.silence),
-      deleteWaitMs: config['delete-wait'],
+      deleteWaitMs: options.deleteWaitMs ?? config['delete-wait'],
     },
     log,
     tracing,
@@ -56,6 +58,7 @@ export function runRow<T extends Cacheable>(services: Services, options: RunRowO
       services.metrics.starts.inc();
     },
     mayBegin: () => gate.closed() === undefined,
+    isFirst: (uid) => services.peers.isFirst(uid),
   });
   const orphans = orphansOf(services, { cache, idPrefix: kind.idPrefix, workflowType: kind.workflowType });
 

@@ -20,7 +20,7 @@ export async function startRun<T extends Cacheable>(
   const { kind, memoryOf, room, runs } = context;
   const workflowId = kind.workflowId(object);
   let goesOn = view.goesOn;
-  if (view.cancel !== undefined) {
+  if (view.cancel !== undefined && (await kind.isCancelVouched?.(object)) !== false) {
     // Status may lag behind a start that was interrupted: only Temporal knows that nothing runs.
     const found = await runs.describe(workflowId);
     if (found === undefined) {
@@ -31,11 +31,25 @@ export async function startRun<T extends Cacheable>(
     goesOn = true;
   }
   const uid = object.metadata.uid ?? '';
+  if (!goesOn && context.isFirst?.(uid) === false) {
+    const left = waitForOther(context, object);
+    if (left > 0) return left;
+  }
   if (!goesOn && !room.enter(uid, keyOf(object))) return awaitTurn(context, object);
   const memory = memoryOf(object);
   delete memory.waitingSince;
   delete memory.waitingSaid;
   return whileTelling(context, object, () => begin(context, object, workflowId));
+}
+
+/** How long another bridge is left alone with a start that is its turn. */
+const OTHERS_TURN_MS = 2_000;
+
+/** @returns how many milliseconds the other one still has */
+function waitForOther<T extends Cacheable>({ memoryOf, now }: RunContext<T>, object: T): number {
+  const memory = memoryOf(object);
+  memory.leftSince ??= now();
+  return memory.leftSince + OTHERS_TURN_MS - now();
 }
 
 /** The room wakes the object when its turn comes; until then its status shows what it waits for. */

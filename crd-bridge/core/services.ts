@@ -4,6 +4,7 @@ import type { Sealer } from '../../api/core/seal.js';
 import type { Runs } from '../../client/runs/runs.js';
 import type { Workflows } from '../../client/runs/workflows.js';
 import type { KubeClient } from '../../kube/client.js';
+import { ownNamespace } from '../../kube/own-namespace.js';
 import type { Tracing } from '../../runtime/tracing/tracing.js';
 import type { BridgeConfig } from '../config.js';
 import { createCaches } from './caches.js';
@@ -17,6 +18,8 @@ import { createKeyedMutex } from './mutex.js';
 import type { KeyedMutex } from './mutex.js';
 import { startGate } from './start-gate.js';
 import { createStatusWriter } from './status-writer.js';
+import { createPeers } from './peers.js';
+import type { Peers } from './peers.js';
 import type { StatusWriter } from './status-writer.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 
@@ -50,6 +53,8 @@ export interface Services {
   mutex: KeyedMutex;
   /** Closed while another controller would begin the same work, and while definitions lack what the bridge writes. */
   gate: Gate;
+  /** The other bridges of the cluster. */
+  peers: Peers;
   /** Whether admission looks at what is in a namespace, so that its stamps can be believed there. */
   isAdmitted: (namespace: string) => boolean;
   /**
@@ -96,6 +101,7 @@ export function createServices(
     }),
     writer: createStatusWriter(kube, metrics.onWrite),
     mutex,
+    peers: createPeers({ kube, namespace: () => ownNamespace(config.namespace), log }),
     gate: startGate({ config, kube, kinds, log }),
     isAdmitted: (namespace) => unadmitted?.get(undefined, namespace) === undefined,
     admissionMissing,

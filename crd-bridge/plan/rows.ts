@@ -13,6 +13,7 @@ import type { KindReview, Row, Sweep, Wake } from '../core/row.js';
 import { runRow } from '../core/run-row.js';
 import type { Services } from '../core/services.js';
 import { statusRow } from '../core/status-row.js';
+import type { ActionRuns } from '../terraform/action-runs.js';
 import { createExecutionKind } from './kinds/dr-plan-execution.js';
 import { createPlanKind } from './kinds/dr-plan.js';
 import type { PlanKind } from './kinds/dr-plan.js';
@@ -50,8 +51,12 @@ const FINALIZER_INTERVAL_MS = 30_000;
 /** A plan whose holder is over is looked at this much later: most runs have freed it by then. */
 const LOCK_LOOK_MS = 1000;
 
-/** Makes the rows of workflows, plans, executions and policies. */
-export function planRows(services: Services): Row[] {
+/**
+ * Makes the rows of workflows, plans, executions and policies.
+ *
+ * @param actionRuns by which actions make runs of workspaces
+ */
+export function planRows(services: Services, actionRuns: ActionRuns): Row[] {
   const policies = services.cache<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
   const metrics = createPlanMetrics(services.metrics.registry);
   const deps = dependencies(services, policies, metrics);
@@ -96,7 +101,7 @@ export function planRows(services: Services): Row[] {
       quietMs: () => deps.pace().beginMs,
       rank: rankOf,
       wakes: [waitingForPlan(deps), nudging(deps)],
-      activities: activitiesOf(deps, vouching),
+      activities: activitiesOf(deps, vouching, actionRuns),
       sweeps: sweepsOf(services, deps, metrics),
       review,
     }),
@@ -185,11 +190,11 @@ function nudging(deps: DrDeps): Wake {
   };
 }
 
-function activitiesOf(deps: DrDeps, vouching: BridgeVouching): object {
+function activitiesOf(deps: DrDeps, vouching: BridgeVouching, actionRuns: ActionRuns): object {
   const authority = createAuthority(deps.kube, deps.settings.authorization);
   return {
     ...unfinishedActivity({ runs: deps.runs, vouching }),
-    ...createNestedPlans({ ...deps, vouching, authority }),
+    ...createNestedPlans({ ...deps, vouching, authority, actionRuns }),
   };
 }
 

@@ -43,8 +43,8 @@ const TYPE = 'admissionregistration.k8s.io/v1';
 
 /**
  * Both configurations, for the kinds that are reviewed. Creates and changes fail closed, so that nothing runs unchecked
- * while no bridge answers; deletions and cancels fail open, so that a dead bridge blocks nobody. Status, metadata,
- * objects that are being deleted and the bridge's own writes are not reviewed.
+ * while no bridge answers; deletions and cancels fail open, so that a dead bridge blocks nobody. Status, metadata, the
+ * bridge's own writes and what is being deleted are not reviewed; of kinds that act to their end, a new spec is even then.
  */
 export function webhookConfigurations(
   options: ConfigurationOptions,
@@ -87,6 +87,8 @@ function validating(
   group: string,
   kinds: readonly KindDescriptor[],
 ): Webhook[] {
+  // What may still be asked for something acts until it is gone, by whatever its spec says then.
+  const actsToTheEnd = kinds.some(({ stamps }) => (stamps?.requests ?? []).length > 0);
   return [
     webhook(options, {
       name: `validate.${group}`,
@@ -97,7 +99,7 @@ function validating(
       timeoutSeconds: 5,
       matchConditions: [
         notTheBridge(options),
-        NOT_BEING_DELETED,
+        ...(actsToTheEnd ? [] : [NOT_BEING_DELETED]),
         {
           name: 'spec-is-new',
           expression:
@@ -121,25 +123,31 @@ function validating(
 function mutating(options: ConfigurationOptions, group: string, kinds: readonly KindDescriptor[]): Webhook[] {
   return kinds.flatMap((kind) => {
     if (kind.stamps === undefined) return [];
-    const { guarded, cancel } = kind.stamps;
-    const forged = guarded.map(differs).join(' || ');
+    const { guarded, cancel, requests = [] } = kind.stamps;
+    const forged = [...guarded, ...requests].map(differs).join(' || ');
     const common = { path: PATHS.stamp, kinds: [kind], timeoutSeconds: 3 };
+    // The first kind with stamps has the plain name.
+    const suffix =
+      kind === kinds.find(({ stamps }) => stamps !== undefined) ? group : `${kind.plural}.${group}`;
+    const stamp = webhook(options, {
+      ...common,
+      name: `stamp.${suffix}`,
+      operations: ['CREATE', 'UPDATE'],
+      failurePolicy: 'Fail',
+      matchConditions: [
+        notTheBridge(options),
+        // What is being deleted may still be asked for something.
+        ...(requests.length > 0 ? [] : [NOT_BEING_DELETED]),
+        // On an update only answers to approvals, and forgers, touch these.
+        { name: 'new-answered-or-forged', expression: `request.operation != "UPDATE" || ${forged}` },
+      ],
+    });
+    if (cancel === undefined) return [stamp];
     return [
+      stamp,
       webhook(options, {
         ...common,
-        name: `stamp.${group}`,
-        operations: ['CREATE', 'UPDATE'],
-        failurePolicy: 'Fail',
-        matchConditions: [
-          notTheBridge(options),
-          NOT_BEING_DELETED,
-          // On an update only answers to approvals, and forgers, touch these.
-          { name: 'new-answered-or-forged', expression: `request.operation != "UPDATE" || ${forged}` },
-        ],
-      }),
-      webhook(options, {
-        ...common,
-        name: `stamp-cancel.${group}`,
+        name: `stamp-cancel.${suffix}`,
         operations: ['UPDATE'],
         failurePolicy: 'Ignore',
         matchConditions: [

@@ -757,6 +757,69 @@ spec:
                                           - name
                                           - plan
                                           - phase
+                                      run:
+                                        description: "Terraform: the run."
+                                        type: object
+                                        properties:
+                                          apiVersion:
+                                            description: API version of the object.
+                                            type: string
+                                          kind:
+                                            description: Kind of the object.
+                                            type: string
+                                          name:
+                                            description: Name of the object.
+                                            minLength: 1
+                                            maxLength: 253
+                                            type: string
+                                          namespace:
+                                            description: Namespace of the object.
+                                            maxLength: 253
+                                            type: string
+                                          uid:
+                                            description: Uid of the object.
+                                            type: string
+                                          workspace:
+                                            description: Name of the Workspace.
+                                            type: string
+                                          phase:
+                                            description: Phase of the run when it was last looked at.
+                                            type: string
+                                        required:
+                                          - name
+                                          - workspace
+                                          - phase
+                                      planDigest:
+                                        description: "Terraform: digest of the plan of the run."
+                                        type: string
+                                      counts:
+                                        description: "Terraform: what the plan changes."
+                                        type: object
+                                        properties:
+                                          add:
+                                            description: Resources to create.
+                                            type: integer
+                                            format: int64
+                                            minimum: 0
+                                          change:
+                                            description: Resources to change.
+                                            type: integer
+                                            format: int64
+                                            minimum: 0
+                                          destroy:
+                                            description: Resources to destroy.
+                                            type: integer
+                                            format: int64
+                                            minimum: 0
+                                        required:
+                                          - add
+                                          - change
+                                          - destroy
+                                      tf:
+                                        description: "Terraform: outputs of the workspace that are not sensitive, as text; 1 KiB in all."
+                                        type: object
+                                        additionalProperties:
+                                          type: string
                                       priorRef:
                                         description: Where the state before the action is kept.
                                         type: object

@@ -188,6 +188,8 @@ spec:
                         message: an action of type Approval needs the field approval
                       - rule: self.type != 'Plan' || has(self.plan)
                         message: an action of type Plan needs the field plan
+                      - rule: self.type != 'Terraform' || has(self.terraform)
+                        message: an action of type Terraform needs the field terraform
                       - rule: "!has(self.localization) || !has(self.localization.operation) || self.localization.operation != 'Patch' || has(self.rollback)"
                         message: "localization.operation Patch needs a rollback in the action: say how the patch is undone"
                       - rule: "!has(self.globalization) || !has(self.globalization.operation) || self.globalization.operation != 'Patch' || has(self.rollback)"
@@ -206,7 +208,7 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: One of HTTP, Job, Localization, Globalization, HelmChart, Subscription, KubernetesResource, Wait, Notify, Approval, Plan.
+                        description: One of HTTP, Job, Localization, Globalization, HelmChart, Subscription, KubernetesResource, Wait, Notify, Approval, Plan, Terraform.
                         enum:
                           - HTTP
                           - Job
@@ -219,6 +221,7 @@ spec:
                           - Notify
                           - Approval
                           - Plan
+                          - Terraform
                         minLength: 1
                         type: string
                       http:
@@ -912,8 +915,121 @@ spec:
                             type: string
                         required:
                           - name
+                      terraform:
+                        description: The run of a workspace (type Terraform).
+                        type: object
+                        properties:
+                          workspaceRef:
+                            description: The workspace that a run is made of, in the plan's own namespace.
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the Workspace. May be a placeholder.
+                                minLength: 1
+                                maxLength: 1024
+                                type: string
+                            required:
+                              - name
+                          runType:
+                            description: plan_and_apply (default), or plan_only, which changes nothing. A Drill only plans.
+                            default: plan_and_apply
+                            enum:
+                              - plan_and_apply
+                              - plan_only
+                            type: string
+                          targets:
+                            description: Only these resources, and what they depend on.
+                            maxItems: 100
+                            type: array
+                            items:
+                              minLength: 1
+                              maxLength: 4096
+                              type: string
+                          variables:
+                            description: Variables of the run; win over those of the workspace. Placeholders are filled in.
+                            maxItems: 100
+                            type: array
+                            items:
+                              description: A variable, with its value or where it is read.
+                              type: object
+                              properties:
+                                key:
+                                  description: Name of the variable.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                                value:
+                                  description: Its value; excludes valueFrom.
+                                  maxLength: 65536
+                                  type: string
+                                valueFrom:
+                                  description: Where the value is read, with the account of the workspace, when a run begins.
+                                  type: object
+                                  properties:
+                                    secretKeyRef:
+                                      description: A key of a Secret; its value is always treated as sensitive.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object, in the same namespace.
+                                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                          maxLength: 253
+                                          type: string
+                                        key:
+                                          description: Key in it.
+                                          minLength: 1
+                                          maxLength: 253
+                                          type: string
+                                      required:
+                                        - name
+                                        - key
+                                    configMapKeyRef:
+                                      description: A key of a ConfigMap.
+                                      type: object
+                                      properties:
+                                        name:
+                                          description: Name of the object, in the same namespace.
+                                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                          maxLength: 253
+                                          type: string
+                                        key:
+                                          description: Key in it.
+                                          minLength: 1
+                                          maxLength: 253
+                                          type: string
+                                      required:
+                                        - name
+                                        - key
+                                variableType:
+                                  description: "terraform (default): an input variable; environment: a variable of the process."
+                                  enum:
+                                    - terraform
+                                    - environment
+                                  type: string
+                                valueFormat:
+                                  description: "string (default), or hcl: an expression. Only of terraform variables."
+                                  enum:
+                                    - string
+                                    - hcl
+                                  type: string
+                                sensitive:
+                                  description: Whether logs must not show the value (default false).
+                                  type: boolean
+                              required:
+                                - key
+                          isDestroy:
+                            description: Whether all resources are taken down (default false).
+                            type: boolean
+                          undo:
+                            description: "What undoing the action does. None (default): nothing. Destroy: a run that takes down all that is in the state of the workspace, or what targets name."
+                            enum:
+                              - None
+                              - Destroy
+                            type: string
+                        required:
+                          - workspaceRef
                       timeout:
-                        description: Longest time of one attempt (default 5m); 0s means none, which is 30 days at most. A Notify has 15s by default, a Plan no limit.
+                        description: Longest time of one attempt (default 5m); 0s means none, which is 30 days at most. A Notify has 15s by default, a Plan and a Terraform no limit.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                         type: string

@@ -26,6 +26,10 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
+  # What a ping calls, and with which key.
+  - apiGroups: [iac.drover.dev]
+    resources: [runtasks]
+    verbs: [get]
   # end of kinds
 ---
 apiVersion: rbac.authorization.k8s.io/v1

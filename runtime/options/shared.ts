@@ -30,6 +30,45 @@ export const INSTALLATION = group('Installation', {
   }),
 });
 
+/** Where states of Terraform runs are kept. */
+export const IAC_SERVER = group('Terraform runs', {
+  'iac-server-url': optional(
+    { ...text, placeholder: 'url' },
+    {
+      means: 'address of drover-server, such as https://drover-server:8443; http only on loopback',
+      otherwise: 'Terraform runs wait, and say so',
+      see: 'server.md',
+    },
+  ),
+  'iac-server-token': optional(path, { means: 'file of the token for it; read anew at each request' }),
+  'iac-server-ca': optional(path, {
+    means: 'file of the certificates that it is trusted by',
+    otherwise: "the system's",
+  }),
+});
+
+/** A service account, as `namespace/name`. */
+const account: ValueType<{ namespace: string; name: string }> = {
+  placeholder: 'namespace/name',
+  read(value) {
+    const [namespace = '', name = '', ...more] = value.split('/');
+    return namespace === '' || name === '' || more.length > 0
+      ? { problem: 'must be <namespace>/<name> of a service account' }
+      : { value: { namespace, name } };
+  },
+};
+
+/** The kinds of Ramen's hub. */
+export const PLACEMENTS = group('Placements', {
+  'ramen-namespace': setting({ ...text, placeholder: 'name' }, 'ramen-system', {
+    means: "namespace of the settings and of the Lease of Ramen's hub operator",
+  }),
+  'placement-service-account': optional(account, {
+    means: 'service account that writes on the hub for placements',
+    otherwise: 'placements fail with Forbidden, unless --controller-identity is set',
+  }),
+});
+
 /** Keys of what passes through Temporal. */
 export const KEYS = group('Encryption and seals', {
   'encryption-keys': optional(path, {

@@ -15,6 +15,7 @@ export const PROGRAMS = {
   'drover-server': 'server/main.js',
   drover: 'client/cli/main.js',
   clusternet: 'local/clusternet/main.js',
+  placement: 'local/placement/main.js',
 } as const;
 
 /**

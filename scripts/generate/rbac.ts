@@ -18,12 +18,18 @@ export function withKindRules(text: string, kinds: readonly KindDescriptor[]): s
     const lines = rules.flatMap(({ why, group, resources, verbs }) => [
       ...(why === undefined ? [] : comment(why, WIDTH - indent.length)),
       `- apiGroups: [${group}]`,
-      `  resources: [${resources.join(', ')}]`,
+      ...list('resources', resources, WIDTH - indent.length),
       `  verbs: [${verbs.join(', ')}]`,
     ]);
     const block = [`# kinds of ${role}, by \`npm run generate\``, ...lines, '# end of kinds'];
     return block.map((line) => `${indent}${line}\n`).join('');
   });
+}
+
+/** A list in one line, or where that is too long one entry a line. */
+function list(name: string, entries: readonly string[], width: number): string[] {
+  const line = `  ${name}: [${entries.join(', ')}]`;
+  return line.length <= width ? [line] : [`  ${name}:`, ...entries.map((entry) => `    - ${entry}`)];
 }
 
 interface Rule {

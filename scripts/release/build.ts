@@ -8,6 +8,8 @@ import { promisify } from 'node:util';
 import { openHelm } from '../chart/helm.js';
 import { CHART } from '../chart/renders.js';
 import { billOfMaterials } from '../layout/materials.js';
+import { buildSite } from '../site/build.js';
+import { pack } from './archive.js';
 import { packCommandLine, TARGETS } from './command-line.js';
 import type { Target } from './command-line.js';
 import { krewManifest, type KrewArchive } from './krew.js';
@@ -55,6 +57,8 @@ export async function buildRelease(
   await packChart(folder, parts);
   say('definitions');
   await writeFile(join(folder, `drover-crds-${version}.yaml`), await definitions(root));
+  say('manual');
+  await packManual(folder, parts);
   const archives: KrewArchive[] = [];
   for (const target of parts.targets ?? TARGETS) {
     say(`command line for ${target.name}`);
@@ -99,6 +103,18 @@ async function packChart(folder: string, { root }: ReleaseParts): Promise<void> 
     await helm.output(['package', join(root, CHART), '--destination', folder]);
   } finally {
     await rm(home, { recursive: true, force: true });
+  }
+}
+
+/** The manual as a site, which opens from the disk. */
+async function packManual(folder: string, { version, time }: ReleaseParts): Promise<void> {
+  const parent = await mkdtemp(join(tmpdir(), 'drover-manual-'));
+  const name = `drover-${version}-manual`;
+  try {
+    await buildSite(join(parent, name));
+    await pack({ parent, folder: name, to: join(folder, `${name}.tar.gz`), time });
+  } finally {
+    await rm(parent, { recursive: true, force: true });
   }
 }
 

@@ -28,11 +28,20 @@ export const TARGETS: readonly Target[] = (['linux', 'darwin'] as const).flatMap
 );
 
 /** `up` starts all of them. */
-const PROGRAMS: readonly ProgramName[] = ['drover', 'crd-bridge', 'worker', 'clusternet'];
+const PROGRAMS: readonly ProgramName[] = [
+  ...(['drover', 'crd-bridge', 'worker', 'drover-server', 'runner', 'clusternet', 'placement'] as const),
+];
 /** What the command line and the embedded default read, and what hints tell people to apply. */
 const FILES = [
   ...['bin/drover.js', 'deploy/crds', 'deploy/programs', 'deploy/rbac', 'deploy/webhook'],
-  ...['local/build', 'local/clusternet/crds', 'examples/minimal', 'examples/switchover'],
+  ...[
+    'local/build',
+    'local/clusternet/crds',
+    'local/placement/crds',
+    'examples/minimal',
+    'examples/switchover',
+    'examples/terraform',
+  ],
 ];
 /** How it may be called: `kubectl dr` finds the second one. */
 const NAMES = ['drover', 'kubectl-dr'];

@@ -28,7 +28,8 @@ describe('this repository', () => {
     expect(count(/^S\d/)).toBeGreaterThanOrEqual(188);
     expect(count(/^SEC\d/)).toBeGreaterThanOrEqual(17);
     expect(count(/^T\d/)).toBeGreaterThanOrEqual(39);
-    expect([count(/^P\d/), count(/^E\d/), count(/^D\d/)]).toEqual([16, 30, 12]);
+    expect(count(/^P\d+\./)).toBeGreaterThanOrEqual(13);
+    expect([count(/^P\d+$/), count(/^E\d/), count(/^D\d/)]).toEqual([16, 30, 12]);
   });
 });
 

@@ -7,6 +7,7 @@ export const RULE_PAGES = {
   semantics: 'docs/semantics.md',
   security: 'docs/security.md',
   terraform: 'docs/terraform-rules.md',
+  placement: 'docs/placement-rules.md',
 } as const;
 
 /** A rule of the contract. */
@@ -29,17 +30,20 @@ export function readRules(root: string): Rule[] {
   return [
     ...rulesOf(read(RULE_PAGES.semantics)),
     ...threatsOf(read(RULE_PAGES.security)),
-    ...rulesOf(read(RULE_PAGES.terraform)).map((rule) => ({
-      ...rule,
-      section: `Terraform: ${rule.section}`,
-    })),
+    ...under('Terraform', rulesOf(read(RULE_PAGES.terraform))),
+    ...under('Placement', rulesOf(read(RULE_PAGES.placement))),
   ];
 }
 
+const under = (system: string, rules: readonly Rule[]): Rule[] =>
+  rules.map((rule) => ({ ...rule, section: `${system}: ${rule.section}` }));
+
 /** Ids that pages say are not built yet: code may name what it waits for. */
 export function comingRules(root: string): string[] {
-  const page = readFileSync(join(root, RULE_PAGES.terraform), 'utf8');
-  return idsIn(/^Not built yet.*$/m.exec(page)?.[0] ?? '');
+  return [RULE_PAGES.terraform, RULE_PAGES.placement].flatMap((path) => {
+    const page = readFileSync(join(root, path), 'utf8');
+    return idsIn(/^Not built yet[^]*?$(?=\n\n)/m.exec(page)?.[0] ?? '');
+  });
 }
 
 /**
@@ -81,8 +85,8 @@ export function threatsOf(page: string): Rule[] {
 }
 
 /** Ids of rules in a text. */
-export const idsIn = (text: string): string[] => text.match(/\b(?:[ST]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
+export const idsIn = (text: string): string[] => text.match(/\b(?:[STP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
 
 /** Ids of rules that a title carries in brackets. */
 export const idsOfTitle = (title: string): string[] =>
-  [...title.matchAll(/\[([ST]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);
+  [...title.matchAll(/\[([STP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);

@@ -7,7 +7,10 @@ export type Answer =
   | { kind: 'json'; body: unknown; status?: number }
   /** Bytes; `digest` is their SHA-256, `bytes` their number where it is known. */
   | { kind: 'bytes'; source: AsyncIterable<Uint8Array>; digest?: string; bytes?: number; type?: string }
-  | { kind: 'nothing' };
+  /** 204: there is none. */
+  | { kind: 'nothing' }
+  /** 200: it is done, and there is nothing to say. */
+  | { kind: 'empty' };
 
 /** A request on its way. */
 export interface RouteRequest {

@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { Caller } from '../auth/callers.js';
 import type { ServerMetrics } from '../metrics.js';
-import { answerOf } from './refusal.js';
+import { answerOf, type ErrorAnswer } from './refusal.js';
 import type { Answer, Route } from './route.js';
 
 /** What is served, and how. */
@@ -17,11 +17,21 @@ export interface ServeOptions {
   callerOf: (request: IncomingMessage) => Promise<Caller>;
   /** Absent: in the clear. */
   tls?: { cert: string; key: string };
+  /** How errors are written (default: as `{error: {reason, message}}`). */
+  errors?: (answer: ErrorAnswer) => { type: string; body: unknown };
+  /** Longest time that a request may take to come in (default: for a state of 256 MiB over a slow line). */
+  requestMs?: number;
   metrics: ServerMetrics;
   log: Logger;
 }
 
-/** A state of 256 MiB over a slow line. */
+const plainErrors = ({ reason, message }: ErrorAnswer): { type: string; body: unknown } => ({
+  type: JSON_TYPE,
+  body: { error: { reason, message } },
+});
+
+const JSON_TYPE = 'application/json';
+
 const REQUEST_MS = 30 * 60_000;
 const HEADERS_MS = 10_000;
 /** Longer than any wait for an operation. */
@@ -34,8 +44,8 @@ export function createRouteServer(options: ServeOptions): Server {
   const listener: RequestListener = (request, response) => {
     void serve(request, response, options);
   };
-  const times = { requestTimeout: REQUEST_MS, headersTimeout: HEADERS_MS };
-  const { tls } = options;
+  const { tls, requestMs = REQUEST_MS } = options;
+  const times = { requestTimeout: requestMs, headersTimeout: HEADERS_MS };
   const server =
     tls === undefined
       ? createHttpServer(times, listener)
@@ -47,8 +57,9 @@ export function createRouteServer(options: ServeOptions): Server {
 async function serve(
   request: IncomingMessage,
   response: ServerResponse,
-  { routes, callerOf, metrics, log }: ServeOptions,
+  { routes, callerOf, errors = plainErrors, metrics, log }: ServeOptions,
 ): Promise<void> {
+  const refuse = (answer: ErrorAnswer): void => sendError(request, response, answer.status, errors(answer));
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   const began = performance.now();
@@ -57,11 +68,7 @@ async function serve(
   const name = route?.name ?? 'unknown';
   try {
     if (route === undefined) {
-      sendError(request, response, {
-        status: 404,
-        reason: 'UnknownRequest',
-        message: 'there is nothing here',
-      });
+      refuse({ status: 404, reason: 'UnknownRequest', message: 'there is nothing here', isFault: false });
       return;
     }
     const caller = await callerOf(request);
@@ -80,7 +87,7 @@ async function serve(
       log.error({ err: error, route: name }, 'a request cannot be carried out');
     // What has begun to be sent cannot be taken back: the client sees that it breaks off.
     if (response.headersSent) response.destroy();
-    else sendError(request, response, answer);
+    else refuse(answer);
   } finally {
     metrics.answered(name, response.statusCode, (performance.now() - began) / 1000);
   }
@@ -90,6 +97,9 @@ async function send(response: ServerResponse, answer: Answer): Promise<void> {
   switch (answer.kind) {
     case 'nothing':
       response.writeHead(204).end();
+      return;
+    case 'empty':
+      response.writeHead(200, { 'content-length': 0 }).end();
       return;
     case 'json':
       sendJson(response, answer.status ?? 200, answer.body);
@@ -121,17 +131,16 @@ async function* resumed(
   }
 }
 
-function sendJson(response: ServerResponse, status: number, body: unknown): void {
+function sendJson(response: ServerResponse, status: number, body: unknown, type = JSON_TYPE): void {
   const text = JSON.stringify(body);
-  response
-    .writeHead(status, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) })
-    .end(text);
+  response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(text) }).end(text);
 }
 
 function sendError(
   request: IncomingMessage,
   response: ServerResponse,
-  { status, reason, message }: { status: number; reason: string; message: string },
+  status: number,
+  { type, body }: { type: string; body: unknown },
 ): void {
   if (response.destroyed) return;
   if (!request.complete) {
@@ -139,5 +148,5 @@ function sendError(
     request.resume();
     setTimeout(() => request.destroy(), DRAIN_MS).unref();
   }
-  sendJson(response, status, { error: { reason, message } });
+  sendJson(response, status, body, type);
 }

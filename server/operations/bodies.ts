@@ -95,11 +95,13 @@ export const revokeBody: z.ZodType<RevokeRequest> = z.discriminatedUnion('kind',
   }),
 ]);
 
+const MAX_KILL_MS = 24 * 3_600_000;
+
 /** Body of `control`. */
 export const controlBody: z.ZodType<ControlRequest> = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('interrupt'),
     order: z.object({ by: z.enum(['request', 'revoked', 'released']), reason: text }),
   }),
-  z.object({ kind: z.literal('kill'), reason: text }),
+  z.object({ kind: z.literal('kill'), reason: text, afterMs: z.int().min(0).max(MAX_KILL_MS).optional() }),
 ]);

@@ -1,23 +1,31 @@
 /** `/ops/v1/<operation>/…` (T7.1, T7.3, T8.2, T8.4, T8.6). `api/terraform/operation.ts` has the protocol. */
-import { MAX_RESULT_BYTES, MAX_STATE_BYTES } from '../../api/terraform/bounds.js';
+import { MAX_PLANS, MAX_RESULT_BYTES, MAX_STATE_BYTES } from '../../api/terraform/bounds.js';
 import {
   OPERATIONS_PATH,
+  type KillOrder,
   type Operation,
-  type OperationQuery,
   type PreparedOperation,
 } from '../../api/terraform/operation.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
-import { LOG_STREAMS, WRITTEN_ARTEFACTS, parseOperationId } from '../../api/terraform/operation-terms.js';
+import {
+  LOG_STREAMS,
+  WRITTEN_ARTEFACTS,
+  operationId,
+  parseOperationId,
+} from '../../api/terraform/operation-terms.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
+import type { OperationRow } from '../../store/rows.js';
 import { mintToken } from '../../runtime/server-tokens.js';
 import { artefactName, readArtefact, storeArtefact } from '../artefacts.js';
 import { allow, allowOperation, allowWorker, type Caller } from '../auth/callers.js';
+import { callerOrPod } from '../auth/pods.js';
 import type { ServerContext } from '../context.js';
 import { readBytes, readJson, saidDigest } from '../http/bodies.js';
 import { Refusal } from '../http/refusal.js';
 import { json, type Answer, type Route, type RouteRequest } from '../http/route.js';
 import { madePlan, operationOf, pinnedRun, type PinnedRun } from '../runs/plans.js';
 import { keepState } from '../state-reading.js';
+import { gatesOf } from '../tasks/pinned-tasks.js';
 import {
   beginBody,
   controlBody,
@@ -27,18 +35,20 @@ import {
   revokeBody,
   syncBody,
 } from './bodies.js';
-import { recordOf, stateAnswerOf, viewOf, waitForChange } from './views.js';
+import { numberOf, waitForNews, waitMsOf } from '../waiting.js';
+import { recordOf, stateAnswerOf, viewOf } from './views.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
 /** A megabyte of text may be six of JSON. */
 const MAX_SYNC_BODY_BYTES = 8 * 1024 ** 2;
-const MAX_WAIT_S = 60;
 
 /** An operation that is asked about. */
 interface Asked extends RouteRequest {
   id: string;
   run: string;
   kind: 'plan' | 'apply';
+  /** Number of a plan. */
+  n?: number;
 }
 
 /** The same with its run. */
@@ -59,8 +69,16 @@ export function operationRoutes(context: ServerContext): Route[] {
       const parsed = parseOperationId(id);
       if (parsed === undefined)
         throw new Refusal('UnknownOperation', `${JSON.stringify(id)} is no operation`);
-      const { run, kind } = parsed;
-      return handle({ ...request, parts, id, run, kind });
+      // A token of the cluster: then it matters whose pod it is.
+      const caller =
+        request.caller.purpose === 'person'
+          ? await callerOrPod(
+              request.caller,
+              { id, pin: (await pinnedRun(store, parsed.run)).pin },
+              context.reviewPod,
+            )
+          : request.caller;
+      return handle({ ...request, ...parsed, caller, parts, id });
     },
   });
   const route = (method: string, path: string, handle: (asked: AskedOfRun) => Promise<Answer>): Route =>
@@ -68,10 +86,15 @@ export function operationRoutes(context: ServerContext): Route[] {
 
   return [
     route('POST', 'prepare', (asked) => prepare(context, asked)),
-    route('GET', '', async ({ id, caller, pin, query, signal }) => {
+    route('GET', '', async ({ id, caller, pin, isOver, query, signal }) => {
       allowMost(caller, id, pin);
-      const { after, wait } = waitOf(query);
-      return json(viewOf(await waitForChange(store, id, { after, waitMs: wait * 1000, signal })));
+      const after = numberOf(query, 'after', -1, Number.MAX_SAFE_INTEGER);
+      const state = await waitForNews(
+        store,
+        { id, waitMs: waitMsOf(query), signal },
+        { read: () => operations.operation(id), isNews: ({ revision }) => revision > after },
+      );
+      return json({ ...viewOf(state), ...(isOver && { isRunOver: true }) });
     }),
     own('POST', 'begin', (asked) => begin(context, asked)),
     own('POST', 'sync', async ({ id, caller, request }) => {
@@ -113,7 +136,7 @@ export function operationRoutes(context: ServerContext): Route[] {
       const order = await readJson(request, { schema: controlBody, maxBytes: MAX_SMALL_BYTES });
       const state = await operations.control(
         id,
-        order.kind === 'kill' ? { kill: { reason: order.reason } } : { interrupt: order.order },
+        order.kind === 'kill' ? { kill: killOf(order) } : { interrupt: order.order },
       );
       return json({ record: recordOf(state) });
     }),
@@ -127,22 +150,14 @@ const allowOperationOrWorker = (caller: Caller, id: string, pin: RunPin): void =
 const allowMost = (caller: Caller, id: string, pin: RunPin): void =>
   caller.purpose === 'bridge' ? undefined : allowOperationOrWorker(caller, id, pin);
 
-function waitOf(query: URLSearchParams): Required<OperationQuery> {
-  const number = (name: string, byDefault: number, max: number): number => {
-    const value = Number(query.get(name) ?? byDefault);
-    if (!Number.isInteger(value) || value > max)
-      throw new Refusal('BadRequest', `${name} must be a whole number up to ${max}`);
-    return value;
-  };
-  return {
-    after: number('after', -1, Number.MAX_SAFE_INTEGER),
-    wait: Math.max(0, number('wait', 0, MAX_WAIT_S)),
-  };
-}
+const killOf = ({ reason, afterMs }: KillOrder): KillOrder => ({
+  reason,
+  ...(afterMs !== undefined && { afterMs }),
+});
 
 /** Makes an operation from what was pinned and stored, and hands out its token. */
 async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promise<Answer> {
-  const { id, run, kind, caller, pin, request } = asked;
+  const { id, run, kind, caller, pin, isOver, request } = asked;
   allowWorker(caller, pin);
   const { executionMode, hostId } = await readJson(request, {
     schema: prepareBody,
@@ -150,11 +165,13 @@ async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promi
   });
   if (executionMode !== pin.executionMode)
     throw new Refusal('Forbidden', `the run is pinned to mode ${pin.executionMode}, not ${executionMode}`);
+  if (isOver) throw new Refusal('Ended', `run ${run} is over`);
   const known = await store.operations.ofRun(run);
   const isNew = !known.some((each) => each.id === id);
   const open = known.find((each) => each.id !== id && ['prepared', 'started'].includes(each.record.state));
   if (isNew && open !== undefined)
     throw new Refusal('Begun', `operation ${open.id} of the run is ${open.record.state}: end it first`);
+  if (isNew && asked.n !== undefined) refuseAnotherPlan(known, run, asked.n);
   // A plan that is made anew takes the place of the one that was lost.
   if (isNew && kind === 'plan') await store.runs.discard(run, WRITTEN_ARTEFACTS);
   const spec = isNew ? await operationOf(store, { id, run, kind }) : undefined;
@@ -167,7 +184,24 @@ async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promi
   return json(answer);
 }
 
-/** The fence. Of an apply, the permit must be for the plan as it is stored now. */
+/**
+ * A plan is made once; anew, two times at most, only after one whose runner was lost, or died before it began (T7.4).
+ * @throws Refusal `Ended`
+ */
+function refuseAnotherPlan(known: readonly OperationRow[], run: string, n: number): void {
+  if (n > MAX_PLANS)
+    throw new Refusal('Ended', `a run has at most ${MAX_PLANS} plans; asked for is number ${n}`);
+  if (n === 1) return;
+  const id = operationId(run, { kind: 'plan', n: n - 1 });
+  const state = known.find((each) => each.id === id)?.record.state;
+  if (state === 'lost' || state === 'revoked') return;
+  throw new Refusal(
+    'Ended',
+    `plan ${n} is made only after plan ${n - 1} was lost; that ${state === undefined ? 'was never made' : `is ${state}`}`,
+  );
+}
+
+/** The fence: tasks before it have passed. Of an apply, the permit must be for the plan as it is stored now. */
 async function begin({ store }: ServerContext, { id, run, kind, caller, request }: Asked): Promise<Answer> {
   allowOperation(caller, id);
   const { nonce, runner, engine, lineage, serial } = await readJson(request, {
@@ -177,8 +211,9 @@ async function begin({ store }: ServerContext, { id, run, kind, caller, request 
   const made = kind === 'apply' ? await madePlan(store, run) : undefined;
   // An engine that is another program than the plan's is as if the plan were another.
   const isOther = made !== undefined && made.engine.digest !== engine.digest;
+  const gates = gatesOf((await pinnedRun(store, run)).pin, [kind === 'apply' ? 'pre_apply' : 'pre_plan']);
   const state = await store.operations.begin(id, {
-    ...{ nonce, runner, lineage, serial },
+    ...{ nonce, runner, lineage, serial, gates },
     ...(made !== undefined && !isOther && { planDigest: made.digest }),
   });
   return json({ record: recordOf(state) });

@@ -19,6 +19,7 @@ import { Refusal } from '../http/refusal.js';
 export interface PinnedRun {
   pin: RunPin;
   workspace: string;
+  isOver: boolean;
 }
 
 /** A plan that the engine has ended well, and that is stored. */
@@ -30,8 +31,8 @@ export interface MadePlan {
 
 /** @throws StoreRefused `UnknownRun` */
 export async function pinnedRun({ runs }: StateStore, run: string): Promise<PinnedRun> {
-  const { pin, workspace } = await runs.pinOf(run);
-  return { pin: pin as RunPin, workspace };
+  const { pin, workspace, endedAt } = await runs.pinOf(run);
+  return { pin: pin as RunPin, workspace, isOver: endedAt !== undefined };
 }
 
 /** The snapshot of a run; undefined where it is not made yet. */

@@ -8,6 +8,9 @@ import { Refusal } from '../http/refusal.js';
 import { json, type Answer, type Route, type RouteRequest } from '../http/route.js';
 import type { WorkspaceRow } from '../../store/rows.js';
 import { grantBody, permitBody, pinBody, releaseBody, snapshotBody } from './bodies.js';
+import { remoteOutputs } from './remote-outputs.js';
+import { slotEnd } from './slot-end.js';
+import { gatesOf } from '../tasks/pinned-tasks.js';
 import { artefactOf, madePlan, pinnedRun, snapshotOf, type PinnedRun } from './plans.js';
 
 const MAX_PIN_BYTES = 4 * 1024 ** 2;
@@ -60,6 +63,10 @@ export function runRoutes(context: ServerContext): Route[] {
       allowReader(caller, pin);
       return readArtefact(store, { run, workspace, name: artefactName(parts[0] ?? '') });
     }),
+    route('GET', 'remote/([^/]+)', ({ caller, pin, parts }) => {
+      allow(caller, 'worker');
+      return remoteOutputs(store, pin, decodeURIComponent(parts[0] ?? ''));
+    }),
     route('POST', 'snapshot', (asked) => postSnapshot(context, asked)),
     route('GET', 'snapshot', async ({ run, caller, pin }) => {
       allowReader(caller, pin);
@@ -70,10 +77,10 @@ export function runRoutes(context: ServerContext): Route[] {
       const { digest, facts } = await orNotStored(madePlan(store, run), `run ${run} has no plan`);
       return json({ planDigest: digest, plan: facts });
     }),
-    route('PUT', 'permit', async ({ run, caller, request }) => {
+    route('PUT', 'permit', async ({ run, caller, pin, request }) => {
       allow(caller, 'bridge');
       const permit = await readJson(request, { schema: permitBody, maxBytes: MAX_SMALL_BYTES });
-      return json(await runs.putOnce(run, 'permit', permit));
+      return json(await runs.putOnce(run, 'permit', permit, gatesOf(pin, ['pre_plan', 'post_plan'])));
     }),
     route('GET', 'permit', async ({ run, caller, pin }) => {
       allowReader(caller, pin);
@@ -98,8 +105,9 @@ export function runRoutes(context: ServerContext): Route[] {
     }),
     route('POST', 'release', async ({ run, workspace, caller, request }) => {
       allow(caller, 'worker');
-      const release = await readJson(request, { schema: releaseBody, maxBytes: MAX_SMALL_BYTES });
-      return json(await slotView(context, workspace, await slots.release(workspace, { run, ...release })));
+      const { turn } = await readJson(request, { schema: releaseBody, maxBytes: MAX_SMALL_BYTES });
+      const row = await slots.release(workspace, { run, turn, judge: slotEnd });
+      return json(await slotView(context, workspace, row));
     }),
     route('POST', 'finish', async ({ run, caller }) => {
       allow(caller, 'bridge');
@@ -109,10 +117,12 @@ export function runRoutes(context: ServerContext): Route[] {
   ];
 }
 
-const patternOf = (path: string): RegExp =>
+/** Matches a request about a run. */
+export const patternOf = (path: string): RegExp =>
   new RegExp(`^${RUNS_PATH}/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/${path}$`);
 
-function allowReader(caller: Caller, pin: RunPin): void {
+/** @throws Refusal `Forbidden` unless it is the bridge, a worker, or the pool of the run */
+export function allowReader(caller: Caller, pin: RunPin): void {
   if (caller.purpose !== 'bridge') allowWorker(caller, pin);
 }
 
@@ -136,7 +146,10 @@ async function putPin({ store }: ServerContext, { caller, parts, request }: Rout
 async function postSnapshot({ store }: ServerContext, asked: Asked): Promise<Answer> {
   const { run, workspace, caller, request } = asked;
   allow(caller, 'worker');
-  const { archive, variables } = await readJson(request, { schema: snapshotBody, maxBytes: MAX_SMALL_BYTES });
+  const { archive, variables, commit } = await readJson(request, {
+    schema: snapshotBody,
+    maxBytes: MAX_SMALL_BYTES,
+  });
   const before = await snapshotOf(store, run);
   if (before !== undefined) return json(before);
   for (const [name, digest] of Object.entries({ archive, variables })) {
@@ -149,6 +162,7 @@ async function postSnapshot({ store }: ServerContext, asked: Asked): Promise<Ans
   const snapshot: RunSnapshot = {
     ...{ archive, variables, lineage, serial, at: new Date().toISOString() },
     ...(lockFile !== undefined && { lockFile }),
+    ...(commit !== undefined && { commit }),
   };
   return json(await store.runs.putOnce(run, 'snapshot', snapshot));
 }

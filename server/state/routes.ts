@@ -9,6 +9,7 @@ import { Refusal } from '../http/refusal.js';
 import { json, type Answer, type Route, type RouteRequest } from '../http/route.js';
 import { freeBody, workspaceBody } from '../runs/bodies.js';
 import { slotView } from '../runs/routes.js';
+import { slotEnd } from '../runs/slot-end.js';
 import { keepState, lookThrough, withSerial } from '../state-reading.js';
 import { holderOf, lockBody } from './lock-info.js';
 
@@ -77,7 +78,7 @@ export function stateRoutes(context: ServerContext): Route[] {
     route('POST', 'free', async ({ workspace, caller, request }) => {
       allow(caller, 'bridge');
       const { turn } = await readJson(request, { schema: freeBody, maxBytes: MAX_SMALL_BYTES });
-      return json(await slotView(context, workspace, await slots.free(workspace, turn)));
+      return json(await slotView(context, workspace, await slots.free(workspace, { turn, judge: slotEnd })));
     }),
   ];
 }

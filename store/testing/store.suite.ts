@@ -5,6 +5,8 @@ import { openKeyRing, type KeyRing } from '../../runtime/encryption/key-ring.js'
 import type { Backend } from '../backend.js';
 import type { StoreRefused } from '../refused.js';
 import { openStateStore, type StateStore } from '../state-store.js';
+import type { SlotEnd } from '../slots.js';
+import type { NewTask } from '../tasks.js';
 import type { NewState } from '../versions.js';
 
 /** A place for stores. */
@@ -17,6 +19,8 @@ export interface Place {
 
 const HOUR_MS = 60 * 60 * 1000;
 const STREAMS = ['out', 'err'];
+const FREE = (): SlotEnd => ({ kind: 'free' });
+const RECOVERY = (): SlotEnd => ({ kind: 'recovery', reason: 'RunnerLost' });
 
 /** A ring of one key. */
 const ringOf = (keys: Record<string, Buffer>, active: string): Promise<KeyRing> =>
@@ -204,11 +208,11 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
         expect(await store.slots.grant(workspace, { run, turn: 0, reconcile: false })).toMatchObject({
           turn: 1,
         });
-        expect(await reasonOf(store.slots.release(workspace, { run, turn: 0, to: { kind: 'free' } }))).toBe(
+        expect(await reasonOf(store.slots.release(workspace, { run, turn: 0, judge: FREE }))).toBe(
           'OtherTurn',
         );
-        await store.slots.release(workspace, { run, turn: 1, to: { kind: 'free' } });
-        await store.slots.release(workspace, { run, turn: 1, to: { kind: 'free' } });
+        await store.slots.release(workspace, { run, turn: 1, judge: FREE });
+        await store.slots.release(workspace, { run, turn: 1, judge: FREE });
         await reopen();
         const free = await store.slots.slot(workspace);
         expect(free).toMatchObject({ turn: 1 });
@@ -232,7 +236,7 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
         await store.slots.release(workspace, {
           run,
           turn: 1,
-          to: { kind: 'recovery', reason: 'RunnerLost' },
+          judge: RECOVERY,
         });
         const other = { run: randomUUID(), turn: 1 };
         expect(await reasonOf(store.slots.grant(workspace, { ...other, reconcile: false }))).toBe(
@@ -253,6 +257,27 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
         );
       });
 
+      it('goes where the judge says who sees the operations of its run, in the same transaction [T3.4] [T8.8]', async () => {
+        const { run, apply, turn } = await startedApply();
+        const kept = store.slots.release(workspace, {
+          ...{ run, turn },
+          judge: (operations) => ({ kind: 'kept', message: operations.map(({ id }) => id).join() }),
+        });
+        await expect(kept).rejects.toThrow(apply);
+        expect(await reasonOf(kept)).toBe('Begun');
+        await store.slots.release(workspace, { run, turn, judge: RECOVERY });
+        const other = randomUUID();
+        await store.slots.grant(workspace, { run: other, turn, reconcile: true });
+        await store.slots.release(workspace, {
+          ...{ run: other, turn: turn + 1 },
+          judge: (_, over) => (over === undefined ? { kind: 'free' } : { kind: 'back', to: over }),
+        });
+        expect((await store.slots.slot(workspace)).held).toMatchObject({ kind: 'recovery', holder: run });
+        // A person says that it is over.
+        await store.slots.free(workspace, { turn: turn + 1, judge: RECOVERY });
+        expect((await store.slots.slot(workspace)).held).toBeUndefined();
+      });
+
       it('that a person has by a lock is given back by that lock, or by force; a run’s never [T9.2]', async () => {
         const lock = { id: 'one', info: '{}', user: 'u', mayMend: false };
         expect(await store.slots.lock(workspace, lock)).toEqual({ kind: 'locked' });
@@ -265,7 +290,7 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
         const { turn } = await store.slots.slot(workspace);
         await store.slots.grant(workspace, { run: randomUUID(), turn, reconcile: false });
         expect(await reasonOf(store.slots.unlock(workspace, undefined))).toBe('NotHolder');
-        await store.slots.free(workspace, turn + 1);
+        await store.slots.free(workspace, { turn: turn + 1, judge: FREE });
         expect((await store.slots.slot(workspace)).held).toBeUndefined();
       });
     });
@@ -314,6 +339,16 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
     });
 
     describe('operations', () => {
+      it('of a run that is over are neither made nor begun, and it gets no slot [T7.1] [T3.4]', async () => {
+        const { run, apply, turn } = await preparedApply();
+        await store.slots.release(workspace, { run, turn, judge: FREE });
+        await store.runs.finish(run);
+        const more = { id: `${run}-plan-2`, run, kind: 'plan' as const, spec: {}, hostId: 'h' };
+        expect(await reasonOf(store.operations.prepare(more))).toBe('Ended');
+        expect(await reasonOf(store.operations.begin(apply, await beginOf()))).toBe('Ended');
+        expect(await reasonOf(store.slots.grant(workspace, { run, turn, reconcile: false }))).toBe('Ended');
+      });
+
       it('go forward only: prepared, started, ended; or revoked before; or lost after [T7.1]', async () => {
         const { apply } = await preparedApply();
         const result = { ok: true };
@@ -353,6 +388,24 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
         expect(after.operation.control.interrupt).toEqual({ by: 'released', reason: 'no host' });
       });
 
+      it('that are lost with nothing found leave the newest of their states, as later plans must see it [T8.6]', async () => {
+        const { run, apply, turn } = await startedApply();
+        for (const serial of [1, 2, 3]) await store.versions.addTemp(workspace, apply, await stateOf(serial));
+        await store.operations.lose(apply, { proof: { kind: 'released' } });
+        expect(await store.versions.newest(workspace)).toMatchObject({ kind: 'final', facts: { serial: 3 } });
+        // The host comes back after the slot was given away: what it brings is late, and what it had brought is known.
+        await store.slots.release(workspace, { run, turn, judge: FREE });
+        const late = await store.versions.addTemp(workspace, apply, await stateOf(4));
+        expect(late.kind).toBe('late');
+        expect((await store.versions.newest(workspace))?.facts.serial).toBe(3);
+
+        workspace = randomUUID();
+        const found = (await startedApply()).apply;
+        await store.versions.addTemp(workspace, found, await stateOf(1));
+        await store.operations.lose(found, { proof: { kind: 'noProcess' }, found: {} });
+        expect(await store.versions.newest(workspace)).toBeUndefined();
+      });
+
       it('begin for one nonce, however often, and for no other; of many at once one begins [T8.2]', async () => {
         const { apply } = await preparedApply();
         const nonces = ['a', 'b', 'c', 'd'];
@@ -380,7 +433,7 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
         await store.slots.describe(workspace, { object, locked: { reason: 'a move' } });
         expect(await begin()).toBe('Locked');
         await store.slots.describe(workspace, { object });
-        await store.slots.release(workspace, { run, turn, to: { kind: 'free' } });
+        await store.slots.release(workspace, { run, turn, judge: FREE });
         expect(await begin()).toBe('NotHolder');
         await store.slots.grant(workspace, { run, turn, reconcile: false });
         expect(await begin()).toBe('OtherTurn');
@@ -440,6 +493,182 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
       });
     });
 
+    describe('tasks', () => {
+      const MINUTE_MS = 60_000;
+      const times = { timeoutMs: 10 * MINUTE_MS, maxRunMs: 60 * MINUTE_MS };
+
+      async function newTask(how: Partial<NewTask> = {}): Promise<NewTask> {
+        const run = randomUUID();
+        await store.runs.pin(run, workspace, {});
+        return { run, id: 'taskrs-1', stage: 'post_plan', task: 'scan', ...times, ...how };
+      }
+      const statusOf = async (key: NewTask) => (await store.tasks.task(key))?.status;
+      const keepOutcomes = (text: string) => store.contents.keep(workspace, bytesOf(text));
+
+      it('have their row before a request leaves, and are called five times in two minutes at most [T10.3]', async () => {
+        const task = await newTask();
+        expect(await store.tasks.task(task)).toBeUndefined();
+        for (const sends of [1, 2, 3, 4, 5]) {
+          expect(await store.tasks.call(task)).toMatchObject({ mayLeave: true, row: { sends } });
+          await reopen();
+          const row = await store.tasks.notReached(task, { kind: 'again', message: `no ${sends}` });
+          expect(row.status).toBe(sends < 5 ? 'pending' : 'unreachable');
+        }
+        const { row, mayLeave } = await store.tasks.call(task);
+        expect(mayLeave).toBe(false);
+        expect(row.message).toMatch(/^scan did not acknowledge 5 requests since .*; last: no 5$/);
+
+        const slow = await newTask();
+        await store.tasks.call(slow);
+        later(2 * MINUTE_MS);
+        expect(await store.tasks.call(slow)).toMatchObject({
+          mayLeave: false,
+          row: { status: 'unreachable', sends: 1 },
+        });
+      });
+
+      it('are not called again once they have answered; what comes of the request later changes nothing [T10.3]', async () => {
+        const task = await newTask();
+        await store.tasks.call(task);
+        await store.tasks.callback(task, { status: 'passed', message: 'fine' });
+        expect(await store.tasks.acknowledge(task)).toMatchObject({ status: 'passed', message: 'fine' });
+        expect(await store.tasks.notReached(task, { kind: 'error', message: 'no' })).toMatchObject({
+          status: 'passed',
+        });
+        expect(await store.tasks.call(task)).toMatchObject({ mayLeave: false, row: { sends: 1 } });
+        const other = await newTask();
+        await store.tasks.call(other);
+        expect(await store.tasks.acknowledge(other)).toMatchObject({ status: 'running' });
+        expect((await store.tasks.call(other)).mayLeave).toBe(false);
+      });
+
+      it('are final once: the same again is well, another is refused, and outcomes count [T10.4]', async () => {
+        const task = await newTask();
+        expect(await reasonOf(store.tasks.callback(task, { status: 'passed' }))).toBe('NotStored');
+        await store.tasks.call(task);
+        await store.tasks.callback(task, { status: 'running', outcomes: await keepOutcomes('[1]') });
+        const say = async (status: 'running' | 'passed' | 'failed', text: string) =>
+          reasonOf(store.tasks.callback(task, { status, url: 'u', outcomes: await keepOutcomes(text) }));
+        expect(await say('failed', '[2]')).toBe('done');
+        await reopen();
+        expect(await say('failed', '[2]')).toBe('done');
+        expect(await say('failed', '[3]')).toBe('OtherResult');
+        expect(await say('passed', '[2]')).toBe('OtherResult');
+        expect(await say('running', '[2]')).toBe('OtherResult');
+        const row = await store.tasks.task(task);
+        expect(row).toMatchObject({ status: 'failed', url: 'u', isVerdict: true });
+        later(25 * HOUR_MS);
+        await store.sweep();
+        expect(await textOf(store.contents.read(workspace, row!.outcomes!))).toBe('[2]');
+      });
+
+      it('live by their heartbeats, to a bound; silence ends them, and it is said who was silent [T10.5]', async () => {
+        const task = await newTask();
+        await store.tasks.call(task);
+        await store.tasks.acknowledge(task);
+        for (let minutes = 0; minutes < 54; minutes += 9) {
+          later(9 * MINUTE_MS);
+          await store.tasks.callback(task, { status: 'running', message: `at ${minutes}` });
+        }
+        later(5 * MINUTE_MS);
+        expect(await statusOf(task)).toBe('running');
+        later(MINUTE_MS);
+        const whole = await store.tasks.task(task);
+        expect(whole).toMatchObject({ status: 'timeout' });
+        expect(whole!.message).toBe('scan has not come to a result in 3600 s; last: at 45');
+        expect(await reasonOf(store.tasks.callback(task, { status: 'passed' }))).toBe('StageOver');
+
+        const silent = await newTask();
+        await store.tasks.call(silent);
+        later(MINUTE_MS);
+        await store.tasks.callback(silent, { status: 'running' });
+        const heard = now.toISOString();
+        later(10 * MINUTE_MS - 1);
+        expect(await statusOf(silent)).toBe('running');
+        later(1000);
+        // Whoever looks first: the time at which it was over counts.
+        expect(await store.tasks.ofRun(silent.run)).toMatchObject([
+          {
+            status: 'timeout',
+            message: `scan gave no sign of life for 600 s, since ${heard}`,
+            endedAt: new Date(Date.parse(heard) + 10 * MINUTE_MS).toISOString(),
+          },
+        ]);
+        expect(await reasonOf(store.tasks.callback(silent, { status: 'running' }))).toBe('StageOver');
+      });
+
+      it('of whom nobody knows whether they were called end too [T10.5]', async () => {
+        const task = await newTask({ timeoutMs: MINUTE_MS });
+        await store.tasks.call(task);
+        later(2 * MINUTE_MS);
+        expect(await statusOf(task)).toBe('pending');
+        later(MINUTE_MS);
+        expect(await statusOf(task)).toBe('timeout');
+      });
+
+      it('are cancelled, called or not, unless they have a result [T10.6]', async () => {
+        const task = await newTask();
+        const [called, passed] = [
+          { ...task, id: 'taskrs-2' },
+          { ...task, id: 'taskrs-3' },
+        ];
+        await store.tasks.call(called);
+        await store.tasks.call(passed);
+        await store.tasks.callback(passed, { status: 'passed' });
+        const rows = await store.tasks.cancel(task.run, [task, called, passed], 'no more');
+        expect(rows.map(({ status }) => status)).toEqual(['cancelled', 'cancelled', 'passed']);
+        expect((await store.tasks.call(task)).mayLeave).toBe(false);
+        expect(await reasonOf(store.tasks.callback(called, { status: 'passed' }))).toBe('StageOver');
+      });
+
+      it('are overridden where they have not passed, once, and keep their result [T10.6]', async () => {
+        const task = await newTask();
+        const override = () => store.tasks.override(task, { by: 'ann', comment: 'seen' });
+        expect(await reasonOf(override())).toBe('NotStored');
+        await store.tasks.call(task);
+        expect(await reasonOf(override())).toBe('BadRequest');
+        await store.tasks.callback(task, { status: 'failed' });
+        const row = await override();
+        expect(row).toMatchObject({ status: 'failed', override: { by: 'ann', comment: 'seen' } });
+        later(1000);
+        expect(await store.tasks.override(task, { by: 'bob', comment: 'too' })).toEqual(row);
+      });
+
+      it('that have to pass hold back the permit and the apply, until they are overridden [T10.6]', async () => {
+        const { run, apply } = await preparedApply();
+        const scan: NewTask = { run, id: 'taskrs-1', stage: 'pre_apply', task: 'scan', ...times };
+        const begin = async () =>
+          reasonOf(store.operations.begin(apply, { ...(await beginOf()), gates: [scan] }));
+        expect(await begin()).toBe('TasksNotPassed');
+        await store.tasks.call(scan);
+        expect(await begin()).toBe('TasksNotPassed');
+        await store.tasks.callback(scan, { status: 'failed' });
+        expect(await begin()).toBe('TasksNotPassed');
+        const other = await newTask();
+        const permit = () => reasonOf(store.runs.putOnce(other.run, 'permit', {}, [other]));
+        expect(await permit()).toBe('TasksNotPassed');
+        await store.tasks.override(scan, { by: 'ann', comment: 'seen' });
+        expect(await begin()).toBe('done');
+        await store.tasks.call(other);
+        await store.tasks.callback(other, { status: 'passed' });
+        expect(await permit()).toBe('done');
+      });
+
+      it('end with their run, and go with it [T10.4] [T5.1]', async () => {
+        const task = await newTask();
+        await store.tasks.call(task);
+        await store.tasks.callback(task, { status: 'running', outcomes: await keepOutcomes('[]') });
+        const { outcomes } = (await store.tasks.task(task))!;
+        await store.runs.finish(task.run);
+        expect(await statusOf(task)).toBe('cancelled');
+        expect(await reasonOf(store.tasks.callback(task, { status: 'passed' }))).toBe('StageOver');
+        later(7 * 24 * HOUR_MS + 1000);
+        await store.sweep();
+        expect(await reasonOf(store.tasks.callback(task, { status: 'passed' }))).toBe('NotStored');
+        await expect(textOf(store.contents.read(workspace, outcomes!))).rejects.toThrow();
+      });
+    });
+
     describe('versions', () => {
       it('a content becomes final once, and is read back; the newest three beside it stay a day [T8.4] [T8.6] [T9.3]', async () => {
         const { apply } = await startedApply();
@@ -487,7 +716,7 @@ export function describeStore(title: string, makePlace: () => Promise<Place>): v
         const { apply, turn } = await startedApply();
         const first = await store.versions.addTemp(workspace, apply, await stateOf(1));
         await store.versions.makeFinal(workspace, apply, first.content.digest);
-        await store.slots.free(workspace, turn);
+        await store.slots.free(workspace, { turn, judge: FREE });
         const late = await store.versions.addTemp(workspace, apply, await stateOf(2));
         expect(late.kind).toBe('late');
         expect(await store.versions.makeFinal(workspace, apply, late.content.digest)).toMatchObject({

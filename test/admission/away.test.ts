@@ -1,20 +1,18 @@
 /** With the bridge killed nothing unchecked comes in, and nobody is kept from deleting, cancelling or writing status. */
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
 import { findServingBridge } from '../../client/cli/core/serving-bridge.js';
-import type { Endpoints } from '../../local/endpoints.js';
 import { lookup } from '../../local/index.js';
+import { drover } from '../support/drover.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { heal, mend } from '../support/parts.js';
+import { heal, kill, mend } from '../support/parts.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -44,9 +42,14 @@ it('creates are refused, all else passes, and up heals [S5.56]', async () => {
   // What an uninstall goes by: its claim to the cluster id is left out of account.
   const serving = (): Promise<string | undefined> => findServingBridge(stack.kube, { claimLivesMs: 0 });
   expect(await serving()).toBe('a bridge answers for the webhooks');
-  const { pids } = JSON.parse(await readFile(join(servers.dataDir, 'endpoints.json'), 'utf8')) as Endpoints;
-  process.kill(pids.bridge ?? 0, 'SIGKILL');
+  await kill('bridge');
   expect(await serving()).toBeUndefined();
+  expect(await drover('doctor', '--kubeconfig', servers.kubeconfig)).toMatchObject({
+    code: 3,
+    out: expect.stringMatching(
+      / webhooks +the API server cannot call them, so nothing of Drover's kinds can be created or changed: .*\n +see that a bridge is ready/,
+    ) as string,
+  });
   const unavailable = /failed calling webhook/;
   await expect(stack.workflow(unique('new'), { actions: [http('a', 'http://x/')] })).rejects.toThrow(
     unavailable,
@@ -82,8 +85,7 @@ it('creates are refused, all else passes, and up heals [S5.56]', async () => {
 it('a namespace goes even then [S5.56]', { tags: ['nightly'] }, async () => {
   const going = await openStack('away-going');
   await going.simplePlan('p', [http('a', 'http://x/')]);
-  const { pids } = JSON.parse(await readFile(join(servers.dataDir, 'endpoints.json'), 'utf8')) as Endpoints;
-  process.kill(pids.bridge ?? 0, 'SIGKILL');
+  await kill('bridge');
   await going.close();
   const gone = await poll(
     () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: going.namespace }),

@@ -36,12 +36,13 @@ it('a workflow stays while a plan uses it, from another namespace too [S5.37]', 
 
 it('a plan stays while somebody runs on it [S5.37]', async () => {
   const name = unique('runs');
-  await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?delay=1500`)]);
+  await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
   const execution = await stack.execute(name);
   await stack.until(execution, (now) => now.status?.phase === 'Running');
   await expect(remove(stack, 'DRPlan', name)).rejects.toThrow(
     `DRPlan "${stack.namespace}/${name}" is in use: execution "${execution.metadata.name}" is Running`,
   );
+  recorder.release(`/${name}`);
   await stack.ended(execution);
   expect(await remove(stack, 'DRPlan', name)).toBe(true);
 });

@@ -205,7 +205,7 @@ describe('a plan', () => {
 
   it('that runs may be changed, and says from when on the change counts [S5.3]', async () => {
     const name = unique('live');
-    await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?delay=1500`)]);
+    await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
     const execution = await stack.execute(name);
     await stack.until(execution, (now) => now.status?.phase === 'Running');
     const plan = await stack.getPlan(name);
@@ -218,6 +218,7 @@ describe('a plan', () => {
       status: 200,
       warnings: [expect.stringContaining(`"${execution.metadata.name}" goes on with the plan as it was`)],
     });
+    recorder.release(`/${name}`);
     await stack.ended(execution);
   });
 });
@@ -241,11 +242,12 @@ describe('an execution', () => {
 
   it('needs a plan that nobody runs on, and one that is Ready or may run again', async () => {
     const name = unique('busy');
-    await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?delay=1500`)]);
+    await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
     const first = await stack.execute(name);
     await stack.until(first, (now) => now.status?.phase === 'Running');
     expectRefused(await execute(name), 403, new RegExp(`in use: execution "${first.metadata.name}"`));
     expectRefused(await revert(name, first.metadata.name), 403, /in use|is Running/);
+    recorder.release(`/${name}`);
     await stack.ended(first);
     expectRefused(await execute(name), 403, /was executed by .*rerun: Allowed/);
     expect((await execute(name, { rerun: 'Allowed' })).status).toBe(201);

@@ -44,6 +44,7 @@ describe('a release', () => {
     const made = [
       ...TARGETS.map(({ name }) => `${archiveOf(name)}.tar.gz`),
       ...[`drover-${version}-source.tar.gz`, `drover-${version}.tgz`, `drover-crds-${version}.yaml`],
+      `drover-${version}-manual.tar.gz`,
       ...['dr.yaml', 'drover.cdx.json', 'NOTES.md'],
     ];
     expect(names.sort()).toEqual([...made, ...checked].sort());

@@ -48,8 +48,13 @@ const running = (execution: DRPlanExecution) =>
 describe('the plan of an execution', () => {
   it('goes to one of several executions created at once; the others name the holder [SEC12] [S5.4]', async () => {
     const plan = unique('race');
-    await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=1500`)]);
+    await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?held`)]);
     const created = await Promise.all([1, 2, 3, 4].map((n) => stack.execute(plan, {}, `${plan}-${n}`)));
+    await poll(
+      () => Promise.all(created.map((execution) => stack.get(execution))),
+      (now) => now.filter(({ status }) => status?.completionTime !== undefined).length === 3,
+    );
+    recorder.release(`/${plan}`);
     const ended = await Promise.all(created.map((execution) => stack.ended(execution)));
 
     const winners = ended.filter((execution) => execution.status?.phase === 'Succeeded');

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
+import { KINDS } from '../../api/kinds.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { drover } from '../support/drover.js';
@@ -17,13 +18,38 @@ let recorder: Recorder;
 let file: string;
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('backup'), startRecorder()]);
-  // A backup has all namespaces: those that earlier files have left are going.
-  await poll(
-    async () => (await stack.kube.list<KubeObject>({ apiVersion: 'v1', kind: 'Namespace' })).items,
-    (namespaces) => namespaces.every(({ metadata }) => metadata.deletionTimestamp === undefined),
-  );
+  // A backup has the objects of all namespaces: nothing can be restored into those of earlier files, which are going. Some
+  // hold what those files have left in the middle, such as states with resources: that is let go.
+  await poll(letGo, (left) => left.length === 0, 180_000);
   file = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
 });
+async function letGo(): Promise<string[]> {
+  const namespaces = (await stack.kube.list<KubeObject>({ apiVersion: 'v1', kind: 'Namespace' })).items;
+  const going = new Set(
+    namespaces
+      .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
+      .map(({ metadata }) => metadata.name),
+  );
+  const lists = await Promise.all(
+    KINDS.map(({ group, version, kind }) =>
+      stack.kube.list<KubeObject>({ apiVersion: `${group}/${version}`, kind }),
+    ),
+  );
+  const left = lists
+    .flatMap(({ items }) => items)
+    .filter(({ metadata }) => going.has(metadata.namespace ?? ''));
+  for (const { apiVersion = '', kind = '', metadata } of left) {
+    const key = { apiVersion, kind, namespace: metadata.namespace ?? '', name: metadata.name };
+    if (metadata.deletionTimestamp === undefined) {
+      // Deletes of a workspace whose state has resources are refused, those of its namespace too.
+      if (kind === 'Workspace')
+        await stack.kube.patch(key, { spec: { deletionPolicy: 'Orphan' } }, { kind: 'merge' });
+      await stack.kube.delete(key).catch(() => undefined);
+    }
+    await stack.kube.patch(key, { metadata: { finalizers: null } }, { kind: 'merge' }).catch(() => undefined);
+  }
+  return left.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`);
+}
 afterAll(async () => {
   await recorder.close();
   await stack.close();

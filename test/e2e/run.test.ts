@@ -144,19 +144,22 @@ describe('an execution', () => {
   });
 
   it('of a busy plan fails and names the holder; nothing queues [S5.4]', async () => {
-    await unreviewed.simplePlan('busy', [http('slow', `${recorder.url}/busy?delay=2000`)]);
+    await unreviewed.simplePlan('busy', [http('slow', `${recorder.url}/busy?held`)]);
     const first = await unreviewed.execute('busy');
     await unreviewed.until(first, (now) => now.status?.phase === 'Running');
     const second = await unreviewed.ended(await unreviewed.execute('busy'));
     expect(second.status).toMatchObject({ phase: 'Failed', reason: 'PlanBusy' });
     expect(second.status?.message).toContain(first.metadata.name);
+    recorder.release('/busy');
     expect((await unreviewed.ended(first)).status?.phase).toBe('Succeeded');
     expect(recorder.of('/busy')).toHaveLength(1);
   });
 
   it('created twice at once runs exactly once [S6.2]', async () => {
-    await unreviewed.simplePlan('race', [http('once', `${recorder.url}/race?delay=500`)]);
+    await unreviewed.simplePlan('race', [http('once', `${recorder.url}/race?held`)]);
     const both = await Promise.all([unreviewed.execute('race'), unreviewed.execute('race')]);
+    await Promise.any(both.map((execution) => unreviewed.ended(execution)));
+    recorder.release('/race');
     const ended = await Promise.all(both.map((execution) => unreviewed.ended(execution)));
     expect(ended.map((execution) => execution.status?.reason).sort()).toEqual(['Completed', 'PlanBusy']);
     expect(recorder.of('/race')).toHaveLength(1);
@@ -164,7 +167,7 @@ describe('an execution', () => {
 
   it('runs from its snapshot when plan and workflow are changed or deleted meanwhile [S5.3]', async () => {
     await unreviewed.simplePlan('snap', [
-      http('slow', `${recorder.url}/snap-1?delay=1500`),
+      http('slow', `${recorder.url}/snap-1?held`),
       http('next', `${recorder.url}/snap-2`),
     ]);
     const execution = await unreviewed.execute('snap');
@@ -182,6 +185,7 @@ describe('an execution', () => {
       () => unreviewed.getPlan('snap'),
       (plan) => plan.status?.phase === 'Invalid',
     );
+    recorder.release('/snap-1');
     expect((await unreviewed.ended(execution)).status?.phase).toBe('Succeeded');
     expect(recorder.of('/snap-2')).toHaveLength(1);
     const plan = await unreviewed.getPlan('snap');
@@ -252,7 +256,7 @@ describe('an execution', () => {
   it('runs workflows of a parallel stage at once, and the same workflow twice in a stage [S4.14]', async () => {
     await stack.workflow('twice', {
       parameters: [{ name: 'site' }],
-      actions: [http('call', `${recorder.url}/twice/{{ .params.site }}?delay=800`)],
+      actions: [http('call', `${recorder.url}/twice/{{ .params.site }}?together=2`)],
     });
     await stack.plan('twice', {
       stages: [
@@ -291,8 +295,8 @@ describe('an execution', () => {
 
   it('shows progress while it runs', async () => {
     await stack.simplePlan('live', [
-      http('first', `${recorder.url}/live-1?delay=1000`),
-      http('second', `${recorder.url}/live-2?delay=4000`),
+      http('first', `${recorder.url}/live-1`),
+      http('second', `${recorder.url}/live-2?held`),
     ]);
     const execution = await stack.execute('live');
     const now = await stack.until(execution, (seen) => actionAt(seen, 0, 0, 0)?.phase === 'Succeeded');
@@ -302,6 +306,7 @@ describe('an execution', () => {
       currentAction: 'second',
       progress: '1/2 actions completed',
     });
+    recorder.release('/live-2');
     await stack.ended(execution);
   });
 });

@@ -1,13 +1,17 @@
 /** The fault harness: `npm run faults -- --help`. */
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeRoot, removeLeftovers } from '../support/leftovers.js';
 import { mountSmallDisk } from './disk.js';
 import { readSession } from './options.js';
 import { runSession } from './session.js';
+import { writeReport } from './report.js';
 import { isLong } from './schedule.js';
 import { emptyCells, tables } from './table.js';
+import { strikeTerraform } from './terraform/main.js';
 
+const [system, ...rest] = process.argv.slice(2);
+if (system === 'terraform') process.exit(await strikeTerraform(rest));
 const options = readSession(process.argv.slice(2), process.env);
 if ('help' in options) {
   process.stdout.write(options.help);
@@ -51,14 +55,11 @@ for (const { boundary, role } of empty) process.stdout.write(`NEVER STRUCK ${bou
 if (pieces.length > 0) process.stdout.write(`\nset pieces played: ${pieces.join(', ')}\n`);
 const failed = violations.length > 0 || struck.length + pieces.length === 0 || empty.length > 0;
 if (options.report !== undefined) {
-  await writeFile(
-    options.report,
-    JSON.stringify({
-      numPassedTests: struck.length - (failed ? 1 : 0),
-      numFailedTests: failed ? Math.max(1, violations.length) : 0,
-      testResults: [],
-    }),
-  );
+  await writeReport(options.report, {
+    struck: struck.length + pieces.length,
+    violations,
+    missing: empty.map(({ boundary, role }) => `${boundary} × ${role} was never struck`),
+  });
 }
 // 1: something was wrong. 3: too little was struck to say so.
 process.exit(violations.length > 0 ? 1 : failed ? 3 : 0);

@@ -2,7 +2,7 @@
  * Jobs whose pods take long to go, never go, or never run: what counts as ended, what is waited for, and what is said.
  * The bridge waits here for 2 s past the end of the pods' grace.
  */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { hookId } from '../../activities/core/clean-up.js';
@@ -100,7 +100,7 @@ async function cancelled(plan: string, action: Action, account?: string): Promis
 }
 
 describe.concurrent('a Job that is stopped', () => {
-  it('keeps its run and the plan until its pods are gone [F9] [S3.26]', async () => {
+  it('keeps its run and the plan until its pods are gone [F9] [S3.26]', async ({ expect }) => {
     const plan = unique('slow');
     const execution = await cancelled(plan, job({ ...HANG, [podAnnotations.stop]: '4s' }));
     const waiting = await stack.until(execution, says(/waits until its pods are gone: pod \S+ on node \S+/));
@@ -119,36 +119,40 @@ describe.concurrent('a Job that is stopped', () => {
     expect(condition(ended, 'StopUnconfirmed')).toBeUndefined();
   });
 
-  it('by its timeout too, before the next stage begins [F9] [S3.26]', { tags: ['nightly'] }, async () => {
-    const plan = unique('late');
-    await stack.workflow(plan, {
-      actions: [job({ ...HANG, [podAnnotations.stop]: '3s' }, { timeout: '1s' })],
-    });
-    await stack.workflow(`${plan}-next`, {
-      actions: [{ name: 'next', type: 'Wait', wait: { duration: '1s' } }],
-    });
-    await stack.plan(plan, {
-      stages: [
-        { name: 'first', failurePolicy: 'Continue', workflows: [{ workflowRef: { name: plan } }] },
-        { name: 'second', workflows: [{ workflowRef: { name: `${plan}-next` } }] },
-      ],
-    });
-    const execution = await stack.execute(plan);
-    await stack.until(execution, says(/waits until its pods are gone/));
-    const begun = await stack.until(execution, (now) => actionAt(now, 1, 0, 0)?.phase === 'Running');
-    expect(await podsOf(execution)).toEqual([]);
-    expect(actionAt(begun, 0, 0, 0)).toMatchObject({
-      phase: 'Failed',
-      reason: 'Timeout',
-      message: expect.stringMatching(/did not end within 1s.*; .*its pods are gone/),
-    });
-    await stack.ended(execution);
-  });
+  it(
+    'by its timeout too, before the next stage begins [F9] [S3.26]',
+    { tags: ['nightly'] },
+    async ({ expect }) => {
+      const plan = unique('late');
+      await stack.workflow(plan, {
+        actions: [job({ ...HANG, [podAnnotations.stop]: '3s' }, { timeout: '1s' })],
+      });
+      await stack.workflow(`${plan}-next`, {
+        actions: [{ name: 'next', type: 'Wait', wait: { duration: '1s' } }],
+      });
+      await stack.plan(plan, {
+        stages: [
+          { name: 'first', failurePolicy: 'Continue', workflows: [{ workflowRef: { name: plan } }] },
+          { name: 'second', workflows: [{ workflowRef: { name: `${plan}-next` } }] },
+        ],
+      });
+      const execution = await stack.execute(plan);
+      await stack.until(execution, says(/waits until its pods are gone/));
+      const begun = await stack.until(execution, (now) => actionAt(now, 1, 0, 0)?.phase === 'Running');
+      expect(await podsOf(execution)).toEqual([]);
+      expect(actionAt(begun, 0, 0, 0)).toMatchObject({
+        phase: 'Failed',
+        reason: 'Timeout',
+        message: expect.stringMatching(/did not end within 1s.*; .*its pods are gone/),
+      });
+      await stack.ended(execution);
+    },
+  );
 
   it(
     'and whose node is dead ends within its bound, names pod and node, and can be reverted [F9] [S3.27]',
     { tags: ['nightly'] },
-    async () => {
+    async ({ expect }) => {
       const plan = unique('dead');
       const execution = await cancelled(
         plan,
@@ -178,7 +182,9 @@ describe.concurrent('a Job that is stopped', () => {
     },
   );
 
-  it('by an account that may not list pods, or not delete it, says that it may still run [F9] [S3.27]', async () => {
+  it('by an account that may not list pods, or not delete it, says that it may still run [F9] [S3.27]', async ({
+    expect,
+  }) => {
     const jobs = (...verbs: string[]) => ({ apiGroups: ['batch'], resources: ['jobs'], verbs });
     const pods = { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'] };
     const { namespace } = stack;
@@ -213,7 +219,7 @@ describe.concurrent('what has left a Job', () => {
   it(
     'is waited for where a stage was ended from outside, and the run says so [F9] [S5.42]',
     { tags: ['nightly'] },
-    async () => {
+    async ({ expect }) => {
       const plan = unique('torn');
       await stack.simplePlan(plan, [job({ ...HANG, [podAnnotations.stop]: '12s' })]);
       const execution = await stack.execute(plan);
@@ -234,7 +240,7 @@ describe.concurrent('what has left a Job', () => {
   it(
     'makes room for a hook only when its pods are gone, or are not waited for any longer [F9]',
     { tags: ['nightly'] },
-    async () => {
+    async ({ expect }) => {
       const plan = unique('room');
       const { namespace } = stack;
       const hook = job({ [podAnnotations.duration]: '100ms' });
@@ -278,7 +284,7 @@ describe.concurrent('what has left a Job', () => {
 });
 
 describe.concurrent('a Job that does not run', () => {
-  it('says why while it waits and when it ends [F13] [S3.28]', async () => {
+  it('says why while it waits and when it ends [F13] [S3.28]', async ({ expect }) => {
     const start = async (plan: string, action: Action): Promise<DRPlanExecution> => {
       await stack.simplePlan(plan, [action]);
       return stack.execute(plan);

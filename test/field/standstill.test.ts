@@ -163,7 +163,7 @@ describe('a start that the API server refuses', () => {
 describe('a cancel annotation that means nothing', () => {
   it('gets a Warning event, and cancels nothing [F14] [S5.34]', async () => {
     const plan = unique('yes');
-    await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=1500`)]);
+    await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?held`)]);
     const execution = await stack.execute(plan);
     await stack.until(execution, isRunning);
     await annotate(execution, 'yes');
@@ -178,6 +178,7 @@ describe('a cancel annotation that means nothing', () => {
       (found) => found.length === 1,
     );
     expect(events[0]?.note).toMatch(/"yes".*means nothing.*"true"/);
+    recorder.release(`/${plan}`);
     expect((await stack.ended(execution)).status?.phase).toBe('Succeeded');
   });
 });

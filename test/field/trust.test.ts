@@ -39,11 +39,12 @@ const finalizersOf = async (of: DRPlanExecution): Promise<string[]> =>
 describe('an execution', () => {
   it('has its finalizer and its stamp from admission, and neither finalizer nor copy once it is over [F11] [S5.1] [S5.39]', async () => {
     const plan = unique('over');
-    await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=500`)]);
+    await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?held`)]);
     const created = await stack.execute(plan);
     expect(created.metadata.finalizers).toEqual([FINALIZERS.execution]);
     expect(created.metadata.annotations).toHaveProperty([ANNOTATIONS.admission]);
     expect(created.metadata.annotations).not.toHaveProperty([ANNOTATIONS.stamp]);
+    recorder.release(`/${plan}`);
     const ended = await stack.ended(created);
     expect(ended.status?.phase).toBe('Succeeded');
     await poll(
@@ -66,7 +67,7 @@ describe('an execution', () => {
     const plan = unique('target');
     await stack.simplePlan(plan, [
       http('call', `${recorder.url}/${plan}`, {
-        rollback: { http: { url: `${recorder.url}/${plan}/undo?delay=2000`, method: 'POST' } },
+        rollback: { http: { url: `${recorder.url}/${plan}/undo?held`, method: 'POST' } },
       }),
     ]);
     const target = await stack.ended(await stack.execute(plan));
@@ -79,6 +80,7 @@ describe('an execution', () => {
       () => finalizersOf(target),
       (found) => found.includes(FINALIZERS.execution),
     );
+    recorder.release(`/${plan}/undo`);
     expect((await stack.ended(revert)).status?.phase).toBe('Succeeded');
     for (const one of [target, revert]) {
       await poll(

@@ -108,6 +108,7 @@ const ADDED: readonly unknown[] = [
     },
   },
   { name: 'sub', type: 'Plan', plan: { name: 'p' } },
+  { name: 'site', type: 'Terraform', terraform: { workspaceRef: { name: 'w' }, undo: 'Destroy' } },
   { name: 'say', type: 'Notify', notify: { type: 'Webhook', url: 'https://x.example/' } },
   {
     name: 'all',

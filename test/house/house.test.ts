@@ -36,7 +36,7 @@ const ENTRIES: Record<string, [after: string, line: string][]> = {
   ],
   'crd-bridge/kinds.ts': [
     ["import { planRows } from './plan/rows.js';", "import { toyRows } from './toy/rows.js';"],
-    ['  ...planRows(services),', '  ...toyRows(services),'],
+    ['    ...planRows(services, terraform.actionRuns),', '    ...toyRows(services),'],
   ],
   'api/plan/actions/table.ts': [
     ["import type { ActionDescriptor } from './descriptor.js';", "import { echo } from './echo.js';"],

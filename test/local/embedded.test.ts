@@ -4,18 +4,20 @@
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { doctor, down, status, supervise, up, type UpOptions, type UpResult } from '../../local/index.js';
+import { dataPaths } from '../../local/paths.js';
 import { servers } from '../support/servers.js';
 
 const run = promisify(execFile);
 const health = `const http = require('node:http');
 http.createServer((_, response) => response.end('ok')).listen(process.env.DROVER_HEALTH_PORT, '127.0.0.1');
-console.log('kubeconfig', process.env.DROVER_KUBECONFIG, 'loopback', process.env.DROVER_EGRESS_ALLOW_LOOPBACK);`;
+console.log('kubeconfig', process.env.DROVER_KUBECONFIG, 'loopback', process.env.DROVER_EGRESS_ALLOW_LOOPBACK,
+  'server', process.env.DROVER_IAC_SERVER_URL, process.env.DROVER_IAC_LOCAL_EXECUTION);`;
 
 let options: UpOptions;
 let result: UpResult;
@@ -26,6 +28,7 @@ beforeAll(async () => {
     dataDir: await mkdtemp(join(tmpdir(), 'drover-embedded-')),
     crdDir: 'deploy/crds',
     worker: { command: process.execPath, args: ['-e', health] },
+    server: { command: process.execPath, args: ['dist/programs/drover-server.js'] },
     env: { ...process.env, KUBECONFIG: '/somewhere/else' },
     progress: (event) => {
       if (event.kind === 'notice') notices.push(event.message);
@@ -85,6 +88,38 @@ describe('up', () => {
     expect(result.endpoints.pids.worker).toBeTypeOf('number');
   });
 
+  it('started drover-server, with keys and tokens that only their owner reads, and told the worker of it', async () => {
+    const url = result.endpoints.server;
+    const { server, logs } = dataPaths(options.dataDir);
+    const modeOf = async (path: string): Promise<number> => (await stat(path)).mode & 0o777;
+    const [key = ''] = await readdir(server.keys);
+    expect(
+      await Promise.all([server.tokens.worker, server.tokens.bridge, join(server.keys, key)].map(modeOf)),
+    ).toEqual([0o600, 0o600, 0o600]);
+    expect(await Promise.all([server.keys, server.work].map(modeOf))).toEqual([0o700, 0o700]);
+    const asked = async (token: string): Promise<number> =>
+      (await fetch(`${url}/ops/v1/none`, { headers: { authorization: `Bearer ${token}` } })).status;
+    expect(await asked((await readFile(server.tokens.worker, 'utf8')).trim())).toBe(404);
+    expect(await asked((await readFile(server.tokens.bridge, 'utf8')).trim())).toBe(404);
+    expect(await asked('drover1.worker.none.none.none')).toBe(401);
+    expect(await readFile(join(logs, 'worker.log'), 'utf8')).toContain(`server ${url} true`);
+  });
+
+  it('lets the server ask the cluster who somebody is', async () => {
+    const token = await kubectl('create', 'token', 'default', '--audience', 'drover-server');
+    const bridge = (await readFile(dataPaths(options.dataDir).server.tokens.bridge, 'utf8')).trim();
+    const url = `${result.endpoints.server}/state/v1/00000000-0000-4000-8000-000000000000`;
+    const known = await fetch(`${url}/workspace`, {
+      method: 'PUT',
+      headers: { authorization: `Bearer ${bridge}` },
+      body: JSON.stringify({ namespace: 'default', name: 'network' }),
+    });
+    expect(known.status).toBe(200);
+    const answer = await fetch(url, { headers: { authorization: `Bearer ${token}` } });
+    expect(answer.status).toBe(403);
+    expect(await answer.text()).toContain('system:serviceaccount:default:default');
+  });
+
   it('reported the KUBECONFIG it ignores', () => {
     expect(notices.join()).toContain('KUBECONFIG=/somewhere/else is ignored');
   });
@@ -128,7 +163,7 @@ describe('after kill -9', () => {
     result = healed;
     expect((await status(options)).summary).toBe('up');
   }
-  it.each(['apiserver', 'worker'] as const)(
+  it.each(['apiserver', 'worker', 'server'] as const)(
     '[F4] of %s, status says so, and up starts just that one again, on the same ports',
     healsAlone,
   );
@@ -158,7 +193,7 @@ describe('after kill -9', () => {
     await kubectl('create', 'configmap', 'precious', '--from-literal=a=b');
     for (const pid of Object.values(result.endpoints.pids)) if (pid !== null) process.kill(pid, 'SIGKILL');
     result = await up(options);
-    expect(result.started).toHaveLength(8);
+    expect(result.started).toHaveLength(9);
     expect(await kubectl('get', 'configmap', 'precious', '-o', 'jsonpath={.data.a}')).toBe('b');
     await create(job('afterwards', {}));
     // Once this took longer than 30 s for a reason not found; the error shows what the cluster looked like.
@@ -177,7 +212,7 @@ describe('down', () => {
     async () => {
       const pids = Object.values(result.endpoints.pids).filter((pid) => pid !== null);
       const { processes } = await down(options);
-      expect(Object.values(processes)).toEqual(Array(8).fill('stopped'));
+      expect(Object.values(processes)).toEqual(Array(9).fill('stopped'));
       // Ended ones stay visible until this process, their parent, has been told.
       await expect.poll(() => pids.filter(exists)).toEqual([]);
       expect(existsSync(join(options.dataDir, 'endpoints.json'))).toBe(false);

@@ -15,8 +15,10 @@ import type { Sinks } from '@temporalio/workflow';
 import { expect, it } from 'vitest';
 import { traceHeaders } from '../../workflows/core/contract-trace.js';
 import { startScriptedWorker } from '../support/scripted.js';
+import { startScriptedTerraform } from '../support/scripted-terraform.js';
 import { servers } from '../support/servers.js';
 import { recordHistories } from './scenarios.js';
+import { recordTerraformHistories } from './terraform-scenarios.js';
 
 const folder = fileURLToPath(new URL('histories', import.meta.url));
 const manifest = fileURLToPath(new URL('../../package.json', import.meta.url));
@@ -49,7 +51,13 @@ it('replays every recorded history [S6.1] [S6.21]', async () => {
       }));
       return stdout === '' ? undefined : stdout;
     };
-    const files = await recordHistories(scripted, { show, ...(!all && { only: recorded }) });
+    const terraform = await startScriptedTerraform(servers.temporal, servers.temporalNamespace);
+    const options = { show, ...(!all && { only: recorded }) };
+    const files = new Map([
+      ...(await recordHistories(scripted, options)),
+      ...(await recordTerraformHistories(terraform, options)),
+    ]);
+    await terraform.close();
     await scripted.close();
     const own = `${folder}/${version}`;
     if (all) await rm(own, { recursive: true, force: true });

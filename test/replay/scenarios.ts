@@ -121,6 +121,35 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     await run.handle.signal('cancel');
     return run;
   },
+  /** A run of a workspace, that is cancelled while it applies. */
+  async terraformAction(scripted) {
+    const ref = { name: 'site-run', uid: 'u', workspace: 'site', phase: 'running' };
+    let looks = 0;
+    const run = await scripted.run(
+      {
+        stages: stages({
+          name: 'one',
+          workflows: [workflow([action('site', { type: 'Terraform', step: { kind: 'terraform' } })])],
+        }),
+      },
+      {
+        'look site': () =>
+          Promise.resolve(
+            ((looks += 1) < 4
+              ? { kind: 'waiting', run: ref, message: `look ${looks}` }
+              : {
+                  kind: 'ended',
+                  outcome: { phase: 'Succeeded', message: 'applied', outputs: { run: ref } },
+                }) as never,
+          ),
+      },
+    );
+    await until(run, 'look site');
+    await scripted.signal(`${run.handle.workflowId}/s0`, 'look', undefined);
+    while (looks < 2) await new Promise((resolve) => setTimeout(resolve, 25));
+    await run.handle.signal('cancel');
+    return run;
+  },
   /** Hooks around the actions and around a revert, and what is cleaned up before and after. */
   async hooked(scripted) {
     const list = stages({

@@ -190,10 +190,10 @@ describe('pods', () => {
   });
   afterAll(() => stack.close());
 
-  it.each(['bridge', 'worker'])(
+  it.each(['programs/bridge', 'programs/worker', 'terraform/server'])(
     'of the %s pass the restricted pod security standard [SEC14]',
     async (program) => {
-      const objects = await documents(`deploy/programs/${program}.yaml`);
+      const objects = await documents(`deploy/${program}.yaml`);
       const deployment = objects.find(({ kind }) => kind === 'Deployment') as unknown as {
         spec: {
           template: { spec: { serviceAccountName?: string; containers: { securityContext: unknown }[] } };
@@ -213,7 +213,7 @@ describe('pods', () => {
           {
             apiVersion: 'v1',
             kind: 'Pod',
-            metadata: { name: program, namespace: stack.namespace },
+            metadata: { name: program.replace('/', '-'), namespace: stack.namespace },
             spec: { ...spec, serviceAccountName: 'default', ...change },
           },
           { dryRun: true },

@@ -26,6 +26,8 @@ export interface Recorder {
   of(path: string): RecordedRequest[];
   /** Effects of a path: requests with the same key are one effect. */
   effects(path: string): number;
+  /** Answers the requests of a path that are held, and those that come. */
+  release(path: string): void;
   close(): Promise<void>;
 }
 
@@ -33,12 +35,15 @@ export interface Recorder {
  * Paths steer the answer: `?status=503`, `?delay=2000` (milliseconds before the answer), `?fail=2` (the first two
  * requests of the path answer 503), `?body=text`, `?location=URL`, `?retryAfter=2` (headers of the answer),
  * `?length=3000000&of=x` (an answer of so many characters), `?echo=authorization` (a header of the request as the answer),
- * `?together=20` (no answer before so many requests that ask for that are under way).
+ * `?together=20` (no answer before so many requests that ask for that are under way), `?held` (no answer before
+ * {@link Recorder.release}).
  */
 export async function startRecorder(): Promise<Recorder> {
   const requests: RecordedRequest[] = [];
   const open = new Set<RecordedRequest>();
-  const held: (() => void)[] = [];
+  const together: (() => void)[] = [];
+  const held = new Map<string, (() => void)[]>();
+  const released = new Set<string>();
   const of = (path: string): RecordedRequest[] => requests.filter((request) => request.path === path);
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '/', 'http://recorder');
@@ -76,9 +81,11 @@ export async function startRecorder(): Promise<Recorder> {
         else if (echo !== null) response.end(`${echo}: ${String(request.headers[echo])}`);
         else response.end(url.searchParams.get('body') ?? 'ok');
       };
-      const together = Number(url.searchParams.get('together') ?? 0);
-      if (together === 0) timer = setTimeout(respond, Number(url.searchParams.get('delay') ?? 0));
-      else if (held.push(respond) === together) for (const answer of held.splice(0)) answer();
+      const count = Number(url.searchParams.get('together') ?? 0);
+      if (url.searchParams.has('held') && !released.has(url.pathname))
+        held.set(url.pathname, [...(held.get(url.pathname) ?? []), respond]);
+      else if (count === 0) timer = setTimeout(respond, Number(url.searchParams.get('delay') ?? 0));
+      else if (together.push(respond) === count) for (const answer of together.splice(0)) answer();
       response.on('close', () => {
         open.delete(record);
         if (!response.writableEnded) {
@@ -96,6 +103,11 @@ export async function startRecorder(): Promise<Recorder> {
     requests,
     of,
     effects: (path) => new Set(of(path).map((request) => request.key)).size,
+    release(path) {
+      released.add(path);
+      for (const answer of held.get(path) ?? []) answer();
+      held.delete(path);
+    },
     close: () =>
       new Promise((resolve) => {
         server.closeAllConnections();

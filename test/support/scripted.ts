@@ -90,6 +90,13 @@ const DEFAULTS = {
 
 let installed = false;
 
+/** Lets the workers of this process speak of errors only. */
+export function quietWorkers(): void {
+  if (installed) return;
+  Runtime.install({ logger: new DefaultLogger('ERROR') });
+  installed = true;
+}
+
 /**
  * Starts a worker.
  *
@@ -101,10 +108,7 @@ export async function startScriptedWorker(
   namespace: string,
   { build, beside }: { build?: Build; beside?: ScriptedWorker } = {},
 ): Promise<ScriptedWorker> {
-  if (!installed) {
-    Runtime.install({ logger: new DefaultLogger('ERROR') });
-    installed = true;
-  }
+  quietWorkers();
   const cluster = beside?.cluster ?? randomUUID().slice(0, 8);
   const queues = taskQueues(cluster);
   const scripts: ScriptedWorker['scripts'] = beside?.scripts ?? new Map();

@@ -52,7 +52,7 @@ export interface Stack {
 }
 
 /** How long a test waits for what takes a second or two on an idle machine: one that is busy may take long. */
-const PATIENCE_MS = 60_000;
+const PATIENCE_MS = 120_000;
 
 export const unique = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
 
@@ -180,7 +180,7 @@ export async function poll<T>(
     if (done(value)) return value;
     if (Date.now() > end)
       throw new Error(
-        `not within ${timeoutMs} ms; last seen: ${JSON.stringify((value as { status?: unknown }).status ?? value, undefined, 1)}`,
+        `not within ${timeoutMs} ms; last seen: ${JSON.stringify((value as { status?: unknown } | undefined)?.status ?? value, undefined, 1)}`,
       );
     await new Promise((resolve) => setTimeout(resolve, pause));
   }

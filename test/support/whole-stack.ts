@@ -1,4 +1,5 @@
 /** Runs before every test file. */
+import { expect } from 'vitest';
 import { renewServers } from './servers.js';
 
-await renewServers();
+await renewServers(expect.getState().testPath ?? '');

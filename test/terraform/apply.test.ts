@@ -242,7 +242,10 @@ describe('before the fence nothing is done [T8.1]', () => {
     const apply = await rig.planned({ files, isPermitted: reason !== 'NoPermit' });
     if (reason !== 'NoPermit') {
       const { turn } = await rig.server.store.slots.slot(rig.workspace);
-      await rig.server.store.slots.release(rig.workspace, { run: apply.run, turn, to: { kind: 'free' } });
+      await rig.server.store.slots.release(rig.workspace, {
+        ...{ run: apply.run, turn },
+        judge: () => ({ kind: 'free' }),
+      });
     }
     if (reason === 'OtherTurn') await takeSlot(rig.server, apply.run);
     await apply.start();

@@ -1,42 +1,20 @@
 /** The definitions of the kinds of Terraform runs, on the real API server: what they let in, and what they refuse. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TERRAFORM_KINDS } from '../../api/terraform/kinds.js';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import type { TERRAFORM_KIND_NAMES } from '../../api/terraform/kind-names.js';
 import type { KubeObject } from '../../kube/object.js';
-import { crd } from '../../scripts/generate/crd.js';
-import { openStack, poll, unique } from '../support/stack.js';
+import { openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 type Kind = keyof typeof TERRAFORM_KIND_NAMES;
 
 let stack: Stack;
-const definitions = TERRAFORM_KINDS.map((row) => crd(row) as KubeObject);
-const keyOf = ({ metadata: { name } }: KubeObject) => ({
-  apiVersion: 'apiextensions.k8s.io/v1',
-  kind: 'CustomResourceDefinition',
-  name,
-});
 
 beforeAll(async () => {
-  stack = await openStack('terraform-kinds');
-  for (const definition of definitions) {
-    await stack.kube.create(definition);
-    await poll(
-      () =>
-        stack.kube.get<KubeObject & { status?: { conditions?: { type: string; status: string }[] } }>(
-          keyOf(definition),
-        ),
-      (found) =>
-        found?.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True') ===
-        true,
-    );
-  }
+  // What admission and the bridge say besides is another test's.
+  stack = await openStack('terraform-kinds', { admission: 'disabled' });
 });
-afterAll(async () => {
-  for (const definition of definitions) await stack.kube.delete(keyOf(definition)).catch(() => undefined);
-  await stack.close();
-});
+afterAll(() => stack.close());
 
 const create = (kind: Kind, spec: object): Promise<KubeObject> =>
   stack.kube.create({
@@ -45,6 +23,11 @@ const create = (kind: Kind, spec: object): Promise<KubeObject> =>
     metadata: { name: unique('x'), namespace: stack.namespace },
     spec,
   });
+/** What the definitions fill in. */
+const DEFAULTS: Partial<Record<Kind, object>> = {
+  Workspace: { engine: 'terraform' },
+  TerraformRun: { type: 'plan_and_apply' },
+};
 const CONFIGURATION = { files: { 'main.tf': 'resource "terraform_data" "a" {}\n' } };
 const workspace = (more: object = {}) => ({ configuration: CONFIGURATION, ...more });
 const run = (more: object = {}) => ({ workspaceRef: { name: 'app' }, ...more });
@@ -112,7 +95,7 @@ describe('a definition lets in', () => {
     ],
   ])('%s', async (_, kind, spec) => {
     // What it lets in, it keeps.
-    expect((await create(kind, spec)).spec).toEqual(spec);
+    expect((await create(kind, spec)).spec).toEqual({ ...DEFAULTS[kind], ...spec });
   });
 });
 

@@ -78,7 +78,15 @@ it('a database that is away is told apart from a refusal, and is back when it is
   const workspace = randomUUID();
   await backend.transact(workspace, ({ put }) => put('kept', Buffer.from('yes')));
   await postgres.kill();
-  await expect(backend.workspaceOf('x')).rejects.toMatchObject({ name: 'StoreUnavailable' });
+  // Those that serve a connection end a moment after the one that has started them.
+  await expect
+    .poll(() =>
+      backend.workspaceOf('x').then(
+        () => 'an answer',
+        (error: Error) => error.name,
+      ),
+    )
+    .toBe('StoreUnavailable');
   await expect(backend.transact(workspace, ({ get }) => get('kept'))).rejects.toMatchObject({
     name: 'StoreUnavailable',
   });

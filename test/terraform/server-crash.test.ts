@@ -8,6 +8,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { KeyRing } from '../../runtime/encryption/key-ring.js';
 import { mintToken, type TokenBearer } from '../../runtime/server-tokens.js';
+import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
+import type { TaskRequestFacts } from '../../api/terraform/run-task.js';
 import { startPostgres, type OwnPostgres } from './support/own-postgres.js';
 import { askWith, digestOf, good, makeKeys, ringIn, type Ask, type OwnServer } from './support/own-server.js';
 import { until } from './support/rig.js';
@@ -82,12 +84,17 @@ async function beginApply(
 }
 
 /** Writes states one after the other until the server does not answer. @returns the serial that was acknowledged last */
-async function writeUntilGone(ask: Ask, id: string, from: number): Promise<number> {
+async function writeUntilGone(
+  ask: Ask,
+  id: string,
+  { from, acknowledged }: { from: number; acknowledged: () => void },
+): Promise<number> {
   for (let serial = from; ; serial += 1) {
     try {
       const state = stateOf(serial);
       await good(ask('PUT', `/ops/v1/${id}/state`, state, { [DIGEST_HEADER]: digestOf(state) }));
       await good(ask('POST', `/ops/v1/${id}/state`, { digest: digestOf(state) }));
+      acknowledged();
     } catch {
       return serial - 1;
     }
@@ -109,10 +116,14 @@ async function strike(rounds: number, kill: () => Promise<void>, heal: () => Pro
   const id = await beginApply(server, workspace);
   let last = 0;
   for (let round = 0; round < rounds; round += 1) {
-    const writing = writeUntilGone(server.as({ purpose: 'operation', id }), id, last + 1);
-    await sleep(150 + Math.random() * 250);
+    const as = server.as({ purpose: 'operation', id });
+    let writing: Promise<number> | undefined;
+    await new Promise<void>((first) => {
+      writing = writeUntilGone(as, id, { from: last + 1, acknowledged: first });
+    });
+    await sleep(Math.random() * 250);
     await kill();
-    const acknowledged = await writing;
+    const acknowledged = (await writing) ?? 0;
     await heal();
     server = await until('a server', () => (running === undefined ? start() : server));
     const found = await until('the store', () =>
@@ -138,6 +149,47 @@ describe('on files', () => {
 
   it('a server that is killed again and again loses no state that it has acknowledged [T9.1] [T16.4]', async () => {
     await strike(5, killServer, () => Promise.resolve());
+  });
+
+  it('serves tasks on a listener of its own, where it has a public address, and keeps what they said [T2.2] [T10.4]', async () => {
+    const publicUrl = 'https://tasks.example.org';
+    Object.assign(settings, { DROVER_PUBLIC_URL: publicUrl, DROVER_PUBLIC_PORT: '0' });
+    const { bridge, worker } = await start();
+    const task = {
+      ...{ name: 'scan', namespace: 'iac', endpointUrl: 'http://127.0.0.1:9/', stages: ['pre_plan'] },
+      ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
+      ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+    } satisfies PinnedRunTask;
+    const inputs = { archive: Buffer.from('a'), variables: Buffer.from('[]'), pin: { tasks: [task] } };
+    const run = await makeRun({ bridge, worker } as OwnServer, randomUUID(), inputs);
+    expect(await good(bridge('GET', '/tasks/v1'))).toEqual({ publicUrl });
+    const path = `/runs/v1/${run}/tasks/pre_plan`;
+    const { request } = await good(worker('POST', `${path}/scan/call`, {}));
+    const { callbackUrl, token } = request as TaskRequestFacts;
+    expect(callbackUrl.startsWith(`${publicUrl}/api/v2/task-results/taskrs-`)).toBe(true);
+    const say = async (): Promise<number> => {
+      const { pathname } = new URL(callbackUrl);
+      const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+      const body = '{"status":"passed"}';
+      return (await fetch(`${running!.publicUrl}${pathname}`, { method: 'PATCH', headers, body })).status;
+    };
+    expect(await say()).toBe(200);
+    expect((await fetch(`${running!.publicUrl}/runs/v1/${run}/pin`)).status).toBe(404);
+    await running!.kill();
+    // What was acknowledged is there, and the same again is still the same.
+    const after = await start();
+    expect(await good(after.worker('GET', path))).toMatchObject({ results: [{ status: 'passed' }] });
+    expect(await say()).toBe(200);
+  });
+
+  it('takes no public address that would show tokens, and no open listener without a certificate [T2.2]', async () => {
+    for (const [more, said] of [
+      [{ DROVER_PUBLIC_URL: 'http://tasks.example.org' }, /--public-url .* must be https/],
+      [{ DROVER_PUBLIC_URL: 'https://tasks.example.org/a' }, /--public-url .* without a path/],
+      [{ DROVER_PUBLIC_HOST: '0.0.0.0' }, /--public-host 0\.0\.0\.0 is not loopback/],
+      [{ DROVER_PUBLIC_TLS_CERT: '/x' }, /--public-tls-cert and --public-tls-key are given together/],
+    ] as const)
+      await expect(startServerProcess({ ...settings, ...more })).rejects.toThrow(said);
   });
 
   it('a second server ends, and names the first [T9.1]', async () => {

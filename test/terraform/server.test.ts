@@ -12,6 +12,7 @@ import {
 } from '../../api/terraform/bounds.js';
 import { DIGEST_HEADER, type OperationView } from '../../api/terraform/operation.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
+import { keepState } from '../../server/state-reading.js';
 import { digestOf, good, startOwnServer, type Ask, type OwnServer } from './support/own-server.js';
 import { bringPlan, makeRun, prepare, prepareApply, preparePlan } from './support/runs.js';
 
@@ -57,6 +58,28 @@ const beginOf = (operation: { lineage: string; serial: number }, engine = ENGINE
   ...{ nonce: randomBytes(32).toString('hex'), runner: RUNNER, engine },
   ...{ lineage: operation.lineage, serial: operation.serial },
 });
+
+/** The result of an apply, as its runner brings it. */
+const endApply = (id: string, more: Partial<OperationResult> = {}) => {
+  const { plan: _, ...result } = planned({ operation: id, kind: 'apply', step: 'saving_state' });
+  const end = { kind: 'engine', end: { kind: 'exited', code: 0 } };
+  return good(ofOperation(id)('PUT', `/ops/v1/${id}/result`, { ...result, end, ...more }));
+};
+
+/** An apply that has begun. */
+async function startedApply(of = run): Promise<{ id: string; turn: number }> {
+  await bringPlan(server, of, PLAN);
+  const { operation } = await prepareApply(server, of);
+  await good(ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation)));
+  const { turn } = await good(server.worker('GET', `/runs/v1/${of}/slot`));
+  return { id: operation.id, turn: turn as number };
+}
+const heldAfter = async (asked: ReturnType<Ask>): Promise<unknown> =>
+  (((await good(asked)).held ?? { kind: 'nobody' }) as { kind: string }).kind;
+const release = (of: string, turn: number, more = {}) =>
+  server.worker('POST', `/runs/v1/${of}/release`, { turn, ...more });
+const free = (turn: number) => server.bridge('POST', `/state/v1/${workspace}/free`, { turn });
+const LOST = { kind: 'lost', proof: { kind: 'noProcess', bootId: 'b' } };
 
 describe('tokens [T2.3] [T2.6]', () => {
   it('without one, or with a wrong one, nothing is answered', async () => {
@@ -238,6 +261,7 @@ describe('a run', () => {
     await bringPlan(server, run, { ...PLAN, artefacts });
     const { operation } = await prepareApply(server, run);
     await good(ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation)));
+    await endApply(operation.id);
     const next = await makeRun(server, workspace, INPUTS);
     const { inputs } = (await preparePlan(server, next)).operation;
     expect(inputs.lockFile).toBe(digestOf(lock));
@@ -320,5 +344,116 @@ describe('an operation', () => {
     expect(await view(`?after=${revision + 1}&wait=1`)).toMatchObject({ revision: revision + 1 });
     expect(Date.now() - began).toBeGreaterThanOrEqual(900);
     expect(await reasonOf(server.worker('GET', `/ops/v1/${id}?wait=3600`))).toBe('BadRequest');
+  });
+});
+
+describe('the slot of a run', () => {
+  it('is not given back, by the run or a person, while its apply is under way [T3.4]', async () => {
+    const { id, turn } = await startedApply();
+    expect(await reasonOf(release(run, turn))).toBe('Begun');
+    expect(await reasonOf(release(run, turn, { to: { kind: 'free' } }))).toBe('Begun');
+    expect(await reasonOf(free(turn))).toBe('Begun');
+    await endApply(id);
+    expect(await heldAfter(release(run, turn))).toBe('nobody');
+    // Said again.
+    expect(await heldAfter(release(run, turn))).toBe('nobody');
+  });
+
+  it.each([
+    ['was killed', { end: { kind: 'engine', end: { kind: 'signalled', signal: 'SIGKILL', byUs: false } } }],
+    ['left a torn state', { state: { kind: 'torn', problem: 'it ends early' } }],
+  ] as [string, Partial<OperationResult>][])(
+    'is kept for a recovery where its engine %s, whatever is asked for [T8.8]',
+    async (_, result) => {
+      const { id, turn } = await startedApply();
+      await endApply(id, result);
+      expect(await heldAfter(release(run, turn, { to: { kind: 'free' } }))).toBe('recovery');
+    },
+  );
+
+  it('is kept for a recovery where the runner is lost; a person frees that [T8.8] [T3.4]', async () => {
+    const { id, turn } = await startedApply();
+    await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
+    expect(await heldAfter(free(turn))).toBe('recovery');
+    expect(await heldAfter(free(turn))).toBe('nobody');
+  });
+
+  it('goes back to the recovery after a run that was to find out and did not, and not after one that did [T8.8]', async () => {
+    const { id, turn } = await startedApply();
+    await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
+    await good(release(run, turn));
+    const reconcile = { ...INPUTS, pin: { isReconcile: true } };
+    const failed = await makeRun(server, workspace, reconcile);
+    expect(await heldAfter(release(failed, turn + 1))).toBe('recovery');
+    const found = await makeRun(server, workspace, reconcile);
+    const nothing = planned().plan!;
+    await bringPlan(server, found, { ...PLAN, result: planned({ plan: { ...nothing, hasChanges: false } }) });
+    expect(await heldAfter(release(found, turn + 2))).toBe('nobody');
+  });
+});
+
+describe('a plan', () => {
+  it('is made anew after one that was lost alone, and twice at most [T7.4]', async () => {
+    const ask = (n: number) =>
+      reasonOf(
+        server.worker('POST', `/ops/v1/${run}-plan-${n}/prepare`, {
+          executionMode: 'local',
+          hostId: 'host-1',
+        }),
+      );
+    expect(await ask(2)).toBe('Ended');
+    expect(await ask(1)).toBe('done');
+    for (const n of [1, 2, 3]) {
+      const id = `${run}-plan-${n}`;
+      const { operation } = await prepare(server, id);
+      await good(ofOperation(id)('POST', `/ops/v1/${id}/begin`, beginOf(operation)));
+      await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
+      expect(await ask(n + 2)).toBe('Ended');
+      expect(await ask(n + 1)).toBe(n === 3 ? 'Ended' : 'done');
+    }
+  });
+
+  it('that has ended is not made anew, and a run that is over has no operation [T7.4] [T7.1]', async () => {
+    await bringPlan(server, run, PLAN);
+    const asked = { executionMode: 'local', hostId: 'host-1' };
+    expect(await reasonOf(server.worker('POST', `/ops/v1/${run}-plan-2/prepare`, asked))).toBe('Ended');
+    await good(server.bridge('POST', `/runs/v1/${run}/finish`, {}));
+    expect(await reasonOf(server.worker('POST', `/ops/v1/${run}-apply/prepare`, asked))).toBe('Ended');
+  });
+});
+
+describe('outputs of another workspace', () => {
+  const outputs = '{"net":{"value":"10.0.0.0/8","type":"string"},"big":{"value":12345678901234567890}}';
+  const state = (more: string): Buffer =>
+    Buffer.from(
+      `{"version":4,"terraform_version":"1.11.4","serial":1,"lineage":"l",${more}"resources":[],"secret":"s3cret"}`,
+    );
+  async function storeState(of: string, bytes: Buffer): Promise<void> {
+    const { slots, versions, contents } = server.store;
+    const source = async function* (): AsyncIterable<Uint8Array> {
+      yield await Promise.resolve(bytes);
+    };
+    await slots.lock(of, { id: 'lock', info: '{}', user: 'u', mayMend: false });
+    await versions.addByPerson(of, { lock: 'lock', user: 'u' }, await keepState(contents, of, source()));
+  }
+
+  it('are seen where the pin says so, byte by byte, and nothing else of its state [T9.4]', async () => {
+    const [source, bare, none] = [randomUUID(), randomUUID(), randomUUID()];
+    await storeState(source, state(`"outputs": ${outputs},`));
+    await storeState(bare, state(''));
+    const named = (dataName: string, of?: string) => ({
+      ...{ dataName, namespace: 'n', name: dataName },
+      ...(of !== undefined && { workspace: of }),
+    });
+    const remoteData = [named('net', source), named('bare', bare), named('none', none), named('closed')];
+    const specs = { workspace: {}, run: {}, remoteData } as never;
+    const reader = await makeRun(server, workspace, { ...INPUTS, pin: { specs } });
+    const read = (name: string) => server.worker('GET', `/runs/v1/${reader}/remote/${name}`);
+    expect((await read('net')).bytes.toString()).toBe(outputs);
+    expect((await read('bare')).bytes.toString()).toBe('{}');
+    expect(await reasonOf(read('none'))).toBe('NotStored');
+    expect(await reasonOf(read('closed'))).toBe('Forbidden');
+    expect(await reasonOf(read('other'))).toBe('Forbidden');
+    expect(await reasonOf(server.bridge('GET', `/runs/v1/${reader}/remote/net`))).toBe('Forbidden');
   });
 });

@@ -247,7 +247,10 @@ describe('who may do what [T2.1] [T9.2]', () => {
     const run = randomUUID();
     const { turn } = await slots.slot(workspace);
     await slots.grant(workspace, { run, turn, reconcile: false });
-    await slots.release(workspace, { run, turn: turn + 1, to: { kind: 'recovery', reason: 'RunnerLost' } });
+    await slots.release(workspace, {
+      ...{ run, turn: turn + 1 },
+      judge: () => ({ kind: 'recovery', reason: 'RunnerLost' }),
+    });
     expect((await person(planner)('LOCK', '', { ID: 'p' })).body).toMatchObject({
       Operation: 'recovery',
       Info: 'RunnerLost',

@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, it } from 'vitest';
 import {
   phasesOf,
   stages,
@@ -37,7 +37,7 @@ const CANCELLED = [
 
 // Runs are apart from each other, and some wait for a last attempt of what was terminated.
 describe.concurrent('cancel', () => {
-  it.each([
+  it.for<[string, (run: ScriptedRun) => Promise<unknown>, object]>([
     ['signal without an argument', (run: ScriptedRun) => run.handle.signal('cancel'), { via: 'Signal' }],
     [
       'signal with a string',
@@ -52,19 +52,22 @@ describe.concurrent('cancel', () => {
     ],
     ['signal with nonsense', (run: ScriptedRun) => run.handle.signal('cancel', [1, null]), { via: 'Signal' }],
     ['cancel request', (run: ScriptedRun) => run.handle.cancel(), { via: 'CancelRequest' }],
-  ])('by %s interrupts what runs, skips the rest, and says who asked [S5.30]', async (_, cancel, record) => {
-    const run = await scripted.run({ stages: plan() }, endless);
-    await until(run, 'start endless');
-    await cancel(run);
-    await cancel(run).catch(() => undefined);
-    const result = await run.result();
-    expect(result).toMatchObject({ phase: 'Cancelled', reason: 'Cancelled' });
-    expect(phasesOf(result.stages)).toEqual(CANCELLED);
-    expect(run.recording.finish?.cancelRequest).toMatchObject(record);
-    expect((await run.handle.describe()).status.name).toBe('COMPLETED');
-  });
+  ])(
+    'by %s interrupts what runs, skips the rest, and says who asked [S5.30]',
+    async ([, cancel, record], { expect }) => {
+      const run = await scripted.run({ stages: plan() }, endless);
+      await until(run, 'start endless');
+      await cancel(run);
+      await cancel(run).catch(() => undefined);
+      const result = await run.result();
+      expect(result).toMatchObject({ phase: 'Cancelled', reason: 'Cancelled' });
+      expect(phasesOf(result.stages)).toEqual(CANCELLED);
+      expect(run.recording.finish?.cancelRequest).toMatchObject(record);
+      expect((await run.handle.describe()).status.name).toBe('COMPLETED');
+    },
+  );
 
-  it('of a stage’s own workflow cancels the run [S6.1]', async () => {
+  it('of a stage’s own workflow cancels the run [S6.1]', async ({ expect }) => {
     const run = await scripted.run({ stages: plan() }, endless);
     await until(run, 'start endless');
     await run.handle.client.getHandle(`${run.handle.workflowId}/s1`).cancel();
@@ -74,14 +77,14 @@ describe.concurrent('cancel', () => {
     expect(run.recording.finish?.cancelRequest).toMatchObject({ via: 'CancelRequest' });
   });
 
-  it('that comes after the last action changes nothing [S5.30]', async () => {
+  it('that comes after the last action changes nothing [S5.30]', async ({ expect }) => {
     const run = await scripted.run({ stages: stages({ name: 's', workflows: [workflow(['a'])] }) });
     const result = await run.result();
     await run.handle.signal('cancel').catch(() => undefined);
     expect(result.phase).toBe('Succeeded');
   });
 
-  it('lets an action that is not interruptible finish [S3.12]', async () => {
+  it('lets an action that is not interruptible finish [S3.12]', async ({ expect }) => {
     const run = await scripted.run(
       {
         stages: stages({ name: 's', workflows: [workflow([action('slow', { interruptible: false }), 'b'])] }),
@@ -95,7 +98,7 @@ describe.concurrent('cancel', () => {
     expect(result.phase).toBe('Cancelled');
   });
 
-  it('settles an attempt that ends without an outcome [S3.11]', async () => {
+  it('settles an attempt that ends without an outcome [S3.11]', async ({ expect }) => {
     const run = await scripted.run(
       {
         stages: stages({
@@ -125,7 +128,9 @@ describe.concurrent('cancel', () => {
     expect(phasesOf(result.stages)).toEqual(['s=Failed(Failed:flaky=Failed/Cancelled)']);
   });
 
-  it('settles what a timeout has left running before the next stage begins [F9] [S3.26]', async () => {
+  it('settles what a timeout has left running before the next stage begins [F9] [S3.26]', async ({
+    expect,
+  }) => {
     const list = stages(
       { name: 'one', failurePolicy: 'Continue', workflows: [workflow(['stuck'])] },
       { name: 'two', workflows: [workflow(['later'])] },
@@ -143,7 +148,9 @@ describe.concurrent('cancel', () => {
     expect(stuck?.message).toBe('no end within 1s; settled');
   });
 
-  it('a stage workflow terminated from outside is a failed stage, kept as status shows it [S5.42]', async () => {
+  it('a stage workflow terminated from outside is a failed stage, kept as status shows it [S5.42]', async ({
+    expect,
+  }) => {
     const run = await scripted.run({ stages: plan() }, endless);
     await until(run, 'start endless');
     await run.handle.client.getHandle(`${run.handle.workflowId}/s1`).terminate('test');
@@ -155,7 +162,9 @@ describe.concurrent('cancel', () => {
     });
   });
 
-  it('what a terminated stage had begun and not ended is settled before the run goes on [S5.42]', async () => {
+  it('what a terminated stage had begun and not ended is settled before the run goes on [S5.42]', async ({
+    expect,
+  }) => {
     const lost = action('lost', {
       retry: { limit: 5, intervalMs: 60_000, backoffMultiplier: 1, maxIntervalMs: 60_000 },
     });
@@ -178,7 +187,9 @@ describe.concurrent('cancel', () => {
     ]);
   });
 
-  it('a settlement settles what a stage had begun whose run was terminated with it [S5.42] [S5.59]', async () => {
+  it('a settlement settles what a stage had begun whose run was terminated with it [S5.42] [S5.59]', async ({
+    expect,
+  }) => {
     const lost = action('lost', {
       retry: { limit: 5, intervalMs: 60_000, backoffMultiplier: 1, maxIntervalMs: 60_000 },
     });
@@ -213,7 +224,7 @@ describe.concurrent('cancel', () => {
     });
   });
 
-  it('ends the nested plan of a terminated stage', async () => {
+  it('ends the nested plan of a terminated stage', async ({ expect }) => {
     const nested = action('nested', { type: 'Plan', step: { kind: 'plan' } });
     let looks = 0;
     const ref = { name: 'n', namespace: 'test', uid: 'u' };
@@ -243,7 +254,7 @@ describe.concurrent('cancel', () => {
     ]);
   });
 
-  it('of a run that was reset reaches the stage of before, and begins nothing', async () => {
+  it('of a run that was reset reaches the stage of before, and begins nothing', async ({ expect }) => {
     const run = await scripted.run({ stages: plan() }, endless);
     await until(run, 'start endless');
     const { client, workflowId } = run.handle;
@@ -281,7 +292,7 @@ describe('pause', () => {
     return { flaky: () => Promise.resolve((calls += 1) === 1 ? ({ phase: 'Failed' } as const) : {}) };
   };
 
-  it('retries the failed action in a new round and goes on [S3.8] [S4.12]', async () => {
+  it('retries the failed action in a new round and goes on [S3.8] [S4.12]', async ({ expect }) => {
     const run = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
     await paused(run);
     expect((await run.handle.query<RunProgress>('progress')).stages[0]?.phase).toBe('Running');
@@ -296,7 +307,9 @@ describe('pause', () => {
     expect(result.stages[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]?.round).toBe(1);
   });
 
-  it('skips the failed action on request, says by whom, and runs what depends on it [S4.12] [S6.20]', async () => {
+  it('skips the failed action on request, says by whom, and runs what depends on it [S4.12] [S6.20]', async ({
+    expect,
+  }) => {
     const run = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
     await paused(run);
     await run.handle.signal('skip', { reason: 'done by hand', requestedBy: 'ann' });
@@ -307,7 +320,7 @@ describe('pause', () => {
     expect(skipped?.message).toContain('ann');
   });
 
-  it('fails on abort, and is cancelled by a cancel [S4.12]', async () => {
+  it('fails on abort, and is cancelled by a cancel [S4.12]', async ({ expect }) => {
     const aborted = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
     await paused(aborted);
     await aborted.handle.signal('abort');
@@ -318,7 +331,7 @@ describe('pause', () => {
     expect(await cancelled.result()).toMatchObject({ phase: 'Cancelled' });
   });
 
-  it('reminds while it waits [S4.12]', async () => {
+  it('reminds while it waits [S4.12]', async ({ expect }) => {
     const run = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
     await paused(run);
     await expect
@@ -328,7 +341,7 @@ describe('pause', () => {
     await run.result();
   });
 
-  it('reminds a hundred times at most, and goes on waiting without a timer [S4.12]', async () => {
+  it('reminds a hundred times at most, and goes on waiting without a timer [S4.12]', async ({ expect }) => {
     const bounds = { undoStepMs: 60_000, settleMs: 60_000, pauseReminderMs: 1 };
     const run = await scripted.run({ onFailure: 'Pause', stages: list(), bounds }, flaky());
     const reminder = (): number | undefined => run.recording.mirrors.at(-1)?.paused?.reminder;
@@ -355,7 +368,7 @@ describe('rollback', () => {
       { name: 'two', workflows: [workflow([action('c', { type: 'Job' }), 'plain', 'bad'])] },
     );
 
-  it('undoes in reverse, ends Failed, and says what was not undone [S4.13]', async () => {
+  it('undoes in reverse, ends Failed, and says what was not undone [S4.13]', async ({ expect }) => {
     const run = await scripted.run(
       { onFailure: 'Rollback', stages: list() },
       { bad: { phase: 'Failed', effect: 'None' } },
@@ -371,7 +384,7 @@ describe('rollback', () => {
     expect(run.recording.finish?.rolledBack).toEqual({ complete: false, message: 'not undone: 1/0/1' });
   });
 
-  it('stops at the first failed undo', async () => {
+  it('stops at the first failed undo', async ({ expect }) => {
     const run = await scripted.run(
       { onFailure: 'Rollback', stages: list() },
       { bad: { phase: 'Failed', effect: 'None' }, 'undo b': { phase: 'Failed', message: 'no' } },
@@ -385,7 +398,7 @@ describe('rollback', () => {
     expect(run.recording.finish?.rolledBack?.message).toContain('0/0/0');
   });
 
-  it('goes on when a cancel comes, and stops when it is forced [S5.33]', async () => {
+  it('goes on when a cancel comes, and stops when it is forced [S5.33]', async ({ expect }) => {
     const script = {
       bad: { phase: 'Failed', effect: 'None' } as const,
       'undo b': () => untilCancelled(1000),

@@ -1,5 +1,5 @@
 /** How often a run tells its progress, as the bridge asks for it. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, it } from 'vitest';
 import { action, stages, startScriptedWorker, workflow } from '../support/scripted.js';
 import type { ScriptedRun, ScriptedWorker } from '../support/scripted.js';
 import { servers } from '../support/servers.js';
@@ -21,14 +21,16 @@ const slowly = stages(
 const toldBy = (run: ScriptedRun) => run.recording.mirrors.map(({ from }) => from);
 
 describe.concurrent('a run', () => {
-  it('tells what changes while nobody asks for less [S6.6]', async () => {
+  it('tells what changes while nobody asks for less [S6.6]', async ({ expect }) => {
     const run = await scripted.run({ stages: slowly });
     await run.result();
     expect(toldBy(run).filter((from) => from === 0).length).toBeGreaterThan(2);
     expect(toldBy(run)).toContain(1);
   });
 
-  it('tells as rarely as the answer to a step asks for, in stages that begin later too', async () => {
+  it('tells as rarely as the answer to a step asks for, in stages that begin later too', async ({
+    expect,
+  }) => {
     const run = await scripted.run({ stages: slowly });
     run.recording.pace = { beginMs: NEVER_MS, intervalMs: NEVER_MS };
     const { phase } = await run.result();
@@ -37,7 +39,7 @@ describe.concurrent('a run', () => {
     expect(toldBy(run)).not.toContain(1);
   });
 
-  it('begins as late as the start asks for, and is told in whole by its end', async () => {
+  it('begins as late as the start asks for, and is told in whole by its end', async ({ expect }) => {
     const run = await scripted.run({
       stages: slowly,
       mirror: { debounceMs: 50, intervalMs: 100, pace: { beginMs: NEVER_MS, intervalMs: 0 } },

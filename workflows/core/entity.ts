@@ -35,9 +35,12 @@ export interface Entity<S, C, U> {
   /**
    * Waits until something is new: another desired state, a retirement, or something that is watched.
    *
-   * @param ms waits no longer than this: a look may be lost
+   * @param ms waits no longer than this: a look may be lost. Undefined waits without a timer, for who has nothing to miss
+   * @param also whether something of the kind's own is new
    */
-  news: (ms: number) => Promise<void>;
+  news: (ms: number | undefined, also?: () => boolean) => Promise<void>;
+  /** An envelope for what the kind asks of the bridge itself. */
+  say: <T>(content: T) => MirrorEnvelope<EntitySaid<T>>;
   /** Says that there is something to mirror. */
   touch: () => void;
   /** Writes metadata and status, and resolves once they are written. */
@@ -102,6 +105,7 @@ export async function openEntity<S, C, U>(
     desired: inbox.desired,
     retiring: inbox.retiring,
     news: inbox.news,
+    say,
     touch: mirror.touch,
     // A step of the mirror that overtook it would make it an older one, which is dropped.
     record: (update) => mirror.alone(() => bridge.record(say(update))),
@@ -155,8 +159,10 @@ function listen<S>(input: EntityInput<S>) {
     desired: () => desired,
     retiring: () => retire,
     hasNews: () => arrived > seen,
-    news: async (ms: number) => {
-      await condition(() => arrived > seen, ms);
+    news: async (ms: number | undefined, also?: () => boolean) => {
+      const isNew = (): boolean => arrived > seen || also?.() === true;
+      if (ms === undefined) await condition(isNew);
+      else await condition(isNew, ms);
       seen = arrived;
     },
   };

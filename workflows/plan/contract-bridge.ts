@@ -8,20 +8,26 @@ import type { FinishUpdate, MirrorUpdate, RunSaid } from './contract-updates.js'
 /** The execution of a nested plan, as it was last seen. */
 export type NestedRef = NonNullable<ActionOutputs['planExecutionRef']>;
 
-/** A look at a nested plan, which also does whatever has to be done next. */
+/** The run of a workspace, as it was last seen. */
+export type NestedRun = NonNullable<ActionOutputs['run']>;
+
+/** A look at a nested plan, or at the run of a workspace, which also does whatever has to be done next. */
 export interface NestedTask {
   task: ActionTask;
   /** What an earlier look has seen: when it is gone, it is not created again. */
   known?: NestedRef;
+  /** The same of the run of a workspace. */
+  knownRun?: NestedRun;
   /** Creates no execution, and ends the one that exists. */
   stop?: true;
   /** With `stop`: a rollback that is under way is ended too. */
   force?: true;
 }
 
-/** What a look at a nested plan has found. */
+/** What a look has found. */
 export type NestedState =
   | { kind: 'waiting'; ref: NestedRef; message: string }
+  | { kind: 'waiting'; run: NestedRun; message: string }
   | { kind: 'ended'; outcome: NestedOutcome };
 
 /** How a nested plan ended. */
@@ -46,6 +52,9 @@ export interface BridgeActivities extends SharedBridgeActivities<
    * of the newest that the run which asks has started.
    */
   unfinished: (ended: { workflowId: string; runId?: string; run?: RunIdentity }) => Promise<Unfinished>;
-  /** Brings the execution of a nested plan forward, and says how far it is. Level-triggered: safe to repeat. */
+  /**
+   * Brings the execution of a nested plan forward, or the run of a workspace, as the type of the action says, and says how far
+   * it is. Level-triggered: safe to repeat.
+   */
   nestedPlan: (look: NestedTask) => Promise<NestedState>;
 }

@@ -3,7 +3,7 @@ import { formatDuration } from '../../api/core/duration.js';
 import type { StepInput } from '../../api/plan/actions/step-input.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import { innermost } from '../core/failure.js';
-import type { BridgeActivities, NestedOutcome, NestedRef, NestedState } from './contract-bridge.js';
+import type { BridgeActivities, NestedOutcome, NestedState, NestedTask } from './contract-bridge.js';
 import type { ActionOutcome } from './contract-tasks.js';
 import type { SeriesSetup } from './series.js';
 
@@ -13,17 +13,15 @@ const LOOK = { minMs: 2_000, maxMs: 900_000 };
 const LOOK_AT_STOP = { minMs: 1_000, maxMs: 60_000 };
 
 type Stop = 'Cancelled' | 'Timeout';
+type NestedStep = Extract<StepInput, { kind: 'plan' | 'terraform' }>;
 
 /**
- * Runs a nested plan in an execution of its own, or undoes what such a run did, and waits for the end (S3.58). The
- * bridge does what has to be done, one look at a time; between two looks nothing waits but a timer.
+ * Runs a nested plan in an execution of its own, or a workspace in a run of its own (T14.1), or undoes what such a run did,
+ * and waits for the end (S3.58). The bridge does what has to be done, one look at a time; between two looks nothing waits but a timer.
  *
  * A cancel and the timeout end the nested execution and wait for that: when this returns, nothing of it acts any more.
  */
-export async function carryOutPlan(
-  series: SeriesSetup,
-  step: Extract<StepInput, { kind: 'plan' }>,
-): Promise<ActionOutcome> {
+export async function carryOutNested(series: SeriesSetup, step: NestedStep): Promise<ActionOutcome> {
   const { input, task, nudges, say } = series;
   const nudged = (): number => nudges?.count() ?? 0;
   const counts = { round: task.round, retryCount: 0 };
@@ -34,7 +32,7 @@ export async function carryOutPlan(
 
   return CancellationScope.nonCancellable(async () => {
     const { clock, state } = armStop({ outer: input.interruptible ? outer : undefined, timeoutMs });
-    let known: NestedRef | undefined;
+    let known: Pick<NestedTask, 'known' | 'knownRun'> = {};
     let asked: Stop | undefined;
     let since = Date.now();
     let said: string | undefined;
@@ -48,7 +46,7 @@ export async function carryOutPlan(
         found = await state.looking.run(() =>
           bridge.nestedPlan({
             task,
-            ...(known !== undefined && { known }),
+            ...known,
             ...(asked !== undefined && { stop: true }),
             ...(asked !== undefined && nudges?.forced() === true && { force: true }),
           }),
@@ -58,7 +56,7 @@ export async function carryOutPlan(
         if (isCancellation(error) && asked !== state.stop) continue;
         if (!(error instanceof ActivityFailure)) throw error;
         clock.cancel();
-        const why = `what became of the nested plan could not be found out: ${innermost(error)}`;
+        const why = `what became of ${WHAT[step.kind]} could not be found out: ${innermost(error)}`;
         return { ...ended('NotDecided', why, 'Unknown'), ...counts };
       } finally {
         delete state.looking;
@@ -68,9 +66,10 @@ export async function carryOutPlan(
         return { ...explain(found.outcome, asked, timeoutMs), ...counts };
       }
       // The message holds name and phase.
-      if (said !== found.message) say?.(found.message, { planExecutionRef: found.ref });
+      const shown = 'run' in found ? { run: found.run } : { planExecutionRef: found.ref };
+      if (said !== found.message) say?.(found.message, shown);
       said = found.message;
-      known = found.ref;
+      known = 'run' in found ? { knownRun: found.run } : { known: found.ref };
       const { minMs, maxMs } = asked === undefined ? LOOK : LOOK_AT_STOP;
       const pauseMs = Math.min(Math.max((Date.now() - since) / 4, minMs), maxMs);
       await condition(() => nudged() !== seen || state.stop !== asked, Math.round(pauseMs), {
@@ -79,6 +78,8 @@ export async function carryOutPlan(
     }
   });
 }
+
+const WHAT = { plan: 'the nested plan', terraform: 'the run of the workspace' } as const;
 
 /** What ends a nested plan before its own end. */
 interface Stopping {
@@ -131,10 +132,7 @@ function armStop({
  * An inverse is no attempt of the action: undoing a plan with a timeout of one minute may still take as long as any
  * undo. A plan without a timeout has no limit either way.
  */
-function timeOf(
-  { input, task, bounds }: SeriesSetup,
-  { timeoutMs }: Extract<StepInput, { kind: 'plan' }>,
-): number | undefined {
+function timeOf({ input, task, bounds }: SeriesSetup, { timeoutMs }: NestedStep): number | undefined {
   const isInverse = task.direction === 'undo' && input.rollback === undefined;
   return isInverse && timeoutMs !== undefined ? Math.max(timeoutMs, bounds.undoStepMs) : timeoutMs;
 }

@@ -61,13 +61,13 @@ export const sealedAnswer = (uid: string, { seal: _, ...answer }: ApprovalAnswer
 });
 
 /**
- * What the seal of an effect covers. It does not cover nested executions: whoever undoes one recognises it by its owner
- * and key.
+ * What the seal of an effect covers. It does not cover nested executions and runs of workspaces: whoever undoes one
+ * recognises it by its owner and key.
  */
 export const sealedEffect = ({
   uid,
   at,
-  trace: { planExecutionRef: _, ...trace },
+  trace: { planExecutionRef: _, run: __, ...trace },
 }: {
   uid: string;
   at: ActionAddress;

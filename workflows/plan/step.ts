@@ -4,7 +4,7 @@ import type { StepInput } from '../../api/plan/actions/step-input.js';
 import { positionOf } from '../../api/plan/undo/undo.js';
 import { innermost } from '../core/failure.js';
 import type { ActionOutcome, Decision } from './contract-tasks.js';
-import { carryOutPlan } from './nested-plan.js';
+import { carryOutNested } from './nested-plan.js';
 import { helperActivities } from './options.js';
 import type { SeriesSetup } from './series.js';
 
@@ -13,7 +13,7 @@ import type { SeriesSetup } from './series.js';
  * worker meanwhile, so it may take days. Always ends with an outcome; a cancel ends it at once.
  */
 export async function carryOutStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {
-  if (step.kind === 'plan') return carryOutPlan(series, step);
+  if (step.kind === 'plan' || step.kind === 'terraform') return carryOutNested(series, step);
   const { input, task } = series;
   const shielded = <T>(fn: () => Promise<T>): Promise<T> =>
     input.interruptible ? fn() : CancellationScope.nonCancellable(fn);

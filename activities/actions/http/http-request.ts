@@ -9,36 +9,20 @@ import {
 } from '../../../api/plan/template/render.js';
 import type { HTTPAction } from '../../../api/plan/types.js';
 import type { Attempt, AttemptResult } from '../../core/handler.js';
+import { headerFault } from '../../core/header-names.js';
+import type { OutgoingRequest } from '../../core/http-exchange.js';
 import { readSecretKey } from '../../core/secrets.js';
 import type { SecretKey } from '../../core/secrets.js';
 
-/** A request that is ready to be sent. */
-export interface HttpRequest {
-  method: string;
-  url: URL;
-  /** By lower-case name. */
-  headers: Map<string, string>;
+/** The request of an action. */
+export interface HttpRequest extends OutgoingRequest {
   /** Lower-case names of headers that the action asks for; no other origin may see them. */
   ownHeaders: ReadonlySet<string>;
-  body: string | undefined;
-  insecure: boolean;
 }
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
-const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-/** Headers that frame the message belong to the client; set by an action they could smuggle a second request. */
-const FRAMING = new Set([
-  'connection',
-  'content-length',
-  'keep-alive',
-  'te',
-  'trailer',
-  'transfer-encoding',
-  'upgrade',
-]);
-
 /**
  * The request of an HTTP action: everything rendered, headers from Secrets read with the action's own identity. Always
  * carries `Idempotency-Key`, unless the action sets its own (S3.7).
@@ -109,19 +93,20 @@ export async function readHeaders(
 }
 
 function refuseName(name: string): Failed | undefined {
-  if (!HEADER_NAME.test(name)) {
-    return invalid(
-      'InvalidHeader',
-      `header name ${JSON.stringify(name)} is not allowed; use letters, digits and "-"`,
-    );
+  switch (headerFault(name)) {
+    case 'NoName':
+      return invalid(
+        'InvalidHeader',
+        `header name ${JSON.stringify(name)} is not allowed; use letters, digits and "-"`,
+      );
+    case 'Framing':
+      return invalid(
+        'InvalidHeader',
+        `header ${name} is set by the client itself; remove it from http.headers`,
+      );
+    case undefined:
+      return undefined;
   }
-  if (FRAMING.has(name.toLowerCase())) {
-    return invalid(
-      'InvalidHeader',
-      `header ${name} is set by the client itself; remove it from http.headers`,
-    );
-  }
-  return undefined;
 }
 
 /** The client sets `Host` itself; one that names another host would get past every check of hosts. */

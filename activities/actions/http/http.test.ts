@@ -209,8 +209,8 @@ describe('answers', () => {
     expect(await send({ url: `${url}/x`, method: 'POST' })).toEqual({
       kind: 'retry',
       reason: 'HTTPStatus',
-      message: `POST ${url}/x answered 503 ("maintenance [31m")`,
-      outputs: { httpResponse: { statusCode: 503, body: 'maintenance\n[31m' } },
+      message: `POST ${url}/x answered 503 ("maintenance")`,
+      outputs: { httpResponse: { statusCode: 503, body: 'maintenance\n' } },
       round: 'Refused',
       effect: 'Unknown',
       afterMs: 7000,

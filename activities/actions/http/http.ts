@@ -9,12 +9,12 @@ import type { EgressPolicy } from '../../core/egress.js';
 import { notLetOut, problem, untried } from '../../core/finding.js';
 import type { Finding } from '../../core/finding.js';
 import type { Attempt, AttemptResult, LookingHandler } from '../../core/handler.js';
-import { single } from './http-body.js';
-import { exchange } from './http-exchange.js';
-import type { Exchange, Outgoing } from './http-exchange.js';
+import { single } from '../../core/http-body.js';
+import { exchange } from '../../core/http-exchange.js';
+import type { Exchange, Outgoing } from '../../core/http-exchange.js';
 import { buildRequest } from './http-request.js';
 import type { HttpRequest } from './http-request.js';
-import { cutText, printable, withoutControls } from '../../core/text.js';
+import { cutText, printable, withoutControls } from '../../../api/core/text.js';
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 

@@ -1,6 +1,6 @@
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { printable } from '../../core/text.js';
+import { printable } from '../../../api/core/text.js';
 
 /** A Job as far as it is read. */
 export interface Job extends KubeObject {

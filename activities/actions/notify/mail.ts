@@ -7,9 +7,9 @@ import { causesOf, codeOf } from '../../core/causes.js';
 import { EgressRefused } from '../../core/egress.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Attempt, AttemptResult } from '../../core/handler.js';
-import { meetsNoTls } from '../http/http-faults.js';
+import { meetsNoTls } from '../../core/http-faults.js';
 import type { Message } from './notify-message.js';
-import { cutText, printable } from '../../core/text.js';
+import { cutText, printable } from '../../../api/core/text.js';
 
 /** An SMTP server, and how to talk to it. */
 export interface MailServer {

@@ -1,9 +1,9 @@
-import { createHmac } from 'node:crypto';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import { cutText } from '../../core/text.js';
+import { cutText } from '../../../api/core/text.js';
+import { signLark } from '../../core/lark.js';
 
 /** What is sent, and about what. */
 export interface Message {
@@ -114,13 +114,4 @@ export function bodyFor(
         content: { text: message.text },
       });
   }
-}
-
-/**
- * Signature of Lark's custom bots: HMAC-SHA256 of nothing, with the key `timestamp + "\n" + secret`, in base64. Valid for
- * an hour around the timestamp, in seconds.
- */
-export function signLark(secret: string, time: Date): { timestamp: string; sign: string } {
-  const timestamp = String(Math.floor(time.getTime() / 1000));
-  return { timestamp, sign: createHmac('sha256', `${timestamp}\n${secret}`).digest('base64') };
 }

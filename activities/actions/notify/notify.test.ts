@@ -12,7 +12,7 @@ import { createEgressPolicy } from '../../core/egress.js';
 import type { EgressOptions } from '../../core/egress-rules.js';
 import type { Attempt, AttemptResult } from '../../core/handler.js';
 import { createNotifyHandler } from './notify.js';
-import { signLark } from './notify-message.js';
+import { signLark } from '../../core/lark.js';
 import { NO_PRIOR_STORE } from '../../core/prior-store.js';
 
 const open: { close(): unknown }[] = [];

@@ -9,7 +9,8 @@ import type { Finding } from '../../core/finding.js';
 import type { Attempt, AttemptResult, LookingHandler } from '../../core/handler.js';
 import { refusalOf, sendRequest } from '../http/http.js';
 import type { Sending } from '../http/http.js';
-import type { Outgoing } from '../http/http-exchange.js';
+import type { Outgoing } from '../../core/http-exchange.js';
+import { LARK_TOO_MANY, larkCode } from '../../core/lark.js';
 import { readHeaders } from '../http/http-request.js';
 import { mailRefusal, sendMail } from './mail.js';
 import type { Mail, MailServer } from './mail.js';
@@ -21,12 +22,7 @@ import type { SecretKey } from '../../core/secrets.js';
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 type Secrets = ReturnType<typeof secretsOf>;
 
-/**
- * Sends messages under one egress policy.
- *
- * Seam: what another system sends out leaves through the same two senders, `sendRequest` and `sendMail`; they move to
- * `activities/core` with their second user.
- */
+/** Sends messages under one egress policy. */
 export function createNotifyHandler(
   egress: EgressPolicy,
   traceRequest: TraceRequest = untraced,
@@ -145,24 +141,15 @@ async function post(
   return type === 'Lark' ? readLark(result) : result;
 }
 
-/** Lark answers 200 to everything; whether it took the message stands in the body. */
 function readLark(result: AttemptResult): AttemptResult {
   if (result.kind !== 'succeeded') return result;
-  let code: unknown;
-  try {
-    const body = JSON.parse(result.outputs?.httpResponse?.body ?? '') as Record<string, unknown>;
-    code = body.code ?? body.StatusCode;
-  } catch {
-    code = undefined;
-  }
+  const code = larkCode(result.outputs?.httpResponse?.body ?? '');
   if (code === 0) return result;
   const message = `${result.message ?? ''}; code 0 would mean that the message was taken`;
   return code === LARK_TOO_MANY
     ? { kind: 'retry', reason: 'LarkRefused', message, round: 'Refused' }
     : { kind: 'failed', reason: 'LarkRefused', message, effect: 'None' };
 }
-
-const LARK_TOO_MANY = 11232;
 
 async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Promise<URL | Failed> {
   const { url: written, urlFrom, type } = notify;

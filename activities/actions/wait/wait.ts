@@ -9,7 +9,7 @@ import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import type { WatchPool } from '../../../kube/watch-pool.js';
 import type { Attempt, AttemptResult, Handler } from '../../core/handler.js';
-import { cutText, printable } from '../../core/text.js';
+import { cutText, printable } from '../../../api/core/text.js';
 
 /** Characters of a value that stand in a message. */
 const QUOTED_CHARACTERS = 120;

@@ -6,4 +6,4 @@ export type StepInput =
   | { kind: 'timer'; ms?: number }
   | { kind: 'approval' }
   /** Without `timeoutMs` there is no limit. */
-  | { kind: 'plan'; timeoutMs?: number };
+  | { kind: 'plan' | 'terraform'; timeoutMs?: number };

@@ -10,6 +10,7 @@ import { localization } from './localization.js';
 import { notify } from './notify.js';
 import { plan } from './plan.js';
 import { subscription } from './subscription.js';
+import { terraform } from './terraform.js';
 import { wait } from './wait.js';
 
 /** What is said of each type. The order is that of definitions, reference and messages: a new one goes last. */
@@ -25,6 +26,7 @@ export const ACTIONS = {
   Notify: notify,
   Approval: approval,
   Plan: plan,
+  Terraform: terraform,
 } as const satisfies Record<string, ActionDescriptor>;
 
 type Actions = typeof ACTIONS;

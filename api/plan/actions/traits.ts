@@ -20,6 +20,7 @@ export const PARTICULAR: Particular<typeof ACTIONS> = {
   Wait: { isWait: true },
   Approval: { isStep: true },
   Plan: { isStep: true },
+  Terraform: { isStep: true },
 };
 
 const NONE: ActionTraits = {};

@@ -22,17 +22,18 @@ export function recordOf(forward: ActionStatus): ActionStatus {
 /** The part of an action's outputs that its undo relies on. */
 export function traceOf(outputs: ActionOutputs | undefined): EffectTrace | undefined {
   if (outputs === undefined) return undefined;
-  const { jobRef, created, priorRef, planExecutionRef } = outputs;
+  const { jobRef, created, priorRef, planExecutionRef, run } = outputs;
   return {
     ...(jobRef !== undefined && { jobRef }),
     ...(created !== undefined && { created }),
     ...(priorRef !== undefined && { priorRef }),
     ...(planExecutionRef !== undefined && { planExecutionRef }),
+    ...(run !== undefined && { run }),
   };
 }
 
 /** What an action has left behind, as far as its undo relies on it. */
-export type EffectTrace = Pick<ActionOutputs, 'jobRef' | 'created' | 'priorRef' | 'planExecutionRef'>;
+export type EffectTrace = Pick<ActionOutputs, 'jobRef' | 'created' | 'priorRef' | 'planExecutionRef' | 'run'>;
 
 /** The part of the record of an action per cluster that the undo in one cluster relies on. */
 export function recordInCluster(forward: ActionStatus, record: ClusterActionStatus): ActionStatus {

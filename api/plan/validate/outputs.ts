@@ -70,5 +70,9 @@ function walk(schema: unknown, path: readonly string[], at: string): string | un
     }
     return walk(bare.element, rest, `${at}.${key}`);
   }
+  if (bare instanceof z.ZodRecord) {
+    if (key === undefined) return `output "${at}" has many values; name one of them, as in ${at}.NAME`;
+    return walk(bare.valueType, rest, `${at}.${key}`);
+  }
   return key === undefined ? undefined : `output "${at}" is a single value and has no field "${key}"`;
 }

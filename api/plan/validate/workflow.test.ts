@@ -193,7 +193,7 @@ describe('rules', () => {
     ],
     [
       'unknown types and misplaced fields are refused',
-      [http('a', { type: 'Terraform' }), http('b', { target: { kubeconfigSecretRef: { name: 'x' } } })],
+      [http('a', { type: 'Pulumi' }), http('b', { target: { kubeconfigSecretRef: { name: 'x' } } })],
       ['error InvalidField spec.actions[0].type', 'error UnsupportedField spec.actions[1].target'],
     ],
     [

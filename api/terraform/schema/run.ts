@@ -53,6 +53,9 @@ export const TASK_STATUSES = [
   'cancelled',
 ] as const;
 
+/** Most bytes of outputs that a status shows, with their names. */
+export const MAX_OUTPUT_BYTES = 1024;
+
 const addresses = (text: string) =>
   z
     .array(
@@ -73,6 +76,7 @@ export const runSpecSchema = z
     type: z
       .enum(['plan_only', 'plan_and_apply', 'drift_check', 'plan'])
       .optional()
+      .meta({ default: 'plan_and_apply' })
       .describe(
         'plan_and_apply (default); plan_only changes nothing; drift_check compares what exists with the state; plan is read as plan_only.',
       ),
@@ -204,6 +208,16 @@ export const runStatusSchema = z
       .optional()
       .describe('Digest of the plan and all that it was made from: an approval names it.'),
     answers: z.array(answerSchema).max(50).optional().describe('Approvals and rejections that counted.'),
+    acknowledge: z
+      .array(
+        z.object({
+          word: z.string().max(64).describe('The word, such as WorkspaceChanged.'),
+          why: z.string().max(1000).describe('What it says that somebody has seen.'),
+        }),
+      )
+      .max(10)
+      .optional()
+      .describe('What an approval of the plan has to acknowledge.'),
     approveBy: time('When the run is cancelled if nobody has answered.'),
     resources: z.array(resourceSchema).max(200).optional().describe('What the plan changes; 200 at most.'),
     resourcesLeftOut: z.int().min(0).optional().describe('Changes beyond these.'),
@@ -224,6 +238,13 @@ export const runStatusSchema = z
     requester: z.string().max(512).optional().describe('Who asked for the run.'),
     startTime: time('When the run began.'),
     completionTime: time('When it ended.'),
+    mirrored: z
+      .object({
+        runId: z.string().max(64).describe('Run of the workflow.'),
+        sequence: z.int().describe('Number of its newest update.'),
+      })
+      .optional()
+      .describe('The newest update that the status shows.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that the status speaks of.'),
     conditions: conditionsSchema.optional(),
     temporal: z
@@ -231,6 +252,7 @@ export const runStatusSchema = z
         workflowId: z.string().max(1000).describe('Id of the workflow.'),
         runId: z.string().max(64).describe('The run it began with.'),
         namespaceId: z.string().max(64).optional().describe('Namespace of Temporal, by id.'),
+        clusterId: z.string().max(64).optional().describe('Server of Temporal, by id.'),
       })
       .optional()
       .describe('The workflow of the run.'),

@@ -75,7 +75,11 @@ const remoteDataSchema = z.object({
 });
 
 const runtimeFields = {
-  engine: z.enum(['terraform', 'opentofu']).optional().describe('The program (default terraform).'),
+  engine: z
+    .enum(['terraform', 'opentofu'])
+    .optional()
+    .meta({ default: 'terraform' })
+    .describe('The program (default terraform).'),
   terraformVersion: z
     .string()
     .regex(
@@ -307,6 +311,13 @@ export const workspaceStatusSchema = z
       .max(200)
       .optional()
       .describe('What may or may not exist after an apply whose end is unknown.'),
+    mirrored: z
+      .object({
+        epoch: z.int().min(1).describe('Number of the workflow in the life of the object.'),
+        sequence: z.int().describe('Number of its newest update.'),
+      })
+      .optional()
+      .describe('The newest update that the status shows.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that the status speaks of.'),
     conditions: conditionsSchema.optional(),
     temporal: z
@@ -315,6 +326,7 @@ export const workspaceStatusSchema = z
         workflowId: z.string().max(1000).describe('Its id.'),
         firstRunId: z.string().max(64).describe('The run it began with.'),
         namespaceId: z.string().max(64).optional().describe('Namespace of Temporal, by id.'),
+        clusterId: z.string().max(64).optional().describe('Server of Temporal, by id.'),
       })
       .optional()
       .describe('The workflow that looks after the workspace.'),

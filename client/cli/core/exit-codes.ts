@@ -12,6 +12,8 @@ export const EXIT = {
   error: 3,
   /** A person did not confirm, or could not be asked. */
   notConfirmed: 4,
+  /** The run waits for a person. */
+  waits: 5,
   /** The command line was wrong. */
   usage: 64,
   /** Ctrl-C: the command stopped looking; the run goes on. */
@@ -26,6 +28,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   2    with --watch: the run was Cancelled
   3    the command could not be carried out (nothing found, refused, unreachable)
   4    not confirmed
+  5    tf run, tf watch: the run waits for a person, such as for an approval
   64   wrong command line
   130  stopped by Ctrl-C; a run that was being watched goes on`;
 

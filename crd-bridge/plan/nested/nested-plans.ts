@@ -10,15 +10,19 @@ import { lookAtInverse } from './inverse.js';
 import { createNestedObjects } from './objects.js';
 import type { NestedDeps } from './objects.js';
 import { failed } from './outcome.js';
+import { createRunObjects } from './run-objects.js';
+import { lookAtRun } from './run-execute.js';
+import { lookAtRunUndo } from './run-undo.js';
 
 /**
- * The activity by which runs have other plans run: each call looks at the current state and does the next thing, so
+ * The activity by which runs have other plans run, and workspaces: each call looks at the current state and does the next thing, so
  * that it does not matter how often, from where and after which crash it is called. It never waits.
  *
  * Values of placeholders are filled in here and not in the run, so that possible secrets stay out of its history.
  */
 export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nestedPlan'> {
   const objects = createNestedObjects(deps);
+  const runs = createRunObjects(deps);
 
   /** What a task is carried out by, and the task with everything by name that it carries by position. */
   async function read(
@@ -47,15 +51,19 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
       const stranger = deps.vouching.action(task, body);
       if (stranger !== undefined) return failed(stranger);
       const { action, scope, custom } = actionInScope(task, body);
-      if (task.direction === 'undo' && !custom) return lookAtInverse(objects, look);
+      const isRun = action.type === 'Terraform';
+      if (task.direction === 'undo' && !custom)
+        return isRun ? lookAtRunUndo(runs, look, action) : lookAtInverse(objects, look);
       try {
         // Once the nested plan runs, it does not matter what the condition would give now.
         const unmet =
-          action.when === undefined || look.known !== undefined
+          action.when === undefined || look.known !== undefined || look.knownRun !== undefined
             ? undefined
             : judgeWhen(action.when, task, scope);
         if (unmet !== undefined) return stateWhenUnmet(unmet);
-        return await lookAtExecute(objects, look, action, scope);
+        return await (isRun
+          ? lookAtRun(runs, look, action, scope)
+          : lookAtExecute(objects, look, action, scope));
       } catch (error) {
         if (error instanceof RenderError) return failed({ reason: error.reason, message: error.message });
         throw error;

@@ -14,17 +14,18 @@ import type { CancelRequest } from '../../../workflows/core/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import type { Sealer } from '../../../api/core/seal.js';
-import { writeAdmissionStamp } from '../start/admission-stamp.js';
+import { executionStamps } from '../start/admission-stamp.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { BridgeVouching } from '../start/vouching.js';
+import type { ActionRuns } from '../../terraform/action-runs.js';
 import { mayRun } from './permission.js';
 import type { Permission, PermissionDeps } from './permission.js';
 
 /** What nested plans are built from. */
 export type NestedDeps = Pick<DrDeps, 'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing'> &
-  PermissionDeps & { vouching: BridgeVouching };
+  PermissionDeps & { vouching: BridgeVouching; actionRuns: ActionRuns };
 
 /** What becomes a nested execution. */
 export interface NestedRequest {
@@ -142,7 +143,7 @@ const executionGone = ({ name }: RunIdentity): Refusal => ({
 });
 
 /** Nothing new is made for a run whose execution has ended or is being deleted. */
-function checkParent(run: RunIdentity, parent: DRPlanExecution | undefined): Refusal | undefined {
+export function checkParent(run: RunIdentity, parent: DRPlanExecution | undefined): Refusal | undefined {
   if (parent === undefined || parent.metadata.uid !== run.uid) return executionGone(run);
   if (parent.metadata.deletionTimestamp !== undefined) {
     return { reason: 'ExecutionGone', message: `execution "${run.name}" is being deleted` };
@@ -176,7 +177,7 @@ function stampedExecution(sealer: Sealer, execution: KubeObject): KubeObject {
   const { metadata } = execution;
   const { annotations = {}, namespace = '' } = metadata;
   const { requestedBy, requester, authorizedAs, admission } = ANNOTATIONS;
-  const stamp = writeAdmissionStamp(sealer, execution, {
+  const stamp = executionStamps(sealer).write(execution, {
     namespace,
     requester: {
       [requestedBy]: annotations[requestedBy],

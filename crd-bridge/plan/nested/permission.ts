@@ -7,7 +7,8 @@ import { findPlan } from '../start/find-plan.js';
 import type { DrDeps } from '../types.js';
 import { actingOf } from '../review/acting.js';
 import type { Authority } from '../review/authority.js';
-import { readRequester } from '../review/requester.js';
+import type { Subject } from '../../core/access.js';
+import { readRequester } from '../../core/requester.js';
 
 /** What the question needs. */
 export interface PermissionDeps extends Pick<
@@ -23,6 +24,16 @@ export interface Permission {
   stamps: Record<string, string>;
 }
 
+/** Who asked for a run of a plan; undefined where admission stamps nobody. */
+export const requesterOf = (
+  { settings, isAdmitted }: Pick<PermissionDeps, 'settings' | 'isAdmitted'>,
+  { namespace }: Pick<RunIdentity, 'namespace'>,
+  { metadata }: DRPlanExecution,
+): Subject | undefined =>
+  settings.answers.verified && isAdmitted(namespace)
+    ? readRequester(metadata.annotations?.[ANNOTATIONS.requester])
+    : undefined;
+
 /**
  * Whether the requester of a run may also run a plan that is part of it: checked as if they had made the nested
  * execution themselves (S5.58), since the bridge, which does make it, may do everything.
@@ -36,11 +47,10 @@ export async function mayRun(
   parent: DRPlanExecution,
   spec: DRPlanExecutionSpec,
 ): Promise<Permission | Refusal> {
-  const { authority, settings } = deps;
+  const { authority } = deps;
   const { annotations } = parent.metadata;
-  const requester = readRequester(annotations?.[ANNOTATIONS.requester]);
-  const isVerified = settings.answers.verified && deps.isAdmitted(run.namespace);
-  if (authority.mode === 'Off' || !isVerified || requester === undefined) return { stamps: {} };
+  const requester = requesterOf(deps, run, parent);
+  if (authority.mode === 'Off' || requester === undefined) return { stamps: {} };
   const stamps = { [ANNOTATIONS.requester]: annotations?.[ANNOTATIONS.requester] ?? '' };
   const plan = await findPlan(deps, run.namespace, spec.planRef);
   const acting = plan && (await actingOf(deps, { metadata: { name: '' }, spec }, plan));

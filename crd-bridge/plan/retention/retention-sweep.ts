@@ -3,7 +3,7 @@ import type { DRPlan } from '../../../api/plan/types.js';
 import type { EventNote } from '../../core/events.js';
 import { pause, spread } from '../../core/pause.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { deleteJudged } from './delete-judged.js';
+import { deleteJudged } from '../../core/delete-judged.js';
 import { fieldsOf } from '../log-fields.js';
 import type { RetentionMetrics } from '../metrics/plan-metrics.js';
 import { createRetentionIndex } from './retention-index.js';

@@ -7,7 +7,7 @@ import { listPages } from '../../../kube/pages.js';
 import { pause, spread } from '../../core/pause.js';
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { DrDeps } from '../types.js';
-import { deleteJudged } from './delete-judged.js';
+import { deleteJudged } from '../../core/delete-judged.js';
 
 /** What the sweep is made of. */
 export interface SnapshotSweepOptions {

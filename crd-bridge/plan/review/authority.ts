@@ -4,27 +4,13 @@ import { ACCOUNT_VERBS, PLAN_RESOURCE } from '../../../api/plan/authority.js';
 import type { PlanVerb } from '../../../api/plan/authority.js';
 import { PLURALS } from '../../../api/core/group.js';
 import type { KubeClient } from '../../../kube/client.js';
+import { createAccess } from '../../core/access.js';
+import type { Subject } from '../../core/access.js';
 import { refusedBy } from '../../core/review.js';
-import type { ReviewRequest, ReviewResponse } from '../../core/review.js';
+import type { ReviewResponse } from '../../core/review.js';
 
 /** What happens to a request that somebody may not make: refused, let in with a warning, not checked. */
 export type AuthorizationMode = 'Enforce' | 'Warn' | 'Off';
-
-/** Who asks, as the API server has authenticated them. */
-export interface Subject {
-  user: string;
-  uid?: string;
-  groups?: string[];
-  extra?: Record<string, string[]>;
-}
-
-/** Who sent a request. */
-export const subjectOf = ({ user, groups, userUid, userExtra }: ReviewRequest): Subject => ({
-  user,
-  ...(groups !== undefined && { groups }),
-  ...(userUid !== undefined && { uid: userUid }),
-  ...(userExtra !== undefined && { extra: userExtra }),
-});
 
 /** Decides who may do what. */
 export interface Authority {
@@ -54,42 +40,9 @@ export interface Authority {
   ): Promise<Refusal | undefined>;
 }
 
-/** The webhook's own deadline is the API server's patience. */
-const TIMEOUT_MS = 2000;
-
 /** An authority that asks the API server each time. */
 export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Authority {
-  async function may(
-    { user, uid, groups = [], extra }: Subject,
-    attributes: {
-      group: string;
-      resource: string;
-      subresource?: string;
-      verb: string;
-      namespace: string;
-      name?: string;
-    },
-  ): Promise<boolean> {
-    // An empty user with groups would be judged by its groups alone.
-    if (user.trim() === '') return false;
-    const review = await kube.raw<{ status?: { allowed?: boolean } }>({
-      method: 'POST',
-      path: '/apis/authorization.k8s.io/v1/subjectaccessreviews',
-      timeoutMs: TIMEOUT_MS,
-      body: {
-        apiVersion: 'authorization.k8s.io/v1',
-        kind: 'SubjectAccessReview',
-        spec: {
-          user,
-          groups: groups.filter((group) => group.trim() !== ''),
-          ...(uid !== undefined && { uid }),
-          ...(extra !== undefined && { extra }),
-          resourceAttributes: attributes,
-        },
-      },
-    });
-    return review.status?.allowed === true;
-  }
+  const may = createAccess(kube);
 
   async function any(
     subject: Subject,

@@ -11,7 +11,7 @@ import type { Problem } from '../../../api/core/problem.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
-import { judgeAdmissionStamp } from '../start/admission-stamp.js';
+import { executionStamps } from '../start/admission-stamp.js';
 import { identityOf } from '../start/identity.js';
 import { checkFits } from '../start/fits.js';
 import { checkNameReused, checkRequestedAt, checkRestored } from '../start/checks.js';
@@ -23,7 +23,8 @@ import { checkNewest, checkStays, checkTarget } from '../start/revert-target.js'
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import { actingOf } from './acting.js';
-import { subjectOf, withAuthority } from './authority.js';
+import { subjectOf } from '../../core/access.js';
+import { withAuthority } from './authority.js';
 import type { Authority } from './authority.js';
 import type { Lookups } from './lookups.js';
 import { nestedWarnings } from './nested-authority.js';
@@ -95,7 +96,7 @@ async function checkStamp(
   const { metadata, spec } = execution;
   if (metadata.annotations?.[ANNOTATIONS.admission] === undefined) return undefined;
   const stored = { ...metadata, namespace, creationTimestamp: new Date().toISOString() };
-  const found = await judgeAdmissionStamp(dr.sealer, { metadata: stored, spec });
+  const found = await executionStamps(dr.sealer).judge({ metadata: stored, spec });
   return found.kind === 'refused' ? found.refusal : undefined;
 }
 

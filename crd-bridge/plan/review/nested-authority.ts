@@ -2,7 +2,8 @@ import { nestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { DrDeps } from '../types.js';
 import { actingOf } from './acting.js';
-import type { Authority, Subject } from './authority.js';
+import type { Subject } from '../../core/access.js';
+import type { Authority } from './authority.js';
 import type { Lookups } from './lookups.js';
 
 /** Most plans that are checked; each takes up to four requests. */

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ANNOTATIONS, COPY_STAMP, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { judgeAdmissionStamp } from '../start/admission-stamp.js';
+import { executionStamps } from '../start/admission-stamp.js';
 import { checkRestored } from '../start/checks.js';
 import { createTestSealer } from '../testing/sealer.js';
 import { createAuthority } from './authority.js';
@@ -103,7 +103,7 @@ it('gives what is new its finalizer, its label and a stamp that its start believ
   });
   const stored = { ...metadata, namespace: 'ns', creationTimestamp: new Date().toISOString() };
   const judge = (of: object) =>
-    judgeAdmissionStamp(sealer, { metadata: stored, spec: { planRef: 'p' }, ...of });
+    executionStamps(sealer).judge({ metadata: stored, spec: { planRef: 'p' }, ...of });
   expect(await judge({})).toEqual({ kind: 'admitted' });
   const refusals = [
     { spec: { planRef: 'q' } },
@@ -128,7 +128,7 @@ it('believes the stamp of what gets its name later [F20]', async () => {
     namespace: 'ns',
     creationTimestamp: new Date().toISOString(),
   };
-  expect(await judgeAdmissionStamp(sealer, { metadata: stored, spec: { planRef: 'p' } })).toEqual({
+  expect(await executionStamps(sealer).judge({ metadata: stored, spec: { planRef: 'p' } })).toEqual({
     kind: 'admitted',
   });
 });

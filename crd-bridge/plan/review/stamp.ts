@@ -2,16 +2,16 @@ import { accountUser } from '../../../api/plan/authority.js';
 import { ANNOTATIONS, COPY_STAMP, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { writeAdmissionStamp } from '../start/admission-stamp.js';
-import type { Requester } from '../start/admission-stamp.js';
+import type { Requester } from '../../core/admission-stamp.js';
+import { executionStamps } from '../start/admission-stamp.js';
 import { checkRestored, UID } from '../start/checks.js';
 import type { DrDeps } from '../types.js';
 import { actingOf } from './acting.js';
 import { stampAnswer } from './answers.js';
-import { subjectOf } from './authority.js';
+import { subjectOf } from '../../core/access.js';
 import type { Authority } from './authority.js';
 import type { Lookups } from './lookups.js';
-import { writeRequester } from './requester.js';
+import { writeRequester } from '../../core/requester.js';
 import { refusedBy } from '../../core/review.js';
 import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
@@ -115,7 +115,7 @@ function admission(
     const origin = isRecord(object) ? annotations?.[ANNOTATIONS.stamp] : undefined;
     return { copy: origin ?? COPY_STAMP };
   }
-  return { stamp: writeAdmissionStamp(dr.sealer, object, { namespace, requester, now: new Date() }) };
+  return { stamp: executionStamps(dr.sealer).write(object, { namespace, requester, now: new Date() }) };
 }
 
 /** Whether an object that arrives says of which execution it is a copy; its own uid it cannot know yet. */

@@ -6,6 +6,8 @@ import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
+import { isGitOps, restoreKey, trackingKey } from '../../core/foreign-marks.js';
+import { checkRequestTime, requestTooOld } from '../../core/request-time.js';
 
 /** Reason of an execution that another controller has begun and not ended. */
 export const ABANDONED = 'AbandonedByPreviousController';
@@ -24,49 +26,11 @@ export function startDeadline({ metadata, spec }: DRPlanExecution): Date {
   return new Date(Math.min(created, asked, LAST_MOMENT));
 }
 
-/** Labels or annotations that backup tools leave on what they restore. */
-const RESTORE_KEYS = ['velero.io/restore-name', 'velero.io/backup-name'];
-const RESTORE_PREFIXES = ['k10.kasten.io/'];
-
-/** Labels or annotations by which GitOps tools track what they apply. */
-const TRACKING_KEYS = [
-  'argocd.argoproj.io/tracking-id',
-  'argocd.argoproj.io/instance',
-  'app.kubernetes.io/instance',
-  'kustomize.toolkit.fluxcd.io/name',
-  'helm.toolkit.fluxcd.io/name',
-  'meta.helm.sh/release-name',
-  'config.k8s.io/owning-inventory',
-  'kapp.k14s.io/app',
-  'objectset.rio.cattle.io/id',
-];
-
-/** The label or annotation by which a GitOps tool tracks an object, if one does. */
-export const trackingKey = ({
-  labels,
-  annotations,
-}: Pick<DRPlanExecution['metadata'], 'labels' | 'annotations'>): string | undefined =>
-  Object.keys({ ...labels, ...annotations }).find((key) => TRACKING_KEYS.includes(key));
-
-/** Marks that Helm leaves on what a person installs with it; nothing applies that again by itself. */
-const HELM_KEYS: ReadonlySet<string> = new Set(['meta.helm.sh/release-name', 'app.kubernetes.io/instance']);
-
-/** Whether an object is tracked by a GitOps tool, which applies what it keeps again by itself. */
-export function isGitOps(metadata: Pick<DRPlanExecution['metadata'], 'labels' | 'annotations'>): boolean {
-  const keys = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter((key) =>
-    TRACKING_KEYS.includes(key),
-  );
-  const isPlainHelm = keys.includes('meta.helm.sh/release-name') && keys.every((key) => HELM_KEYS.has(key));
-  return keys.length > 0 && !isPlainHelm;
-}
-
 /** A copy of an execution that another cluster, or this one in the past, has run already. */
 export function checkRestored({ metadata, status }: DRPlanExecution): Refusal | undefined {
   const restored = (why: string): Refusal => restoredCopy(why, status);
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
-  const key = Object.keys({ ...metadata.labels, ...metadata.annotations }).find(
-    (name) => RESTORE_KEYS.includes(name) || RESTORE_PREFIXES.some((prefix) => name.startsWith(prefix)),
-  );
+  const key = restoreKey(metadata);
   if (key !== undefined) return restored(`it carries "${key}", which a restore tool has set`);
   if (stamp === COPY_STAMP)
     return restored('it arrived with marks that only an execution of before can have');
@@ -138,9 +102,6 @@ export function checkAuthorizedAs({ metadata }: DRPlanExecution, actsAs: string)
   };
 }
 
-/** How far a time that a person gives may lie ahead of this clock. */
-const AHEAD_MS = 5 * 60_000;
-
 /** What executions that a GitOps tool keeps must state: when they were asked for, or nothing. */
 export type GitOpsExecutions = 'RequestedAt' | 'AsBefore';
 
@@ -156,27 +117,16 @@ export function checkRequestedAt(
   const { requestedAt, startDeadlineSeconds = START_DEADLINE_SECONDS } = execution.spec;
   if (requestedAt === undefined) {
     if (gitOps === 'AsBefore' || !isGitOps(execution.metadata)) return undefined;
-    return tooOld(
+    return requestTooOld(
       `"${trackingKey(execution.metadata) ?? ''}" says that a GitOps tool keeps this execution, and it does not say when it was asked for`,
+      AGAIN,
     );
   }
-  const asked = Date.parse(requestedAt);
-  if (asked - now.getTime() > AHEAD_MS) {
-    return {
-      reason: 'RequestedAhead',
-      message: `not started: spec.requestedAt is ${requestedAt}, and it is ${now.toISOString()} now; at most five minutes ahead are allowed`,
-    };
-  }
-  if (now.getTime() <= asked + startDeadlineSeconds * 1000) return undefined;
-  return tooOld(
-    `it was asked for at ${requestedAt} and had to start within ${startDeadlineSeconds}s (spec.startDeadlineSeconds)`,
-  );
+  return checkRequestTime({ requestedAt, seconds: startDeadlineSeconds }, { now, again: AGAIN });
 }
 
-const tooOld = (why: string): Refusal => ({
-  reason: 'RequestTooOld',
-  message: `not started: ${why}; to run the plan now, create an execution with a new name and spec.requestedAt set to the time at which it is asked for`,
-});
+/** What to do with a request that came too late. */
+const AGAIN = 'to run the plan now, create an execution';
 
 /** An execution that came too late. */
 export function checkDeadline(execution: DRPlanExecution, now: Date): Refusal | undefined {

@@ -6,7 +6,7 @@ import { isElsewhere } from '../../core/temporal-identity.js';
 import { rowOf } from '../lock/history.js';
 import { waitingStatus } from '../status/projection.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { judgeAdmissionStamp } from './admission-stamp.js';
+import { executionStamps } from './admission-stamp.js';
 import { holdFor } from './hold.js';
 import { refOf } from '../../core/object-ref.js';
 import { nameOfTemporal } from './identity.js';
@@ -58,7 +58,7 @@ export async function awaitAdmission(
     });
   }
   if (!isAsked && annotations?.[ANNOTATIONS.admission] === undefined) return undefined;
-  const found = await judgeAdmissionStamp(deps.sealer, execution);
+  const found = await executionStamps(deps.sealer).judge(execution);
   switch (found.kind) {
     case 'admitted':
       return undefined;

@@ -151,6 +151,7 @@ variable:
 build-id: buildId
 default-service-account: name
 delete-wait: duration
+iac-kill-after: duration
 mirror-interval: duration
 mirror-interval-large: duration
 orphan-confirm: duration
@@ -158,6 +159,7 @@ orphan-interval: duration
 pause-reminder: duration
 plan-wait: duration
 previous-controller-namespace: namespace
+ramen-namespace: namespace
 settle: duration
 silence: duration
 snapshot-unused: duration

@@ -243,6 +243,28 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources:
+      - workspaces/status
+      - terraformruns/status
+      - runtasks/status
+      - runtriggers/status
+      - notificationtargets/status
+    verbs: [patch]
+  # The finalizer.
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns]
+    verbs: [patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/finalizers, terraformruns/finalizers]
+    verbs: [update]
+  # Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [create, delete]
   # end of kinds
   # Snapshots of what runs execute, in the plans' namespaces; those that no execution names are removed.
   - apiGroups: [apps]
@@ -357,6 +379,9 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
   # end of kinds
 
 ---
@@ -385,7 +410,24 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [execute, revert, cancel, approve, drill]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [create, update, patch, delete, deletecollection]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
+  # States have secrets, as the Secrets of the namespace do.
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/state]
+    verbs: [get, update]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
   # end of kinds
+  # Pools of hosts that runs may be carried out on, by name; there are no objects of this kind.
+  - apiGroups: [iac.drover.dev]
+    resources: [agentpools]
+    verbs: [use]
 
 ---
 # Source: drover/templates/generated/rbac-users.yaml
@@ -415,6 +457,19 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
+  # patch: the annotations by which people ask for something at a run.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [create, patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
   # end of kinds
 
 ---
@@ -447,6 +502,70 @@ rules:
   # end of kinds
 
 ---
+# Source: drover/templates/generated/rbac-users.yaml
+# For those who only look ahead: plans of workspaces that others apply. They also need the verb "use" on the accounts.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-planner
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+rules:
+  # kinds of planner, by `npm run generate`
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [plan, cancel]
+  # patch: the annotations by which people ask for something at a run.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [create, patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
+  # end of kinds
+
+---
+# Source: drover/templates/generated/rbac-users.yaml
+# For those who answer for what others apply: they approve, reject and override, and start nothing.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-approver
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+rules:
+  # kinds of approver, by `npm run generate`
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [approve, override]
+  # patch: the annotations that answer a run.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
+  # end of kinds
+
+---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -471,6 +590,10 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
+  # What a ping calls, and with which key.
+  - apiGroups: [iac.drover.dev]
+    resources: [runtasks]
+    verbs: [get]
   # end of kinds
 
 ---
@@ -726,6 +849,10 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get, update]
+  # By which bridges know of each other.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create, delete, list, patch]
 
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
@@ -1528,6 +1655,116 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.iac.drover.dev
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - workspaces
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "iac.drover.dev/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requests"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requests"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/resolve" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/resolve"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/resolve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/resolve"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.terraformruns.iac.drover.dev
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - terraformruns
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "iac.drover.dev/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requests"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requests"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requested-by"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requested-by"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requester"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requester"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/admission"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/admission"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/origin" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/origin"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/origin" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/origin"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/approve"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/approve"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/reject"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/reject"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/override" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/override"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/override" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/override"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/trigger" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/trigger"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/trigger" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/trigger"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/cancel" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/cancel"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/cancel" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/cancel"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/kill" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/kill"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/kill" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/kill"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/release" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/release"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/release" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/release"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.runtriggers.iac.drover.dev
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - runtriggers
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "iac.drover.dev/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requested-by"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requested-by"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requester"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requester"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
 
 ---
 # Source: drover/templates/generated/webhook-configurations.yaml
@@ -1623,6 +1860,83 @@ webhooks:
         resources:
           - drpolicies
         scope: Cluster
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+  - name: validate.iac.drover.dev
+    failurePolicy: Fail
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - workspaces
+          - terraformruns
+          - runtasks
+          - runtriggers
+          - notificationtargets
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: spec-is-new
+        expression: request.operation != "UPDATE" || object.metadata.generation != oldObject.metadata.generation
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+  - name: protect.iac.drover.dev
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - DELETE
+        resources:
+          - workspaces
+          - terraformruns
+          - runtasks
+          - runtriggers
+          - notificationtargets
+        scope: Namespaced
     matchConditions:
       - name: not-the-bridge
         expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"

@@ -146,6 +146,10 @@ drover cancel drill`,
   },
   firstHour('docs/first-hour.md'),
   {
+    page: 'docs/placement-local.md',
+    steps: [{ begins: 'drover up --ephemeral --placement', shows: [/shop +Active/] }],
+  },
+  {
     page: 'docs/install.md',
     files: { 'drover-values.yaml': 0 },
     steps: [

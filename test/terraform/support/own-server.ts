@@ -1,6 +1,7 @@
 /** A `drover-server` of a test's own, on files, in this process; and what bridge and worker say to it. */
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
+import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Registry } from 'prom-client';
@@ -10,9 +11,11 @@ import { openKeyRing, type KeyRing } from '../../../runtime/encryption/key-ring.
 import { createLog } from '../../../runtime/log.js';
 import { mintToken, type TokenBearer } from '../../../runtime/server-tokens.js';
 import type { ReviewPerson } from '../../../server/auth/callers.js';
+import type { ReviewPod } from '../../../server/auth/pods.js';
+import type { ServerContext } from '../../../server/context.js';
 import { createServerMetrics } from '../../../server/metrics.js';
 import { LOGS } from '../../../server/open-store.js';
-import { createDroverServer } from '../../../server/server.js';
+import { createDroverServer, createPublicServer } from '../../../server/server.js';
 import type { Backend } from '../../../store/backend.js';
 import { openFileBackend } from '../../../store/files/file-backend.js';
 import { openStateStore, type StateStore } from '../../../store/state-store.js';
@@ -37,6 +40,8 @@ export type Ask = (
 /** A server that listens. */
 export interface OwnServer {
   url: string;
+  /** Where tasks answer. */
+  publicUrl: string;
   store: StateStore;
   ring: KeyRing;
   /** Somebody with a token of the server. */
@@ -68,36 +73,53 @@ export const ringIn = (keys: string): Promise<KeyRing> =>
 export async function startOwnServer(options: {
   folder: string;
   reviewPerson?: ReviewPerson;
+  reviewPod?: ReviewPod;
   openBackend?: () => Promise<Backend>;
+  now?: () => Date;
+  /** false: as without `--public-url`. */
+  isPublic?: boolean;
 }): Promise<OwnServer> {
   const {
     folder,
+    reviewPod = () => Promise.resolve(undefined),
     reviewPerson = () => Promise.resolve({ kind: 'refused', status: 401, message: 'no people here' }),
     openBackend = () => openFileBackend({ folder: join(folder, 'store') }),
+    now = () => new Date(),
+    isPublic = true,
   } = options;
   const ring = await ringIn(await makeKeys(folder));
-  const store = await openStateStore({ backend: await openBackend(), ring, ...LOGS });
-  const http = createDroverServer(
-    { store, ring, reviewPerson, log: createLog({ component: 'server', level: 'fatal' }) },
-    { metrics: createServerMetrics(new Registry()) },
-  );
-  await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));
-  const url = `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
+  const store = await openStateStore({ backend: await openBackend(), ring, ...LOGS, now });
+  const log = createLog({ component: 'server', level: 'fatal' });
+  const metrics = createServerMetrics(new Registry());
+  const context: ServerContext = { store, ring, reviewPerson, reviewPod, log, now };
+  const open = createPublicServer(context, { metrics });
+  const publicUrl = await listen(open);
+  if (isPublic) context.publicUrl = publicUrl;
+  const http = createDroverServer(context, { metrics });
+  const url = await listen(http);
   const withToken = (token: string): Ask => askWith(url, () => Promise.resolve(token));
   const as = (bearer: TokenBearer): Ask => askWith(url, () => mintToken(ring, bearer));
   return {
-    ...{ url, store, ring, as, withToken },
+    ...{ url, publicUrl, store, ring, as, withToken },
     bridge: as({ purpose: 'bridge', id: '' }),
     worker: as({ purpose: 'worker', id: '' }),
     async close() {
-      await new Promise<void>((resolve) => {
-        http.close(() => resolve());
-        http.closeAllConnections();
-      });
+      await Promise.all([http, open].map(end));
       await store.close();
     },
   };
 }
+
+async function listen(server: Server): Promise<string> {
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const end = (server: Server): Promise<void> =>
+  new Promise((resolve) => {
+    server.close(() => resolve());
+    server.closeAllConnections();
+  });
 
 /** Asks a server; bytes are sent with their digest. */
 export function askWith(url: string, token: () => Promise<string>): Ask {

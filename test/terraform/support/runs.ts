@@ -11,6 +11,8 @@ export interface RunInputs {
   archive: Buffer;
   variables: Buffer;
   pin?: Partial<RunPin>;
+  /** Uid of its object. Default: of none. */
+  run?: string;
 }
 
 /** A plan that was made somewhere: its result, and what it has written. */
@@ -30,7 +32,7 @@ export async function takeSlot(server: OwnServer, run: string): Promise<SlotView
   const slot = await slotOf(server, run);
   if (slot.held?.kind === 'run' && slot.held.holder !== run) {
     const { turn, held } = slot;
-    await good(server.worker('POST', `/runs/v1/${held.holder}/release`, { turn, to: { kind: 'free' } }));
+    await good(server.worker('POST', `/runs/v1/${held.holder}/release`, { turn }));
   }
   return (await good(
     server.worker('POST', `/runs/v1/${run}/slot`, { turn: slot.turn }),
@@ -41,9 +43,8 @@ export async function takeSlot(server: OwnServer, run: string): Promise<SlotView
 export async function makeRun(
   server: OwnServer,
   workspace: string,
-  { archive, variables, pin = {} }: RunInputs,
+  { archive, variables, pin = {}, run = randomUUID() }: RunInputs,
 ): Promise<string> {
-  const run = randomUUID();
   const path = `/runs/v1/${run}`;
   const whole: RunPin = {
     ...{ run, workspace, namespace: 'iac', runName: `run-${run}`, workspaceName: 'network' },

@@ -8,6 +8,8 @@ import { servers } from '../../support/servers.js';
 /** A server that is ready. */
 export interface ServerProcess {
   url: string;
+  /** Where tasks answer, with a public address. */
+  publicUrl: string;
   /** Of probes and metrics. */
   ports: number[];
   /** Ends it as a crash does. */
@@ -25,6 +27,14 @@ export class ServerEnded extends Error {
   }
 }
 
+/** What it says when it is ready. */
+interface Ready {
+  msg: string;
+  port: number;
+  ports: number[];
+  publicPort?: number;
+}
+
 /** Starts a server with settings, by their variables. @throws ServerEnded */
 export async function startServerProcess(settings: Record<string, string>): Promise<ServerProcess> {
   const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'drover-server.js')], {
@@ -32,13 +42,11 @@ export async function startServerProcess(settings: Record<string, string>): Prom
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const ended = exitOf(child);
-  const { port, ports } = await new Promise<{ port: number; ports: number[] }>((resolve, reject) => {
+  const { port, ports, publicPort } = await new Promise<Ready>((resolve, reject) => {
     const lines: string[] = [];
     const read = (line: string): void => {
       lines.push(line);
-      const said = line.startsWith('{')
-        ? (JSON.parse(line) as { msg: string; port: number; ports: number[] })
-        : undefined;
+      const said = line.startsWith('{') ? (JSON.parse(line) as Ready) : undefined;
       if (said?.msg === 'server is ready') resolve(said);
     };
     createInterface({ input: child.stdout }).on('line', read);
@@ -47,6 +55,7 @@ export async function startServerProcess(settings: Record<string, string>): Prom
   });
   return {
     url: `http://127.0.0.1:${port}`,
+    publicUrl: `http://127.0.0.1:${publicPort}`,
     ports,
     async kill() {
       child.kill('SIGKILL');

@@ -26,7 +26,7 @@ const hookCleanupSchema = z
 /** What actions of every type have, besides name, type and block. */
 export const stepFields = {
   timeout: duration(
-    'Longest time of one attempt (default 5m); 0s means none, which is 30 days at most. A Notify has 15s by default, a Plan no limit.',
+    'Longest time of one attempt (default 5m); 0s means none, which is 30 days at most. A Notify has 15s by default, a Plan and a Terraform no limit.',
   ).optional(),
   totalTimeout: duration('Longest time of all attempts together (default none).').optional(),
   retryPolicy: retryPolicySchema.optional().describe('How the action is retried.'),

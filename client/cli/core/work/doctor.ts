@@ -1,9 +1,6 @@
-import { definitionGaps } from '../../../../api/core/definition-gap.js';
 import { API_VERSION } from '../../../../api/core/group.js';
-import { KINDS } from '../../../../api/kinds.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
-import { createOpenApi } from '../../../../kube/openapi.js';
 import { doctor, type Finding } from '../../../../local/index.js';
 import { CliError } from '../cli-error.js';
 import { EXIT } from '../exit-codes.js';
@@ -14,6 +11,7 @@ import {
   findPreviousController,
   PREVIOUS_CONTROLLER_NAMES,
 } from '../../../../kube/previous-controller.js';
+import { readDefinitionGaps } from '../definition-gaps.js';
 import { printValue } from '../output.js';
 import type { OutputFormat } from '../output-format.js';
 import type { Style } from '../render/style.js';
@@ -160,8 +158,7 @@ async function unreachableFindings(kube: KubeClient): Promise<Finding[]> {
 
 /** Definitions that are not those of this release. */
 async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
-  const openApi = createOpenApi(kube, (schemas) => definitionGaps(KINDS, schemas));
-  const gaps = (await openApi.of(API_VERSION)) ?? [];
+  const gaps = await readDefinitionGaps(kube);
   return gaps.flatMap(({ kind, state, lacks: [lacking] }): Finding[] => {
     if (lacking !== undefined)
       return [

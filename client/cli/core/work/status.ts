@@ -40,6 +40,7 @@ export function statusLines(result: StatusResult, style: Style, now: number): st
       ['Mode', mode === undefined ? undefined : modeText(mode)],
       ['kubeconfig', endpoints === undefined ? undefined : result.kubeconfig],
       ['Web UI', endpoints?.temporalUi ?? undefined],
+      ['States', endpoints?.server ?? undefined],
       ...installed.map(({ name, problem }): Field => [
         { kinds: 'Kinds', webhooks: 'Webhooks' }[name],
         problem === undefined ? style.good('installed') : style.bad(oneLine(problem)),

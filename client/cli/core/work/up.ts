@@ -19,12 +19,13 @@ import { onInterrupt } from '../interrupt.js';
 import { printProgress } from '../local-progress.js';
 import { printValue } from '../output.js';
 import type { OutputFormat } from '../output-format.js';
-import { fieldLines } from '../render/fields.js';
+import { type Field, fieldLines } from '../render/fields.js';
 
 /** Options of `drover up`. */
 export interface UpFlags {
   ephemeral?: boolean;
   foreground?: boolean;
+  placement?: boolean;
   temporalNamespace?: string;
   yes?: boolean;
   output?: OutputFormat;
@@ -45,9 +46,11 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     crdDir: join(root, 'deploy', 'crds'),
     bridge: programOf(root, 'crd-bridge'),
     worker: programOf(root, 'worker'),
+    server: programOf(root, 'drover-server'),
     progress: printProgress(terminal),
     env: context.environment.env,
     ...(flags.ephemeral === true && { ephemeral: true }),
+    ...(flags.placement === true && { placement: {} }),
     ...(global.kubeconfig !== undefined && { kubeconfig: global.kubeconfig }),
     ...(global.useCurrentCluster === true && { useCurrentCluster: true }),
     ...(global.temporal !== undefined && { temporal: global.temporal }),
@@ -63,7 +66,12 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
   else
     await printValue(
       terminal,
-      { kubeconfig: result.kubeconfig, kubectl: result.kubectl, ...result.endpoints },
+      {
+        kubeconfig: result.kubeconfig,
+        kubectl: result.kubectl,
+        ...result.endpoints,
+        ...(result.sites.length > 0 && { sites: result.sites }),
+      },
       flags.output,
     );
   if (flags.foreground !== true) {
@@ -101,7 +109,7 @@ async function upUnlessInterrupted(
   }
 }
 
-function programOf(root: string, room: 'crd-bridge' | 'worker'): ChildCommand {
+function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
   const main = join(root, 'dist', 'programs', `${room}.js`);
   if (!existsSync(main)) {
     throw new CliError(`${main} is not there: the package has not been built`, {
@@ -113,7 +121,7 @@ function programOf(root: string, room: 'crd-bridge' | 'worker'): ChildCommand {
 
 function tell(context: CommandContext, result: UpResult): void {
   const { terminal } = context;
-  const { endpoints, kubeconfig, started, elapsedSeconds } = result;
+  const { endpoints, kubeconfig, sites, started, elapsedSeconds } = result;
   const style = terminal.outStyle;
   const head = started.length === 0 ? 'all was up already' : `up after ${elapsedSeconds} s`;
   terminal.out(`${style.sign('Succeeded')} ${style.bold(head)}`);
@@ -123,6 +131,11 @@ function tell(context: CommandContext, result: UpResult): void {
       ['Kubernetes', endpoints.kubernetes],
       ['Temporal', `${endpoints.temporal}, namespace ${endpoints.temporalNamespace}`],
       ['Web UI', endpoints.temporalUi ?? undefined],
+      ['States', endpoints.server ?? undefined],
+      ...sites.flatMap(({ name, kubeconfig: file, knobs }): Field[] => [
+        [name, file],
+        [`${name} knobs`, knobs],
+      ]),
     ],
     style,
   );

@@ -1,18 +1,13 @@
 import { readFile } from 'node:fs/promises';
-import { definitionGaps } from '../../../../api/core/definition-gap.js';
-import type { DefinitionGap } from '../../../../api/core/definition-gap.js';
-import { API_VERSION } from '../../../../api/core/group.js';
-import { KINDS } from '../../../../api/kinds.js';
 import { clusterId } from '../../../../api/plan/naming.js';
-import type { KubeClient } from '../../../../kube/client.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
-import { createOpenApi } from '../../../../kube/openapi.js';
 import { compareVersions, parseVersion } from '../../../../local/program-version.js';
 import { buildName } from '../../../../runtime/build-name.js';
 import { bundlePath } from '../../../../runtime/bundle-path.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
+import { readDefinitionGaps } from '../../core/definition-gaps.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
@@ -55,7 +50,7 @@ export async function upgrade(context: CommandContext, options: UpgradeOptions):
     const [pollers, deployments, definitions, runs, build] = await Promise.all([
       temporal.runs.pollers(id),
       programsOfCluster(kube),
-      readDefinitions(kube),
+      readDefinitionGaps(kube),
       findLiveRuns(executions, temporal.runs),
       target === packageVersion() ? ownBuild(context) : undefined,
     ]);
@@ -105,9 +100,4 @@ async function ownBuild({ options, environment }: CommandContext): Promise<strin
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
-}
-
-async function readDefinitions(kube: KubeClient): Promise<DefinitionGap[]> {
-  const openApi = createOpenApi(kube, (schemas) => definitionGaps(KINDS, schemas));
-  return (await openApi.of(API_VERSION)) ?? definitionGaps(KINDS, {});
 }

@@ -34,6 +34,28 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources:
+      - workspaces/status
+      - terraformruns/status
+      - runtasks/status
+      - runtriggers/status
+      - notificationtargets/status
+    verbs: [patch]
+  # The finalizer.
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns]
+    verbs: [patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/finalizers, terraformruns/finalizers]
+    verbs: [update]
+  # Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [create, delete]
   # end of kinds
   # Snapshots of what runs execute, in the plans' namespaces; those that no execution names are removed.
   - apiGroups: [apps]
@@ -94,6 +116,10 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get, update]
+  # By which bridges know of each other.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create, delete, list, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -19,6 +19,9 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
   # end of kinds
 ---
 # Everything but status, which is the bridge's alone. Those who have edit may impersonate the service accounts of their
@@ -39,7 +42,24 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [execute, revert, cancel, approve, drill]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [create, update, patch, delete, deletecollection]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
+  # States have secrets, as the Secrets of the namespace do.
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/state]
+    verbs: [get, update]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
   # end of kinds
+  # Pools of hosts that runs may be carried out on, by name; there are no objects of this kind.
+  - apiGroups: [iac.drover.dev]
+    resources: [agentpools]
+    verbs: [use]
 ---
 # For the people on duty, by a RoleBinding in a namespace: they run plans and write none. They also need the verb "use" on
 # the service accounts that the plans act as, by name: see plan-namespace.yaml.
@@ -61,6 +81,19 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
+  # patch: the annotations by which people ask for something at a run.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [create, patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
   # end of kinds
 ---
 # For those who rehearse only: drills, and cleaning up after them.
@@ -82,5 +115,53 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
+  # end of kinds
+---
+# For those who only look ahead: plans of workspaces that others apply. They also need the verb "use" on the accounts.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-planner
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+rules:
+  # kinds of planner, by `npm run generate`
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [plan, cancel]
+  # patch: the annotations by which people ask for something at a run.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [create, patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
+  # end of kinds
+---
+# For those who answer for what others apply: they approve, reject and override, and start nothing.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-approver
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+rules:
+  # kinds of approver, by `npm run generate`
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
+    verbs: [get, list, watch]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces]
+    verbs: [approve, override]
+  # patch: the annotations that answer a run.
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns]
+    verbs: [patch]
+  - apiGroups: [iac.drover.dev]
+    resources: [terraformruns/log]
+    verbs: [get]
   # end of kinds
 {{- end }}

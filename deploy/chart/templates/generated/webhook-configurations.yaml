@@ -100,6 +100,81 @@ webhooks:
     sideEffects: None
     admissionReviewVersions:
       - v1
+  - name: validate.iac.drover.dev
+    failurePolicy: Fail
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - workspaces
+          - terraformruns
+          - runtasks
+          - runtriggers
+          - notificationtargets
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+      - name: spec-is-new
+        expression: request.operation != "UPDATE" || object.metadata.generation != oldObject.metadata.generation
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+  - name: protect.iac.drover.dev
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - DELETE
+        resources:
+          - workspaces
+          - terraformruns
+          - runtasks
+          - runtriggers
+          - notificationtargets
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -172,6 +247,116 @@ webhooks:
         expression: "!has(object.metadata.deletionTimestamp)"
       - name: cancel-changes
         expression: '((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "")) && !((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : ""))'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.iac.drover.dev
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - workspaces
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "iac.drover.dev/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requests"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requests"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/resolve" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/resolve"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/resolve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/resolve"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.terraformruns.iac.drover.dev
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - terraformruns
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "iac.drover.dev/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requests"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requests"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requested-by"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requested-by"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requester"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requester"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/admission"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/admission"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/origin" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/origin"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/origin" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/origin"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/approve"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/approve"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/reject"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/reject"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/override" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/override"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/override" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/override"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/trigger" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/trigger"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/trigger" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/trigger"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/cancel" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/cancel"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/cancel" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/cancel"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/kill" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/kill"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/kill" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/kill"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/release" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/release"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/release" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/release"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.runtriggers.iac.drover.dev
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - iac.drover.dev
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - runtriggers
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "iac.drover.dev/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requested-by"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requested-by"] : "") || (has(object.metadata.annotations) && "iac.drover.dev/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["iac.drover.dev/requester"] : "") != (has(oldObject.metadata.annotations) && "iac.drover.dev/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["iac.drover.dev/requester"] : "")'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission

@@ -1,0 +1,157 @@
+/** Claims on MaintenanceModes: who needs the storage of a cluster in mode Failover (P14.3). */
+import {
+  OCM_APIS,
+  PLACEMENT_ANNOTATIONS,
+  RAMEN_API,
+  RAMEN_GROUP,
+  RAMEN_LABELS,
+  maintenanceViewName,
+  maintenanceWorkName,
+} from '../../api/placement/names.js';
+import type { ManifestWork } from '../../api/placement/types.js';
+import type { KubeObject } from '../../kube/object.js';
+import type { ReplicationId, WriteResult } from '../../workflows/placement/contract-activities.js';
+import { KEYS, type Hub } from './hub.js';
+import { retried } from './retried.js';
+import { ensureView } from './views.js';
+
+const claimOf = (uid: string): string => `${PLACEMENT_ANNOTATIONS.claimPrefix}${uid}`;
+
+/** The MaintenanceMode in a ManifestWork. */
+export function modeIn(work: ManifestWork): { targetID: string; storageProvisioner: string } | undefined {
+  const mode = work.spec.workload?.manifests?.find(({ kind }) => kind === 'MaintenanceMode') as
+    | { spec?: { targetID?: string; storageProvisioner?: string } }
+    | undefined;
+  const { targetID, storageProvisioner = '' } = mode?.spec ?? {};
+  return targetID === undefined ? undefined : { targetID, storageProvisioner };
+}
+
+/** The ManifestWorks of MaintenanceModes of a cluster. */
+export async function maintenanceWorks(hub: Hub, cluster: string): Promise<ManifestWork[]> {
+  const works = await hub.list<ManifestWork>(
+    { apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+    { namespace: cluster, labelSelector: RAMEN_LABELS.maintenanceModes },
+  );
+  return works.filter((work) => modeIn(work) !== undefined);
+}
+
+/** Uids of DRPlacementControls that claim a mode. */
+export const claimantsOf = ({ metadata }: ManifestWork): string[] =>
+  Object.keys(metadata.annotations ?? {})
+    .filter((name) => name.startsWith(PLACEMENT_ANNOTATIONS.claimPrefix))
+    .map((name) => name.slice(PLACEMENT_ANNOTATIONS.claimPrefix.length))
+    .sort();
+
+/** Which modes somebody claims. */
+export const claimsIn = (works: readonly ManifestWork[], uid: string): string[] =>
+  works
+    .filter((work) => work.metadata.deletionTimestamp === undefined && claimantsOf(work).includes(uid))
+    .flatMap((work) => modeIn(work)?.targetID ?? []);
+
+/** Claims a mode: its ManifestWork is made where there is none. */
+export async function claim(
+  hub: Hub,
+  { cluster, uid, replicationId, storageProvisioner }: { cluster: string; uid: string } & ReplicationId,
+): Promise<WriteResult> {
+  const name = maintenanceWorkName(replicationId);
+  await ensureView(hub, modeView(cluster, replicationId));
+  return retried(async () => {
+    const found = await hub.work(cluster, name);
+    if (found === undefined) {
+      await hub.kube.create(modeWork({ cluster, uid, replicationId, storageProvisioner }));
+      return { kind: 'Written' };
+    }
+    if (found.metadata.deletionTimestamp !== undefined)
+      return { kind: 'Deleting', message: `ManifestWork ${cluster}/${name} is being deleted` };
+    if (claimantsOf(found).includes(uid)) return { kind: 'Unchanged' };
+    const annotations = { [claimOf(uid)]: '' };
+    await hub.kube.patch(
+      KEYS.work(cluster, name),
+      { metadata: { resourceVersion: found.metadata.resourceVersion, annotations } },
+      { kind: 'merge' },
+    );
+    return { kind: 'Written' };
+  });
+}
+
+/** Takes claims off all modes of some clusters. The last one deletes the mode; one that nobody claimed is another's. */
+export async function releaseClaims(
+  hub: Hub,
+  { clusters, uids }: { clusters: readonly string[]; uids: readonly string[] },
+): Promise<WriteResult> {
+  let hasWritten = false;
+  for (const cluster of clusters)
+    for (const { metadata } of await maintenanceWorks(hub, cluster)) {
+      const result = await retried(async () => releaseOne(hub, { cluster, name: metadata.name, uids }));
+      if (result.kind === 'Written') hasWritten = true;
+      else if (result.kind !== 'Unchanged') return result;
+    }
+  return { kind: hasWritten ? 'Written' : 'Unchanged' };
+}
+
+async function releaseOne(
+  hub: Hub,
+  { cluster, name, uids }: { cluster: string; name: string; uids: readonly string[] },
+): Promise<WriteResult> {
+  const found = await hub.work(cluster, name);
+  if (found === undefined || found.metadata.deletionTimestamp !== undefined) return { kind: 'Unchanged' };
+  const claimants = claimantsOf(found);
+  const own = claimants.filter((uid) => uids.includes(uid));
+  if (own.length === 0) return { kind: 'Unchanged' };
+  const { resourceVersion, uid } = found.metadata;
+  if (own.length === claimants.length) {
+    // With the version: a claim that comes in between keeps it.
+    await hub.kube.delete(KEYS.work(cluster, name), {
+      ...(resourceVersion !== undefined && { resourceVersion }),
+      ...(uid !== undefined && { uid }),
+    });
+  } else {
+    const annotations = Object.fromEntries(own.map((each) => [claimOf(each), null]));
+    await hub.kube.patch(
+      KEYS.work(cluster, name),
+      { metadata: { resourceVersion, annotations } },
+      { kind: 'merge' },
+    );
+  }
+  return { kind: 'Written' };
+}
+
+/** The view by which a DRCluster sees a mode. */
+const modeView = (cluster: string, replicationId: string): KubeObject => ({
+  ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+  metadata: {
+    ...{ name: maintenanceViewName(replicationId), namespace: cluster },
+    labels: { [RAMEN_LABELS.maintenanceModes]: '', [RAMEN_LABELS.excludeFromBackup]: 'true' },
+  },
+  spec: {
+    scope: {
+      ...{ apiGroup: RAMEN_GROUP, version: 'v1alpha1', kind: 'MaintenanceMode', name: replicationId },
+      updateIntervalSeconds: 1,
+    },
+  },
+});
+
+const modeWork = ({
+  cluster,
+  uid,
+  replicationId,
+  storageProvisioner,
+}: { cluster: string; uid: string } & ReplicationId): KubeObject => ({
+  ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+  metadata: {
+    ...{ name: maintenanceWorkName(replicationId), namespace: cluster },
+    labels: { [RAMEN_LABELS.maintenanceModes]: '', [RAMEN_LABELS.createdByRamen]: 'true' },
+    annotations: { [claimOf(uid)]: '' },
+  },
+  spec: {
+    workload: {
+      manifests: [
+        {
+          ...{ apiVersion: RAMEN_API, kind: 'MaintenanceMode' },
+          metadata: { name: replicationId, labels: { [RAMEN_LABELS.createdByRamen]: 'true' } },
+          spec: { storageProvisioner, targetID: replicationId, modes: ['Failover'] },
+        },
+      ],
+    },
+  },
+});

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest';
+import type { ManagedCluster, ManagedClusterView, RamenCondition } from '../../api/placement/types.js';
+import { answerOf } from './cluster-answer.js';
+
+const HEARD: ManagedCluster = {
+  metadata: { name: 'east' },
+  status: {
+    conditions: [{ type: 'ManagedClusterConditionAvailable', status: 'True', reason: 'Lease' }],
+  },
+};
+const SILENT: ManagedCluster = {
+  metadata: { name: 'east' },
+  status: {
+    conditions: [{ type: 'ManagedClusterConditionAvailable', status: 'Unknown', reason: 'Lease' }],
+  },
+};
+const VRG = {
+  metadata: { name: 'app', uid: 'u', generation: 3, annotations: { 'dr.bkbcs.tencent.com/token': '1.2.3' } },
+  spec: { pvcSelector: {}, replicationState: 'primary', s3Profiles: [] },
+  status: { state: 'Primary', observedGeneration: 3 },
+};
+const GOT: RamenCondition = { type: 'Processing', status: 'True', reason: 'GetResourceProcessing' };
+const failed = (message: string): RamenCondition => ({
+  ...{ type: 'Processing', status: 'False', reason: 'GetResourceFailed', message },
+});
+const view = (conditions?: RamenCondition[], result?: unknown): ManagedClusterView => ({
+  metadata: { name: 'v' },
+  spec: { scope: {} },
+  status: { ...(conditions && { conditions }), ...(result !== undefined && { result }) },
+});
+const READ = { isNew: false, isAsync: true };
+
+describe('the answer of a cluster', () => {
+  it('is Found with a result, and fresh only where the view is new or shows the awaited token [P3.3] [P3.4]', () => {
+    const shown = view([GOT], VRG);
+    expect(answerOf(HEARD, shown, READ)).toMatchObject({ kind: 'Found', fresh: false });
+    expect(answerOf(HEARD, shown, { ...READ, isNew: true })).toMatchObject({ fresh: true });
+    expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.3' })).toMatchObject({ fresh: true });
+    expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.4' })).toMatchObject({ fresh: false });
+    // A higher one shows that the awaited write came before it.
+    expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.2' })).toMatchObject({ fresh: true });
+  });
+
+  it.each([
+    'volumereplicationgroups.ramendr.openshift.io "app" not found',
+    'the server could not find the requested resource',
+  ])('is Absent with the message %j, whatever an old result says [P3.3]', (message) => {
+    const answer = answerOf(HEARD, view([failed(message)], VRG), { ...READ, isNew: true });
+    expect(answer).toEqual({ kind: 'Absent', fresh: true });
+  });
+
+  it.each<[string, ManagedCluster | undefined, ManagedClusterView | undefined, string]>([
+    ['no ManagedCluster', undefined, view([GOT], VRG), 'NoManagedCluster'],
+    ['a cluster that is not heard', SILENT, view([GOT], VRG), 'NotAvailable'],
+    ['a silent cluster that says absent', SILENT, view([failed('not found')]), 'NotAvailable'],
+    ['no view', HEARD, undefined, 'NoAnswer'],
+    ['no condition', HEARD, view([], VRG), 'NoAnswer'],
+    ['two conditions', HEARD, view([GOT, failed('x not found')], VRG), 'Malformed'],
+    ['another condition', HEARD, view([{ ...GOT, type: 'Other' }], VRG), 'Malformed'],
+    [
+      'another reason',
+      HEARD,
+      view([{ ...failed('x not found'), reason: 'GetResourceTypeInvalid' }]),
+      'Failed',
+    ],
+    ['another failure', HEARD, view([failed('not found: connection refused')]), 'Failed'],
+    ['a result that is no VRG', HEARD, view([GOT], { metadata: {} }), 'Malformed'],
+    ['no result', HEARD, view([GOT]), 'Malformed'],
+    ['status Unknown', HEARD, view([{ ...GOT, status: 'Unknown' }], VRG), 'Malformed'],
+  ])('is Unknown with %s: Unknown is never Absent [P3.3] [#830] [#254]', (_, cluster, shown, reason) => {
+    expect(answerOf(cluster, shown, { ...READ, isNew: true })).toMatchObject({ kind: 'Unknown', reason });
+  });
+
+  it('keeps what a silent cluster showed last, which proves nothing [P3.4]', () => {
+    const answer = answerOf(SILENT, view([GOT], VRG), READ);
+    expect(answer).toMatchObject({ kind: 'Unknown', last: { state: 'Primary' } });
+  });
+});

@@ -1,0 +1,20 @@
+import type { Logger } from 'pino';
+import type { Sealer } from '../../api/core/seal.js';
+import type { KubeClient } from '../../kube/client.js';
+import type { ConfirmIdentity } from '../core/identity.js';
+
+/** What activities of placements are made with. */
+export interface PlacementDeps {
+  /** The hub, as the controller. */
+  kube: KubeClient;
+  /** Whom they act as on the hub (P1.7). Absent: the controller, where that is allowed. */
+  account?: { namespace: string; name: string };
+  /** Whether they may act as the controller (S1.5). */
+  controllerIdentity: boolean;
+  confirmIdentity: ConfirmIdentity;
+  /** Namespace of the original's settings and Lease. */
+  ramenNamespace: string;
+  /** Verifies what comes by way of Temporal. */
+  sealer: Pick<Sealer, 'verify'>;
+  log: Logger;
+}

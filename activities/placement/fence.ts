@@ -1,0 +1,156 @@
+/** Fencing of a DRCluster, and its own ManifestWork (P14.2). */
+import { canonicalJson } from '../../api/core/json.js';
+import {
+  CLUSTER_WORK,
+  OCM_APIS,
+  RAMEN_GROUP,
+  RAMEN_LABELS,
+  fenceName,
+  fenceViewName,
+  fenceWorkName,
+} from '../../api/placement/names.js';
+import type { DRCluster, ManifestWork } from '../../api/placement/types.js';
+import type { KubeObject } from '../../kube/object.js';
+import type { WriteResult } from '../../workflows/placement/contract-activities.js';
+import { KEYS, type Hub } from './hub.js';
+import { retried } from './retried.js';
+import { ensureView } from './views.js';
+
+const FENCE_API = 'csiaddons.openshift.io/v1alpha1';
+const STORAGE = 'drcluster.ramendr.openshift.io';
+
+/** What a NetworkFence needs of its DRCluster; or what is missing. */
+export function fenceSpec(
+  { metadata, spec }: DRCluster,
+  fenceState: 'Fenced' | 'Unfenced',
+): { ok: true; spec: object } | { ok: false; message: string } {
+  const annotation = (name: string): string => metadata.annotations?.[`${STORAGE}/${name}`] ?? '';
+  const [driver, secret, namespace, clusterID] = [
+    'storage-driver',
+    'storage-secret-name',
+    'storage-secret-namespace',
+    'storage-clusterid',
+  ].map(annotation) as [string, string, string, string];
+  const missing = [
+    ...((spec.cidrs ?? []).length === 0 ? ['spec.cidrs'] : []),
+    ...(driver === '' ? [`annotation ${STORAGE}/storage-driver`] : []),
+    ...(clusterID === '' ? [`annotation ${STORAGE}/storage-clusterid`] : []),
+  ];
+  if (missing.length > 0)
+    return {
+      ok: false,
+      message: `DRCluster ${metadata.name} cannot be fenced without ${missing.join(', ')}`,
+    };
+  return {
+    ok: true,
+    spec: {
+      ...{ driver, fenceState, cidrs: spec.cidrs, parameters: { clusterID } },
+      ...(secret !== '' && { secret: { name: secret, namespace } }),
+    },
+  };
+}
+
+/** Whether a DRCluster is fenced as its spec is now. */
+export const isFencedNow = ({ metadata, status }: Pick<DRCluster, 'metadata' | 'status'>): boolean =>
+  (status?.conditions ?? []).some(
+    ({ type, status: is, observedGeneration }) =>
+      type === 'Fenced' && is === 'True' && observedGeneration === metadata.generation,
+  );
+
+/** The state that a NetworkFence's manifest asks for. */
+export const fenceStateIn = (work: ManifestWork): string =>
+  (
+    work.spec.workload?.manifests?.find(({ kind }) => kind === 'NetworkFence') as
+      | { spec?: { fenceState?: string } }
+      | undefined
+  )?.spec?.fenceState ?? '';
+
+/** Writes the NetworkFence of a cluster on its peer. */
+export async function writeFence(
+  hub: Hub,
+  drCluster: DRCluster,
+  { state, peer }: { state: 'Fenced' | 'Unfenced'; peer: string },
+): Promise<WriteResult> {
+  const cluster = drCluster.metadata.name;
+  const fence = fenceSpec(drCluster, state);
+  if (!fence.ok) return { kind: 'Invalid', message: fence.message };
+  await ensureView(hub, {
+    ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+    metadata: {
+      ...{ name: fenceViewName(cluster), namespace: peer },
+      labels: { [RAMEN_LABELS.excludeFromBackup]: 'true' },
+    },
+    spec: {
+      scope: {
+        ...{ apiGroup: 'csiaddons.openshift.io', version: 'v1alpha1', kind: 'NetworkFence' },
+        ...{ name: fenceName(cluster), updateIntervalSeconds: 1 },
+      },
+    },
+  });
+  const manifest = {
+    ...{ apiVersion: FENCE_API, kind: 'NetworkFence' },
+    ...{ metadata: { name: fenceName(cluster) }, spec: fence.spec },
+  };
+  return putWork(hub, { namespace: peer, name: fenceWorkName(cluster, peer), manifests: [manifest] });
+}
+
+/** Makes the ManifestWork of a DRCluster where it is missing: rights of the work agent on what Drover sends it. */
+export const writeClusterWork = (hub: Hub, cluster: string): Promise<WriteResult> =>
+  putWork(hub, {
+    namespace: cluster,
+    name: CLUSTER_WORK,
+    manifests: [
+      agentRole('volrepgroup-edit', RAMEN_GROUP, 'volumereplicationgroups'),
+      agentRole('mmode-edit', RAMEN_GROUP, 'maintenancemodes'),
+      agentRole('networkfence-edit', 'csiaddons.openshift.io', 'networkfences'),
+    ],
+    isKept: true,
+  });
+
+const agentRole = (name: string, group: string, resource: string): object => ({
+  ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole' },
+  metadata: {
+    name: `open-cluster-management:klusterlet-work-sa:agent:${name}`,
+    labels: { 'rbac.authorization.k8s.io/aggregate-to-admin': 'true' },
+  },
+  rules: [
+    {
+      ...{ apiGroups: [group], resources: [resource] },
+      verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
+    },
+  ],
+});
+
+function putWork(
+  hub: Hub,
+  options: {
+    namespace: string;
+    name: string;
+    manifests: object[];
+    /** What is there stays. */ isKept?: boolean;
+  },
+): Promise<WriteResult> {
+  const { namespace, name, manifests, isKept = false } = options;
+  return retried(async () => {
+    const found = await hub.work(namespace, name);
+    if (found === undefined) {
+      const work: KubeObject = {
+        ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+        metadata: { name, namespace, labels: { [RAMEN_LABELS.createdByRamen]: 'true' } },
+        spec: { workload: { manifests } },
+      };
+      await hub.kube.create(work);
+      return { kind: 'Written' };
+    }
+    if (found.metadata.deletionTimestamp !== undefined)
+      return { kind: 'Deleting', message: `ManifestWork ${namespace}/${name} is being deleted` };
+    if (isKept || canonicalJson(found.spec.workload?.manifests) === canonicalJson(manifests))
+      return { kind: 'Unchanged' };
+    await hub.kube.patch(
+      KEYS.work(namespace, name),
+      { metadata: { resourceVersion: found.metadata.resourceVersion }, spec: { workload: { manifests } } },
+      { kind: 'merge' },
+    );
+    return { kind: 'Written' };
+  });
+}

@@ -1,0 +1,173 @@
+/** The hub, as the account of placements: its objects by their names (P1.5, P1.6). */
+import { accountUser } from '../../api/plan/authority.js';
+import {
+  OCM_APIS,
+  RAMEN_API,
+  RAMEN_LABELS,
+  RAMEN_LEASE,
+  decisionName,
+  namespaceWorkName,
+  viewName,
+  workName,
+} from '../../api/placement/names.js';
+import type {
+  DRCluster,
+  DRPlacementControl,
+  DRPolicy,
+  ManagedCluster,
+  ManagedClusterView,
+  ManifestWork,
+  Placement,
+  PlacementDecision,
+} from '../../api/placement/types.js';
+import type { KubeClient } from '../../kube/client.js';
+import { KubeError } from '../../kube/error.js';
+import type { KubeObject, ObjectKey } from '../../kube/object.js';
+import { confirmed } from '../core/identity.js';
+import type { PlacementDeps } from './deps.js';
+
+/** Objects of the hub; what is not there is undefined. Errors of the API server are thrown. */
+export interface Hub {
+  kube: KubeClient;
+  /** Namespace of the original's settings and Lease. */
+  ramenNamespace: string;
+  get<T>(key: ObjectKey): Promise<T | undefined>;
+  /** Of a kind that may not be installed: then there are none. */
+  list<T>(
+    type: { apiVersion: string; kind: string },
+    options?: { namespace?: string; labelSelector?: string },
+  ): Promise<T[]>;
+  drpc(place: { namespace: string; name: string }): Promise<DRPlacementControl | undefined>;
+  policy(name: string): Promise<DRPolicy | undefined>;
+  drCluster(name: string): Promise<DRCluster | undefined>;
+  placement(place: { namespace: string; name: string }): Promise<Placement | undefined>;
+  /** Of a Placement, by name. */
+  decisions(place: { namespace: string; name: string }): Promise<PlacementDecision[]>;
+  managedCluster(name: string): Promise<ManagedCluster | undefined>;
+  work(cluster: string, name: string): Promise<ManifestWork | undefined>;
+  view(cluster: string, name: string): Promise<ManagedClusterView | undefined>;
+  /** Whether another than Drover holds the Lease of the original (P1.4). */
+  isLeaseHeld(): Promise<boolean>;
+}
+
+/** Keys of hub objects. */
+export const KEYS = {
+  drpc: (place: { namespace: string; name: string }): ObjectKey => ({
+    ...{ apiVersion: RAMEN_API, kind: 'DRPlacementControl' },
+    ...place,
+  }),
+  work: (cluster: string, name: string): ObjectKey => ({
+    ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+    ...{ namespace: cluster, name },
+  }),
+  view: (cluster: string, name: string): ObjectKey => ({
+    ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+    ...{ namespace: cluster, name },
+  }),
+  placement: (place: { namespace: string; name: string }): ObjectKey => ({
+    ...{ apiVersion: OCM_APIS.placement, kind: 'Placement' },
+    ...place,
+  }),
+  decision: (placement: { namespace: string; name: string }): ObjectKey => ({
+    ...{ apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
+    ...{ namespace: placement.namespace, name: decisionName(placement.name) },
+  }),
+};
+
+/** Where the objects of one DRPlacementControl are. */
+export interface Names {
+  drpc: { namespace: string; name: string };
+  vrgNamespace: string;
+  work: string;
+  namespaceWork: string;
+  view: string;
+}
+
+/** The names of the hub objects of a DRPlacementControl (P1.6). */
+export const namesOf = (drpc: { namespace: string; name: string }, vrgNamespace: string): Names => ({
+  ...{ drpc, vrgNamespace },
+  work: workName(drpc.name, vrgNamespace),
+  namespaceWork: namespaceWorkName(drpc.name, vrgNamespace),
+  view: viewName(drpc.name, vrgNamespace),
+});
+
+/** Longest wait for one answer of the hub, in milliseconds. */
+const CALL_MS = 5000;
+
+/**
+ * Opens the hub.
+ *
+ * @throws KubeError `NoServiceAccount` where there is nobody to act as
+ */
+export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
+  const kube = actingKube(deps, signal);
+  const options = { timeoutMs: CALL_MS, signal };
+  const get = <T>(key: ObjectKey): Promise<T | undefined> => absentKind(() => kube.get<T>(key, options));
+  const list: Hub['list'] = async <T>(
+    type: { apiVersion: string; kind: string },
+    selection = {},
+  ): Promise<T[]> =>
+    (await absentKind(async () => (await kube.list<T>(type, { ...selection, ...options })).items)) ?? [];
+  const ofRamen = <T>(kind: string, name: string): Promise<T | undefined> =>
+    get<T>({ apiVersion: RAMEN_API, kind, name });
+  return {
+    ...{ kube, get, list, ramenNamespace: deps.ramenNamespace },
+    drpc: (place) => get(KEYS.drpc(place)),
+    policy: (name) => ofRamen('DRPolicy', name),
+    drCluster: (name) => ofRamen('DRCluster', name),
+    placement: (place) => get(KEYS.placement(place)),
+    decisions: async ({ namespace, name }) =>
+      (
+        await list<PlacementDecision>(
+          { apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
+          { namespace, labelSelector: `${RAMEN_LABELS.placement}=${name}` },
+        )
+      ).sort((a, b) => a.metadata.name.localeCompare(b.metadata.name)),
+    managedCluster: (name) => get({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }),
+    work: (cluster, name) => get(KEYS.work(cluster, name)),
+    view: (cluster, name) => get(KEYS.view(cluster, name)),
+    async isLeaseHeld() {
+      const lease = await get<Lease>({
+        ...{ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' },
+        ...{ namespace: deps.ramenNamespace, name: RAMEN_LEASE },
+      });
+      const {
+        holderIdentity = '',
+        renewTime,
+        leaseDurationSeconds = DEFAULT_LEASE_SECONDS,
+      } = lease?.spec ?? {};
+      if (holderIdentity === '' || renewTime === undefined) return false;
+      return Date.parse(renewTime) + leaseDurationSeconds * 1000 > kube.now();
+    },
+  };
+}
+
+type Lease = KubeObject & {
+  spec?: { holderIdentity?: string | null; renewTime?: string; leaseDurationSeconds?: number };
+};
+/** As the original's library has it, where a Lease does not say. */
+const DEFAULT_LEASE_SECONDS = 137;
+
+function actingKube(
+  { kube, account, confirmIdentity, controllerIdentity }: PlacementDeps,
+  signal: AbortSignal,
+) {
+  if (account === undefined) {
+    if (controllerIdentity) return kube;
+    throw new KubeError(
+      'placements have no account to act as; start the worker with --placement-service-account',
+      { code: 403, reason: 'NoServiceAccount' },
+    );
+  }
+  const user = accountUser(account.namespace, account.name);
+  return confirmed(kube.as({ user }), user, { confirm: confirmIdentity, signal });
+}
+
+async function absentKind<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
+  try {
+    return await ask();
+  } catch (error) {
+    if (error instanceof KubeError && error.reason === 'KindNotFound') return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,103 @@
+/** Judges a DRPlacementControl by what the hub holds (P2). */
+import { RAMEN_ANNOTATIONS, RAMEN_API } from '../../api/placement/names.js';
+import { judgeSpec, type Neighbour } from '../../api/placement/judge.js';
+import type {
+  DRPlacementControl,
+  DRPolicy,
+  ManifestWork,
+  Placement,
+  PlacementDecision,
+} from '../../api/placement/types.js';
+import type { ClusterAnswer, Judgement, ObserveTask } from '../../workflows/placement/contract-activities.js';
+import type { Hub } from './hub.js';
+import type { Scene } from './scene.js';
+import { readSettings } from './settings.js';
+
+/** What has been read of the hub already. */
+export interface JudgeFacts {
+  scene: Scene;
+  placement: Placement | undefined;
+  decisions: readonly PlacementDecision[];
+  works: readonly (ManifestWork | undefined)[];
+  answers: Record<string, ClusterAnswer>;
+}
+
+/** Judges it; undefined where it is gone. Of several reasons the first is said, in the order of P2. */
+export async function judge(
+  hub: Hub,
+  { deployed, home }: NonNullable<ObserveTask['judge']>,
+  { scene, placement, decisions, works, answers }: JudgeFacts,
+): Promise<Judgement | undefined> {
+  const { drpc, policy, drClusters, names, isMetro } = scene;
+  if (drpc === undefined) return undefined;
+  const [hasPlacementRule, neighbours, opsNamespace] = await Promise.all([
+    isPlacementRule(hub, drpc),
+    neighboursOf(hub, drpc),
+    opsNamespaceOf(hub),
+  ]);
+  const findings = judgeSpec(drpc, {
+    ...{ isDeployed: deployed, vrgNamespace: names.vrgNamespace, isMetro, drClusters },
+    ...(home !== undefined && { home }),
+    ...(policy !== undefined && { policy }),
+    ...(placement !== undefined && { placement }),
+    ...{ hasPlacementRule, decisions, neighbours, opsNamespace },
+    works: works.filter((work) => work !== undefined),
+    unsupported: unsupportedIn(answers),
+  });
+  const { generation = 0 } = drpc.metadata;
+  const refused = findings.find(({ kind }) => kind === 'refused');
+  if (refused?.kind === 'refused')
+    return { kind: 'Refused', generation, reason: refused.reason, message: refused.message };
+  const awaited = findings.find(({ kind }) => kind === 'awaited');
+  if (awaited !== undefined) return { kind: 'Awaited', generation, message: awaited.message };
+  return {
+    ...{ kind: 'Accepted', generation },
+    warnings: findings
+      .filter((finding) => finding.kind === 'warning')
+      .map(({ reason, message }) => ({ reason, message })),
+  };
+}
+
+async function isPlacementRule(hub: Hub, { metadata, spec }: DRPlacementControl): Promise<boolean> {
+  const found = await hub.get({
+    ...{ apiVersion: 'apps.open-cluster-management.io/v1', kind: 'PlacementRule' },
+    ...{ namespace: metadata.namespace ?? '', name: spec.placementRef.name ?? '' },
+  });
+  return found !== undefined;
+}
+
+async function opsNamespaceOf(
+  hub: Hub,
+): Promise<{ kind: 'read'; name?: string } | { kind: 'unread'; message: string }> {
+  const read = await readSettings(hub);
+  if (read.kind === 'bad') return { kind: 'unread', message: read.message };
+  const { opsNamespace } = read.settings;
+  return { kind: 'read', ...(opsNamespace !== undefined && { name: opsNamespace }) };
+}
+
+/** The others of the hub. A namespace that has been recorded for one of them counts, as it does for its manifests. */
+async function neighboursOf(hub: Hub, self: DRPlacementControl): Promise<Neighbour[]> {
+  const [controls, policies] = await Promise.all([
+    hub.list<DRPlacementControl>({ apiVersion: RAMEN_API, kind: 'DRPlacementControl' }),
+    hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
+  ]);
+  const clustersOf = new Map(policies.map(({ metadata, spec }) => [metadata.name, spec.drClusters]));
+  return controls
+    .filter(({ metadata }) => metadata.uid !== self.metadata.uid)
+    .map(({ metadata, spec }) => ({
+      ...{ namespace: metadata.namespace ?? '', name: metadata.name },
+      vrgNamespace: metadata.annotations?.[RAMEN_ANNOTATIONS.appNamespace] ?? metadata.namespace ?? '',
+      clusters: clustersOf.get(spec.drPolicyRef.name ?? '') ?? [],
+      protectedNamespaces: spec.protectedNamespaces ?? [],
+    }));
+}
+
+function unsupportedIn(answers: Record<string, ClusterAnswer>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(answers).flatMap(([cluster, answer]) =>
+      answer.kind === 'Found' && answer.vrg.unsupported !== undefined
+        ? [[cluster, answer.vrg.unsupported]]
+        : [],
+    ),
+  );
+}

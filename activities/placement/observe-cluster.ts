@@ -1,0 +1,192 @@
+/** `placement.observeCluster`: what the hub holds of a DRCluster (P14.2, P14.3). */
+import {
+  CLUSTER_WORK,
+  NO_S3,
+  PLACEMENT_ANNOTATIONS,
+  RAMEN_API,
+  fenceViewName,
+  fenceWorkName,
+  maintenanceViewName,
+} from '../../api/placement/names.js';
+import type {
+  DRCluster,
+  DRPlacementControl,
+  DRPolicy,
+  ManagedClusterView,
+  ManifestWork,
+  RamenCondition,
+} from '../../api/placement/types.js';
+import type { DrClusterObservation } from '../../workflows/placement/contract-activities.js';
+import { claimantsOf, maintenanceWorks, modeIn } from './claims.js';
+import { isHeard, viewState } from './cluster-answer.js';
+import { fenceSpec, fenceStateIn, isFencedNow } from './fence.js';
+import type { Hub } from './hub.js';
+import { decisionFacts } from './observe.js';
+import { readPlan } from './plan.js';
+import { readSettings } from './settings.js';
+import { withProfile, type Stores } from './store.js';
+
+/** Reads all of it. */
+export async function observeCluster(
+  stores: Stores,
+  { name, listsStore }: { name: string; listsStore: boolean },
+): Promise<DrClusterObservation> {
+  const { hub } = stores;
+  const at = new Date(hub.kube.now()).toISOString();
+  const [leaseHeld, drCluster, policies] = await Promise.all([
+    hub.isLeaseHeld(),
+    hub.drCluster(name),
+    hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
+  ]);
+  const own = policies.filter(({ spec }) => spec.drClusters.includes(name));
+  const peers = [...new Set(own.flatMap(({ spec }) => spec.drClusters))]
+    .filter((each) => each !== name)
+    .sort();
+  const work = await hub.work(name, CLUSTER_WORK);
+  const fenceable = drCluster === undefined ? undefined : fenceSpec(drCluster, 'Fenced');
+  const fence = await fenceOf(hub, name, peers);
+  const drpcs = await hub.list<DRPlacementControl>({ apiVersion: RAMEN_API, kind: 'DRPlacementControl' });
+  const heldBy = await holderOf(hub, name, drpcs);
+  return {
+    ...{ at, leaseHeld, peers, policies: own.map(({ metadata }) => metadata.name).sort() },
+    ...(drCluster !== undefined && {
+      deleting: drCluster.metadata.deletionTimestamp !== undefined,
+      generation: drCluster.metadata.generation ?? 0,
+    }),
+    ...(listsStore && drCluster !== undefined && { store: await listStore(stores, drCluster) }),
+    ...(work !== undefined && { clusterWork: clusterWorkFacts(work) }),
+    fenceable:
+      fenceable === undefined || fenceable.ok ? { ok: true } : { ok: false, message: fenceable.message },
+    ...(fence !== undefined && { fence }),
+    ...(heldBy !== undefined && { heldBy }),
+    maintenanceModes: await modesOf(hub, name, drpcs),
+  };
+}
+
+function clusterWorkFacts({
+  metadata,
+  status,
+}: ManifestWork): NonNullable<DrClusterObservation['clusterWork']> {
+  const notApplied = status?.conditions?.find((each) => each.type === 'Applied' && each.status === 'False');
+  return {
+    uid: metadata.uid ?? '',
+    deleting: metadata.deletionTimestamp !== undefined,
+    ...(notApplied !== undefined && { notApplied: notApplied.message ?? notApplied.reason }),
+  };
+}
+
+async function listStore(
+  stores: Stores,
+  { spec }: DRCluster,
+): Promise<NonNullable<DrClusterObservation['store']>> {
+  if (spec.s3ProfileName === NO_S3) return { kind: 'NoS3' };
+  const read = await readSettings(stores.hub);
+  if (read.kind === 'bad') return { kind: 'Failed', message: read.message };
+  const profile = read.settings.profiles.find(({ s3ProfileName }) => s3ProfileName === spec.s3ProfileName);
+  if (profile === undefined)
+    return {
+      kind: 'UnknownProfile',
+      message: `spec.s3ProfileName: the settings have no profile ${spec.s3ProfileName}; they have ${read.settings.profiles.map(({ s3ProfileName }) => s3ProfileName).join(', ') || 'none'}`,
+    };
+  const listed = await withProfile(stores, profile, (store, signal) => store.list(signal));
+  if ('kind' in listed) return { kind: 'Failed', message: listed.message };
+  return listed.ok ? { kind: 'Listed' } : { kind: 'Failed', message: listed.message };
+}
+
+async function fenceOf(
+  hub: Hub,
+  name: string,
+  peers: readonly string[],
+): Promise<DrClusterObservation['fence']> {
+  for (const peer of peers) {
+    const work = await hub.work(peer, fenceWorkName(name, peer));
+    if (work === undefined) continue;
+    const [view, managed] = await Promise.all([
+      hub.view(peer, fenceViewName(name)),
+      hub.managedCluster(peer),
+    ]);
+    const shown = shownFence(view, isHeard(managed));
+    return {
+      ...{ peer, uid: work.metadata.uid ?? '', deleting: work.metadata.deletionTimestamp !== undefined },
+      state: fenceStateIn(work),
+      ...shown,
+    };
+  }
+  return undefined;
+}
+
+/** What the view says of the state that its own result was asked for; of an agent that is not heard, nothing. */
+function shownFence(
+  view: ManagedClusterView | undefined,
+  isPeerHeard: boolean,
+): { result?: string; message?: string } {
+  if (view === undefined || !isPeerHeard || viewState(view) !== 'found') return {};
+  const fence = view.status?.result as
+    | { spec?: { fenceState?: string }; status?: { result?: string; message?: string } }
+    | undefined;
+  const { result, message } = fence?.status ?? {};
+  return {
+    ...(result !== undefined && { result: `${fence?.spec?.fenceState ?? ''}/${result}` }),
+    ...(message !== undefined && { message }),
+  };
+}
+
+/** The DRPlacementControl for which a fence is kept: two clusters would write (P14.2). */
+async function holderOf(
+  hub: Hub,
+  name: string,
+  drpcs: readonly DRPlacementControl[],
+): Promise<string | undefined> {
+  for (const { metadata, spec } of drpcs) {
+    const plan = readPlan(metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
+    if (plan?.action !== 'Failover' || plan.done !== undefined || plan.home !== name) continue;
+    const place = { namespace: metadata.namespace ?? '', name: spec.placementRef.name ?? '' };
+    const { current, retained } = decisionFacts(await hub.decisions(place));
+    const isStillPrimary = current !== undefined && current !== name && retained.includes(name);
+    if (isStillPrimary && !(await isFenced(hub, plan.target)))
+      return `DRPlacementControl ${metadata.namespace ?? ''}/${metadata.name}`;
+  }
+  return undefined;
+}
+
+async function isFenced(hub: Hub, name: string): Promise<boolean> {
+  const found = await hub.drCluster(name);
+  return found !== undefined && isFencedNow(found);
+}
+
+async function modesOf(
+  hub: Hub,
+  name: string,
+  drpcs: readonly DRPlacementControl[],
+): Promise<DrClusterObservation['maintenanceModes']> {
+  const works = await maintenanceWorks(hub, name);
+  const managed = await hub.managedCluster(name);
+  const open = new Set(
+    drpcs.flatMap(({ metadata }) => {
+      const plan = readPlan(metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
+      return plan?.uid === metadata.uid && plan?.done === undefined ? [metadata.uid ?? ''] : [];
+    }),
+  );
+  return Promise.all(
+    works.map(async (work) => {
+      const { targetID = '', storageProvisioner = '' } = modeIn(work) ?? {};
+      const view = await hub.view(name, maintenanceViewName(targetID));
+      const isShown = isHeard(managed) && view !== undefined && viewState(view) === 'found';
+      const { state = 'Unknown', conditions = [] } = isShown
+        ? ((view.status?.result as { status?: { state?: string; conditions?: RamenCondition[] } } | undefined)
+            ?.status ?? {})
+        : {};
+      const claims = claimantsOf(work);
+      return {
+        ...{ storageProvisioner, targetID, state, claims },
+        conditions: conditions.map(({ type, status, reason, message = '' }) => ({
+          type,
+          status,
+          reason,
+          message,
+        })),
+        staleClaims: claims.filter((uid) => !open.has(uid)),
+      };
+    }),
+  );
+}

@@ -1,0 +1,262 @@
+/** `placement.observe`: what the hub holds of a DRPlacementControl, and what its clusters answer (P3). */
+import {
+  PLACEMENT_ANNOTATIONS,
+  RAMEN_ANNOTATIONS,
+  RAMEN_FINALIZERS,
+  RETAINED,
+} from '../../api/placement/names.js';
+import { compareTokens } from '../../api/placement/token.js';
+import type {
+  DRCluster,
+  DRPlacementControl,
+  DRPolicy,
+  ManagedCluster,
+  ManifestWork,
+  Placement,
+  PlacementDecision,
+  RamenCondition,
+} from '../../api/placement/types.js';
+import type {
+  ClusterAnswer,
+  DrpcFacts,
+  HubClusterFacts,
+  HubFacts,
+  Observation,
+  ObserveTask,
+} from '../../workflows/placement/contract-activities.js';
+import { claimsIn, maintenanceWorks } from './claims.js';
+import { answerOf, isHeard } from './cluster-answer.js';
+import { isFencedNow } from './fence.js';
+import type { Hub } from './hub.js';
+import { judge } from './judge.js';
+import { readScene, type Scene } from './scene.js';
+import { ensureView, renewView, vrgView } from './views.js';
+import { isSameManifest, rebuilt, usedClassesIn } from './vrg-current.js';
+import { vrgInWork, workFacts } from './work-facts.js';
+
+/** How long a new view's answer is awaited, in milliseconds (P3.4). */
+const FRESH_MS = 5000;
+
+/** Reads all of it. Views are made, or made anew, where the task wants it. */
+export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal): Promise<Observation> {
+  const { namespace, name, uid } = task.authority.entity;
+  const scene = await readScene(hub, { namespace, name }, task.site);
+  const asked = task.clusters === 'both' ? scene.clusters : task.clusters;
+  const fresh = task.fresh === 'both' ? scene.clusters : task.fresh;
+  const clusters = Object.fromEntries(
+    await Promise.all(
+      asked.map(async (cluster): Promise<[string, ClusterAnswer]> => {
+        const isNew = fresh.includes(cluster);
+        return [cluster, await ask(hub, { scene, cluster, isNew, task, signal })];
+      }),
+    ),
+  );
+  return {
+    at: new Date(hub.kube.now()).toISOString(),
+    hub: await hubFacts(hub, scene, { uid, answers: clusters, judgedBy: task.judge }),
+    clusters,
+  };
+}
+
+async function ask(
+  hub: Hub,
+  options: { scene: Scene; cluster: string; isNew: boolean; task: ObserveTask; signal: AbortSignal },
+): Promise<ClusterAnswer> {
+  const { scene, cluster, isNew, task, signal } = options;
+  const awaited = task.awaited[cluster];
+  const managed = await hub.managedCluster(cluster);
+  const reading = {
+    isNew,
+    isAsync: !scene.isMetro,
+    ...(awaited !== undefined && { awaited }),
+  };
+  if (managed === undefined) return answerOf(undefined, undefined, reading);
+  const view = vrgView(cluster, scene.names, task.pace);
+  // A cluster that is not heard answers nobody: its old view is kept, for people to see.
+  if (isNew && isHeard(managed)) {
+    const renewed = await renewView(hub, view, { waitMs: FRESH_MS, signal });
+    // It may have gone silent meanwhile.
+    return answerOf(await hub.managedCluster(cluster), renewed, reading);
+  }
+  return answerOf(managed, await ensureView(hub, view), { ...reading, isNew: false });
+}
+
+async function hubFacts(
+  hub: Hub,
+  scene: Scene,
+  {
+    uid,
+    answers,
+    judgedBy,
+  }: { uid: string; answers: Record<string, ClusterAnswer>; judgedBy: ObserveTask['judge'] },
+): Promise<HubFacts> {
+  const { drpc, policy, clusters, names } = scene;
+  const placementName = drpc?.spec.placementRef.name;
+  const place = { namespace: names.drpc.namespace, name: placementName ?? '' };
+  const [leaseHeld, placement, decisions, works] = await Promise.all([
+    hub.isLeaseHeld(),
+    placementName === undefined ? undefined : hub.placement(place),
+    placementName === undefined ? [] : hub.decisions(place),
+    Promise.all(clusters.map((cluster) => hub.work(cluster, names.work))),
+  ]);
+  const byCluster = Object.fromEntries(clusters.map((cluster, index) => [cluster, works[index]]));
+  const ofClusters = await Promise.all(
+    clusters.map(async (cluster): Promise<[string, HubClusterFacts]> => [
+      cluster,
+      await clusterFacts(hub, { scene, cluster, works: byCluster, uid, answers }),
+    ]),
+  );
+  const judgement =
+    judgedBy === undefined
+      ? undefined
+      : await judge(hub, judgedBy, { scene, placement, decisions, works, answers });
+  return {
+    leaseHeld,
+    ...(drpc !== undefined && { drpc: drpcFacts(drpc) }),
+    vrgNamespace: names.vrgNamespace,
+    ...(policy !== undefined && { policy: policyFacts(policy, scene.isMetro) }),
+    ...(placement !== undefined && { placement: placementFacts(placement, names.drpc) }),
+    decision: decisionFacts(decisions),
+    clusters: Object.fromEntries(ofClusters),
+    ...(judgement !== undefined && { judgement }),
+  };
+}
+
+interface ClusterScene {
+  scene: Scene;
+  cluster: string;
+  works: Record<string, ManifestWork | undefined>;
+  uid: string;
+  answers: Record<string, ClusterAnswer>;
+}
+
+async function clusterFacts(
+  hub: Hub,
+  { scene, cluster, works, uid, answers }: ClusterScene,
+): Promise<HubClusterFacts> {
+  const { names, drClusters } = scene;
+  const [managed, namespaceWork, view, modes]: [
+    ManagedCluster | undefined,
+    ManifestWork | undefined,
+    { metadata: { uid?: string } } | undefined,
+    ManifestWork[],
+  ] = await Promise.all([
+    hub.managedCluster(cluster),
+    hub.work(cluster, names.namespaceWork),
+    hub.view(cluster, names.view),
+    maintenanceWorks(hub, cluster),
+  ]);
+  const work = works[cluster];
+  const peer = Object.entries(works).find(([other]) => other !== cluster)?.[1];
+  const drCluster = drClusters.find(({ metadata }) => metadata.name === cluster);
+  return {
+    managed: managed !== undefined,
+    available: isHeard(managed),
+    ...(work !== undefined && {
+      work: workFacts(work, (vrg) => {
+        const usedClasses = usedClassesIn(answers[cluster]);
+        const built = rebuilt({ scene, cluster, before: vrg, peer: vrgInWork(peer), usedClasses });
+        return built === undefined || isSameManifest(built, vrg);
+      }),
+    }),
+    ...(namespaceWork?.metadata.uid !== undefined && { namespaceWork: namespaceWork.metadata.uid }),
+    ...(view?.metadata.uid !== undefined && { view: view.metadata.uid }),
+    ...(drCluster !== undefined && { drCluster: drClusterFacts(drCluster) }),
+    claims: claimsIn(modes, uid),
+  };
+}
+
+function drClusterFacts({ metadata, status }: DRCluster): NonNullable<HubClusterFacts['drCluster']> {
+  const isTrue = (conditions: RamenCondition[] | undefined, type: string): RamenCondition | undefined =>
+    conditions?.find((condition) => condition.type === type && condition.status === 'True');
+  return {
+    deleting: metadata.deletionTimestamp !== undefined,
+    fenced: isFencedNow({ metadata, status }),
+    activated: (status?.maintenanceModes ?? [])
+      .filter(({ conditions }) => isTrue(conditions, 'FailoverActivated') !== undefined)
+      .map(({ targetID }) => targetID),
+  };
+}
+
+const UNITS = { m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+function policyFacts({ metadata, spec, status }: DRPolicy, metro: boolean): NonNullable<HubFacts['policy']> {
+  const [, amount = '0', unit = 'm'] = /^(\d+)([mhd])$/.exec(spec.schedulingInterval ?? '') ?? [];
+  const [first = '', second = ''] = spec.drClusters;
+  return {
+    deleting: metadata.deletionTimestamp !== undefined,
+    validated: (status?.conditions ?? []).some(
+      ({ type, status: is }) => type === 'Validated' && is === 'True',
+    ),
+    isMetro: metro,
+    clusters: [first, second],
+    schedulingIntervalMs: Number(amount) * UNITS[unit as keyof typeof UNITS],
+  };
+}
+
+function placementFacts(
+  { metadata }: Placement,
+  drpc: { namespace: string; name: string },
+): NonNullable<HubFacts['placement']> {
+  const { annotations = {}, finalizers = [] } = metadata;
+  return {
+    uid: metadata.uid ?? '',
+    deleting: metadata.deletionTimestamp !== undefined,
+    isMarked:
+      finalizers.includes(RAMEN_FINALIZERS.drpc) &&
+      annotations[RAMEN_ANNOTATIONS.drpcName] === drpc.name &&
+      annotations[RAMEN_ANNOTATIONS.drpcNamespace] === drpc.namespace,
+  };
+}
+
+/** The decisions of all PlacementDecisions together. */
+export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts['decision'] {
+  const all = decisions.flatMap(({ status }) => status?.decisions ?? []);
+  const current = all.filter(({ reason }) => reason !== RETAINED);
+  const token = decisions
+    .map(({ metadata }) => metadata.annotations?.[PLACEMENT_ANNOTATIONS.token])
+    .filter((each) => each !== undefined)
+    .sort(compareTokens)
+    .at(-1);
+  return {
+    ...(current[0] !== undefined && { current: current[0].clusterName }),
+    retained: all.filter(({ reason }) => reason === RETAINED).map(({ clusterName }) => clusterName),
+    ...(token !== undefined && { token }),
+    stray: decisions.length > 1 || current.length > 1,
+  };
+}
+
+const MAX_PLAN = 4096;
+
+function drpcFacts({ metadata, status }: DRPlacementControl): DrpcFacts {
+  const annotations = metadata.annotations ?? {};
+  const text = (name: string): string | undefined => annotations[name];
+  const condition = (type: string): { status: string; reason: string } | undefined => {
+    const found = status?.conditions?.find((each) => each.type === type);
+    return found === undefined ? undefined : { status: found.status, reason: found.reason };
+  };
+  const [available, peerReady] = [condition('Available'), condition('PeerReady')];
+  return {
+    generation: metadata.generation ?? 0,
+    deleting: metadata.deletionTimestamp !== undefined,
+    ...defined({
+      plan: text(PLACEMENT_ANNOTATIONS.plan)?.slice(0, MAX_PLAN),
+      lastAction: text(RAMEN_ANNOTATIONS.lastAction),
+      lastCluster: text(RAMEN_ANNOTATIONS.lastCluster),
+      appNamespace: text(RAMEN_ANNOTATIONS.appNamespace),
+      testDryRun: text(RAMEN_ANNOTATIONS.testFailover),
+      phase: status?.phase,
+      progression: status?.progression,
+      preferredDecision: status?.preferredDecision?.clusterName,
+      lastGroupSyncTime: status?.lastGroupSyncTime,
+    }),
+    conditions: defined({ Available: available, PeerReady: peerReady }),
+  };
+}
+
+/** Without the fields that are undefined. */
+function defined<T extends Record<string, unknown>>(fields: T): { [K in keyof T]?: NonNullable<T[K]> } {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
+    [K in keyof T]?: NonNullable<T[K]>;
+  };
+}

@@ -1,0 +1,41 @@
+import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
+import type { WriteResult } from '../../workflows/placement/contract-activities.js';
+import { KEYS, type Hub } from './hub.js';
+import { markOf } from './marks.js';
+import { retried } from './retried.js';
+
+/** Puts finalizer and annotations on a Placement (P1.5). One that is another's is refused. */
+export function markPlacement(
+  hub: Hub,
+  place: { namespace: string; name: string },
+  drpc: { namespace: string; name: string },
+): Promise<WriteResult> {
+  return retried(async () => {
+    const found = await hub.placement(place);
+    const where = `Placement ${place.namespace}/${place.name}`;
+    if (found === undefined) return { kind: 'Missing', message: `${where} does not exist` };
+    const { finalizers = [], annotations = {}, resourceVersion, deletionTimestamp } = found.metadata;
+    const [name, namespace] = [RAMEN_ANNOTATIONS.drpcName, RAMEN_ANNOTATIONS.drpcNamespace].map(
+      (key) => annotations[key],
+    );
+    if (name !== undefined && (name !== drpc.name || namespace !== drpc.namespace))
+      return {
+        kind: 'Invalid',
+        message: `${where} is that of DRPlacementControl ${namespace ?? ''}/${name}`,
+      };
+    if (finalizers.includes(RAMEN_FINALIZERS.drpc) && name !== undefined) return { kind: 'Unchanged' };
+    if (deletionTimestamp !== undefined) return { kind: 'Deleting', message: `${where} is being deleted` };
+    await hub.kube.patch(
+      KEYS.placement(place),
+      {
+        metadata: {
+          resourceVersion,
+          finalizers: [...new Set([...finalizers, RAMEN_FINALIZERS.drpc])],
+          annotations: markOf(drpc),
+        },
+      },
+      { kind: 'merge' },
+    );
+    return { kind: 'Written' };
+  });
+}

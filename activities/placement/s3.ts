@@ -1,0 +1,117 @@
+/** A store of a profile, over S3. The addresses are the installation's, not a user's: no egress policy stands between. */
+import { createGunzip } from 'node:zlib';
+import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import type { Readable } from 'node:stream';
+import type { S3Client } from '@aws-sdk/client-s3';
+import { isObject, parseJson } from '../../api/core/json.js';
+import type { S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
+import { isVrg } from './vrg-facts.js';
+
+/** Of an object as it is stored, in bytes (P3.7). */
+export const MAX_STORED_BYTES = 1 << 20;
+/** Of what it unpacks to. */
+export const MAX_UNPACKED_BYTES = 8 << 20;
+
+/** Keys of a profile's Secret. */
+export interface S3Credentials {
+  accessKeyId: string;
+  secretAccessKey: string;
+}
+
+/** What a store has of a VRG. */
+export type StoredVrg =
+  | { kind: 'found'; vrg: VolumeReplicationGroup }
+  | { kind: 'none' }
+  | { kind: 'unknown'; message: string };
+
+/** A store. Expected failures are values. */
+export interface S3Store {
+  /** The VRG under a key. */
+  read(key: string, signal: AbortSignal): Promise<StoredVrg>;
+  /** Whether the bucket can be listed; the text says why not. */
+  list(signal: AbortSignal): Promise<{ ok: true } | { ok: false; message: string }>;
+  close(): void;
+}
+
+/** Opens the store of a profile. The library is loaded only where there are stores. */
+export async function openS3(profile: S3Profile, credentials: S3Credentials): Promise<S3Store> {
+  const { S3Client, GetObjectCommand, ListObjectsV2Command } = await import('@aws-sdk/client-s3');
+  const endpoint = profile.s3CompatibleEndpoint;
+  const ca =
+    profile.caCertificates === undefined
+      ? undefined
+      : Buffer.from(profile.caCertificates, 'base64').toString();
+  const client: S3Client = new S3Client({
+    ...{ endpoint, credentials, forcePathStyle: true, maxAttempts: 1 },
+    region: profile.s3Region || 'us-east-1',
+    // Stores of other makes know none of the newer checksums.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    requestHandler: {
+      httpAgent: new HttpAgent({ keepAlive: false }),
+      httpsAgent: new HttpsAgent({ keepAlive: false, ...(ca !== undefined && { ca }) }),
+    },
+  });
+  const bucket = { Bucket: profile.s3Bucket };
+  return {
+    async read(key, abortSignal) {
+      try {
+        const { Body, ContentLength } = await client.send(new GetObjectCommand({ ...bucket, Key: key }), {
+          abortSignal,
+        });
+        if ((ContentLength ?? 0) > MAX_STORED_BYTES) {
+          (Body as Readable | undefined)?.destroy();
+          return unknown(`${key} has ${ContentLength} bytes; at most ${MAX_STORED_BYTES} are read`);
+        }
+        return await unpack(key, Body as Readable);
+      } catch (error) {
+        if (isObject(error) && error['name'] === 'NoSuchKey') return { kind: 'none' };
+        return unknown(`${key}: ${textOf(error)}`);
+      }
+    },
+    async list(abortSignal) {
+      try {
+        await client.send(new ListObjectsV2Command({ ...bucket, MaxKeys: 1 }), { abortSignal });
+        return { ok: true };
+      } catch (error) {
+        return { ok: false, message: `bucket ${profile.s3Bucket} at ${endpoint}: ${textOf(error)}` };
+      }
+    },
+    close: () => client.destroy(),
+  };
+}
+
+const unknown = (message: string): StoredVrg => ({ kind: 'unknown', message });
+
+function textOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.name === 'AbortError' ? 'no answer in time' : `${error.name}: ${error.message}`.slice(0, 300);
+}
+
+/** Unpacks what was stored, with a bound on both sides. */
+async function unpack(key: string, body: Readable): Promise<StoredVrg> {
+  const chunks: Buffer[] = [];
+  let [stored, size] = [0, 0];
+  const gunzip = createGunzip();
+  body.on('data', (chunk: Buffer) => {
+    stored += chunk.length;
+    if (stored > MAX_STORED_BYTES) body.destroy(new Error(`more than ${MAX_STORED_BYTES} bytes`));
+  });
+  body.on('error', (error) => gunzip.destroy(error));
+  try {
+    for await (const chunk of body.pipe(gunzip)) {
+      size += (chunk as Buffer).length;
+      if (size > MAX_UNPACKED_BYTES)
+        return unknown(`${key} unpacks to more than ${MAX_UNPACKED_BYTES} bytes`);
+      chunks.push(chunk as Buffer);
+    }
+  } catch (error) {
+    return unknown(`${key} is no gzip that can be read: ${textOf(error)}`);
+  } finally {
+    body.destroy();
+  }
+  const value = parseJson(Buffer.concat(chunks).toString('utf8'));
+  if (value === undefined) return unknown(`${key} is no JSON`);
+  return isVrg(value) ? { kind: 'found', vrg: value } : unknown(`${key} is no VolumeReplicationGroup`);
+}

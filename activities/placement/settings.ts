@@ -1,0 +1,63 @@
+/** The original's settings (P1.7), as far as Drover reads them. */
+import { isObject } from '../../api/core/json.js';
+import { readYaml } from '../../api/core/yaml.js';
+import { RAMEN_SETTINGS } from '../../api/placement/names.js';
+import type { RamenSettings, S3Profile } from '../../api/placement/types.js';
+import type { KubeObject } from '../../kube/object.js';
+import type { Hub } from './hub.js';
+
+/** Settings, or what is wrong with them. */
+export type ReadSettings = { kind: 'read'; settings: RamenSettings } | { kind: 'bad'; message: string };
+
+/** Reads the ConfigMap. One that is missing, or that cannot be read, is said, not guessed at. */
+export async function readSettings(hub: Hub): Promise<ReadSettings> {
+  const { ramenNamespace: namespace } = hub;
+  const where = `ConfigMap ${namespace}/${RAMEN_SETTINGS.configMap}`;
+  const found = await hub.get<KubeObject & { data?: Record<string, string> }>({
+    ...{ apiVersion: 'v1', kind: 'ConfigMap' },
+    ...{ namespace, name: RAMEN_SETTINGS.configMap },
+  });
+  if (found === undefined) return { kind: 'bad', message: `${where} does not exist; create it` };
+  const text = found.data?.[RAMEN_SETTINGS.key];
+  if (text === undefined) return { kind: 'bad', message: `${where} has no key ${RAMEN_SETTINGS.key}` };
+  const settings = parseSettings(text);
+  return settings.kind === 'bad'
+    ? { kind: 'bad', message: `${where}, ${RAMEN_SETTINGS.key}: ${settings.message}` }
+    : settings;
+}
+
+/** Reads the text of the settings. Pure. */
+export function parseSettings(text: string): ReadSettings {
+  const read = readYaml(text);
+  if (!read.ok) return { kind: 'bad', message: read.problem };
+  if (!isObject(read.value)) return { kind: 'bad', message: 'is no mapping' };
+  const { s3StoreProfiles = [], ramenOpsNamespace, multiNamespace, volSync } = read.value;
+  if (!Array.isArray(s3StoreProfiles)) return { kind: 'bad', message: 's3StoreProfiles is no list' };
+  const profiles: S3Profile[] = [];
+  for (const [index, profile] of (s3StoreProfiles as unknown[]).entries()) {
+    const problem = profileProblem(profile);
+    if (problem !== undefined) return { kind: 'bad', message: `s3StoreProfiles[${index}]${problem}` };
+    profiles.push(profile as S3Profile);
+  }
+  return {
+    kind: 'read',
+    settings: {
+      profiles,
+      ...(typeof ramenOpsNamespace === 'string' && { opsNamespace: ramenOpsNamespace }),
+      // The original spells it with a capital letter.
+      multiNamespace: isObject(multiNamespace) && multiNamespace['FeatureEnabled'] === true,
+      volSyncDisabled: isObject(volSync) && volSync['disabled'] === true,
+    },
+  };
+}
+
+function profileProblem(profile: unknown): string | undefined {
+  if (!isObject(profile)) return ' is no mapping';
+  for (const field of ['s3ProfileName', 's3Bucket', 's3CompatibleEndpoint']) {
+    if (typeof profile[field] !== 'string' || profile[field] === '') return `.${field} is no text`;
+  }
+  const { s3SecretRef } = profile;
+  if (!isObject(s3SecretRef) || typeof s3SecretRef['name'] !== 'string')
+    return '.s3SecretRef.name is no text';
+  return undefined;
+}

@@ -1,0 +1,126 @@
+import { randomBytes } from 'node:crypto';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { gzipSync } from 'node:zlib';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { VolumeReplicationGroup } from '../../api/placement/types.js';
+import { MAX_STORED_BYTES, MAX_UNPACKED_BYTES, openS3, type S3Store, type StoredVrg } from './s3.js';
+import { parseSettings } from './settings.js';
+import { newestOf } from './store.js';
+
+const vrg = (lastUpdateTime: string, replicationState = 'primary'): VolumeReplicationGroup => ({
+  metadata: { name: 'shop' },
+  spec: { pvcSelector: {}, replicationState, s3Profiles: [] },
+  status: { lastUpdateTime },
+});
+const found = (one: VolumeReplicationGroup): StoredVrg => ({ kind: 'found', vrg: one });
+const NONE: StoredVrg = { kind: 'none' };
+const UNKNOWN: StoredVrg = { kind: 'unknown', message: 'no answer in time' };
+
+describe('the newest primary of all stores', () => {
+  it('is the one that was updated last; any copy suffices [P3.7] [#533] [#1151]', () => {
+    const [older, newer] = [vrg('2026-01-01T00:00:00Z'), vrg('2026-01-02T00:00:00Z')];
+    const answers = [found(older), UNKNOWN, found(newer)].map((answer, n) => ({ name: `s${n}`, answer }));
+    expect(newestOf(answers)).toEqual({ kind: 'found', vrg: newer, profile: 's2' });
+  });
+
+  it('is none only when all stores say so [P3.7]', () => {
+    expect(newestOf([NONE, NONE].map((answer) => ({ name: 's', answer })))).toEqual({ kind: 'none' });
+    expect(newestOf([NONE, UNKNOWN].map((answer) => ({ name: 's', answer })))).toEqual({
+      ...{ kind: 'unknown', message: 's: no answer in time' },
+    });
+  });
+
+  it('is no secondary, and no test [P3.7]', () => {
+    const secondary = vrg('2026-01-02T00:00:00Z', 'secondary');
+    const test = vrg('2026-01-03T00:00:00Z');
+    test.spec.dryRun = true;
+    expect(newestOf([secondary, test].map((one) => ({ name: 's', answer: found(one) })))).toEqual({
+      kind: 'none',
+    });
+  });
+});
+
+describe('what a store has', () => {
+  let server: Server;
+  let store: S3Store;
+  const objects = new Map<string, Buffer>();
+  beforeAll(async () => {
+    server = createServer((request, response) => {
+      const body = objects.get(new URL(request.url ?? '', 'http://s').pathname);
+      if (body === undefined) {
+        response.writeHead(404, { 'content-type': 'application/xml' });
+        response.end('<Error><Code>NoSuchKey</Code><Message>no such key</Message></Error>');
+      } else response.writeHead(200).end(body);
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const profile = {
+      ...{ s3ProfileName: 'p', s3Bucket: 'bucket', s3Region: '', s3SecretRef: { name: 'n' } },
+      s3CompatibleEndpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    };
+    store = await openS3(profile, { accessKeyId: 'a', secretAccessKey: 'b' });
+  });
+  afterAll(() => {
+    store.close();
+    server.close();
+  });
+  const read = (body: Buffer): Promise<StoredVrg> => {
+    objects.set('/bucket/k', body);
+    return store.read('k', AbortSignal.timeout(5000));
+  };
+  const json = Buffer.from(JSON.stringify(vrg('2026-01-01T00:00:00Z')));
+
+  it('is unpacked, and none where there is no such key [P3.7]', async () => {
+    expect(await read(gzipSync(json))).toEqual(found(vrg('2026-01-01T00:00:00Z')));
+    expect(await store.read('other', AbortSignal.timeout(5000))).toEqual(NONE);
+  });
+
+  it.each<[string, Buffer, RegExp]>([
+    ['no gzip', json, /no gzip/],
+    ['cut gzip', gzipSync(json).subarray(0, 40), /no gzip/],
+    ['no JSON', gzipSync(Buffer.from('{')), /no JSON/],
+    ['no VRG', gzipSync(Buffer.from('{}')), /no VolumeReplicationGroup/],
+    ['too big', gzipSync(randomBytes(MAX_STORED_BYTES)), /1048576/],
+    ['a bomb', gzipSync(Buffer.alloc(MAX_UNPACKED_BYTES + 1)), /unpacks to more than/],
+  ])('is not believed when it is %s, and is not none [P3.7]', async (_, body, message) => {
+    const answer = await read(body);
+    expect(answer).toMatchObject({ kind: 'unknown', message: expect.stringMatching(message) as string });
+  });
+
+  it('is unknown when the store is not there [P3.7]', async () => {
+    const profile = {
+      ...{ s3ProfileName: 'p', s3Bucket: 'bucket', s3Region: '', s3SecretRef: { name: 'n' } },
+      s3CompatibleEndpoint: 'http://127.0.0.1:1',
+    };
+    const gone = await openS3(profile, { accessKeyId: 'a', secretAccessKey: 'b' });
+    expect(await gone.read('k', AbortSignal.timeout(5000))).toMatchObject({ kind: 'unknown' });
+    expect(await gone.list(AbortSignal.timeout(5000))).toMatchObject({ ok: false });
+    gone.close();
+  });
+});
+
+describe('the settings', () => {
+  const text = `
+ramenOpsNamespace: ramen-ops
+multiNamespace: {FeatureEnabled: true}
+s3StoreProfiles:
+- {s3ProfileName: s3-e, s3Bucket: east, s3CompatibleEndpoint: "http://s", s3Region: r, s3SecretRef: {name: keys, namespace: ns}}
+`;
+  it('are those of the original [P1.7]', () => {
+    expect(parseSettings(text)).toMatchObject({
+      kind: 'read',
+      settings: { opsNamespace: 'ramen-ops', multiNamespace: true, profiles: [{ s3ProfileName: 's3-e' }] },
+    });
+  });
+
+  it.each([
+    ['s3StoreProfiles: x', 's3StoreProfiles is no list'],
+    ['s3StoreProfiles: [{}]', 's3StoreProfiles[0].s3ProfileName is no text'],
+    ['s3StoreProfiles: [3]', 's3StoreProfiles[0] is no mapping'],
+    ['[', 'must end with a ]'],
+    ['3', 'is no mapping'],
+  ])('of %j are bad, and it is said where [P1.7]', (bad, message) => {
+    const read = parseSettings(bad);
+    expect(read.kind === 'bad' && read.message).toContain(message);
+  });
+});

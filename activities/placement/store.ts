@@ -1,0 +1,104 @@
+/** Stores of profiles: credentials, all of them at once, and the newest primary that any of them knows (P3.7). */
+import { NO_S3, storeKey } from '../../api/placement/names.js';
+import type { DRCluster, S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
+import type { KubeObject } from '../../kube/object.js';
+import { withBoundedSignal } from '../core/bounded-signal.js';
+import type { Hub } from './hub.js';
+import { openS3, type S3Store, type StoredVrg } from './s3.js';
+import { readSettings } from './settings.js';
+
+/** Longest wait for one store, in milliseconds. */
+const STORE_MS = 10_000;
+
+/** The newest primary of all stores. */
+export type NewestPrimary =
+  | { kind: 'found'; vrg: VolumeReplicationGroup; profile: string }
+  | { kind: 'none' }
+  | { kind: 'unknown'; message: string };
+
+/** What stores are asked with. */
+export interface Stores {
+  hub: Hub;
+  signal: AbortSignal;
+}
+
+/** Opens the store of a profile, with the keys of its Secret; or says why it cannot be. */
+export async function openProfile(
+  { hub }: Stores,
+  profile: S3Profile,
+): Promise<{ kind: 'open'; store: S3Store } | { kind: 'failed'; message: string }> {
+  const { name, namespace = hub.ramenNamespace } = profile.s3SecretRef;
+  const where = `Secret ${namespace}/${name} of profile ${profile.s3ProfileName}`;
+  const secret = await hub.get<KubeObject & { data?: Record<string, string> }>({
+    ...{ apiVersion: 'v1', kind: 'Secret' },
+    ...{ namespace, name },
+  });
+  if (secret === undefined) return { kind: 'failed', message: `${where} does not exist` };
+  const [accessKeyId, secretAccessKey] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].map((key) =>
+    Buffer.from(secret.data?.[key] ?? '', 'base64').toString(),
+  );
+  if (!accessKeyId || !secretAccessKey)
+    return { kind: 'failed', message: `${where} lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY` };
+  return { kind: 'open', store: await openS3(profile, { accessKeyId, secretAccessKey }) };
+}
+
+/** Runs something with the store of a profile, and closes it. */
+export async function withProfile<T>(
+  stores: Stores,
+  profile: S3Profile,
+  run: (store: S3Store, signal: AbortSignal) => Promise<T>,
+): Promise<T | { kind: 'failed'; message: string }> {
+  const opened = await openProfile(stores, profile);
+  if (opened.kind === 'failed') return opened;
+  try {
+    return await withBoundedSignal(stores.signal, STORE_MS, (signal) => run(opened.store, signal));
+  } finally {
+    opened.store.close();
+  }
+}
+
+/** Asks the stores of both clusters at once. Any copy suffices; that there is none is known only when all say so. */
+export async function newestPrimary(
+  stores: Stores,
+  drpc: { name: string; vrgNamespace: string },
+  drClusters: readonly DRCluster[],
+): Promise<NewestPrimary> {
+  const read = await readSettings(stores.hub);
+  if (read.kind === 'bad') return { kind: 'unknown', message: read.message };
+  const names = [...new Set(drClusters.map(({ spec }) => spec.s3ProfileName))].filter(
+    (name) => name !== NO_S3,
+  );
+  if (names.length === 0)
+    return { kind: 'unknown', message: `both clusters have profile ${NO_S3}: nothing is stored` };
+  const key = storeKey(drpc.vrgNamespace, drpc.name);
+  const answers = await Promise.all(
+    names.map(async (name): Promise<{ name: string; answer: StoredVrg }> => {
+      const profile = read.settings.profiles.find(({ s3ProfileName }) => s3ProfileName === name);
+      if (profile === undefined)
+        return { name, answer: { kind: 'unknown', message: `the settings have no profile ${name}` } };
+      const answer = await withProfile(stores, profile, (store, signal) => store.read(key, signal));
+      return {
+        name,
+        answer: answer.kind === 'failed' ? { kind: 'unknown', message: answer.message } : answer,
+      };
+    }),
+  );
+  return newestOf(answers);
+}
+
+/** The newest primary among answers. Pure. */
+export function newestOf(answers: readonly { name: string; answer: StoredVrg }[]): NewestPrimary {
+  const primaries = answers
+    .flatMap(({ name, answer }) => (answer.kind === 'found' ? [{ profile: name, vrg: answer.vrg }] : []))
+    .filter(({ vrg }) => vrg.spec.replicationState === 'primary' && vrg.spec.dryRun !== true)
+    .sort((a, b) => updatedAt(b.vrg) - updatedAt(a.vrg));
+  const [newest] = primaries;
+  if (newest !== undefined) return { kind: 'found', ...newest };
+  const problems = answers.flatMap(({ name, answer }) =>
+    answer.kind === 'unknown' ? [`${name}: ${answer.message}`] : [],
+  );
+  return problems.length > 0 ? { kind: 'unknown', message: problems.join('; ') } : { kind: 'none' };
+}
+
+const updatedAt = ({ status }: VolumeReplicationGroup): number =>
+  Date.parse(status?.lastUpdateTime ?? '') || 0;

@@ -1,0 +1,107 @@
+/** Views of VRGs: made, made anew, and waited for (P3.4, P3.6). */
+import { OCM_APIS, RAMEN_GROUP, RAMEN_LABELS } from '../../api/placement/names.js';
+import type { ManagedClusterView } from '../../api/placement/types.js';
+import { isAlreadyExists, isConflict } from '../../kube/error.js';
+import type { KubeObject } from '../../kube/object.js';
+import { viewState } from './cluster-answer.js';
+import { KEYS, type Hub, type Names } from './hub.js';
+import { markOf } from './marks.js';
+
+const LOOK_MS = 150;
+const UPDATE_SECONDS = { fast: 1, slow: 30 } as const;
+
+/** How often an agent looks again: while a step waits, or else. */
+export type Pace = keyof typeof UPDATE_SECONDS;
+
+/** A view of the VRG of a DRPlacementControl. */
+export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject => ({
+  ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+  metadata: {
+    ...{ name: names.view, namespace: cluster, annotations: markOf(names.drpc) },
+    labels: { [RAMEN_LABELS.createdByRamen]: 'true', [RAMEN_LABELS.excludeFromBackup]: 'true' },
+  },
+  spec: {
+    scope: {
+      ...{ apiGroup: RAMEN_GROUP, version: 'v1alpha1', kind: 'VolumeReplicationGroup' },
+      ...{ name: names.drpc.name, namespace: names.vrgNamespace },
+      updateIntervalSeconds: UPDATE_SECONDS[pace],
+    },
+  },
+});
+
+/** Makes sure of a view, and of its pace. @returns it as it is now */
+export async function ensureView(
+  hub: Hub,
+  view: KubeObject & { spec?: unknown },
+): Promise<ManagedClusterView | undefined> {
+  const { namespace = '', name } = view.metadata;
+  const found = await hub.view(namespace, name);
+  if (found === undefined) return create(hub, view);
+  if (found.metadata.deletionTimestamp !== undefined) return found;
+  const scope = (view.spec as ManagedClusterView['spec']).scope;
+  const isAsWanted = Object.entries(scope).every(
+    ([key, value]) => found.spec.scope[key as keyof typeof scope] === value,
+  );
+  if (isAsWanted) return found;
+  try {
+    return await hub.kube.patch<ManagedClusterView>(
+      KEYS.view(namespace, name),
+      { metadata: { resourceVersion: found.metadata.resourceVersion }, spec: { scope } },
+      { kind: 'merge' },
+    );
+  } catch (error) {
+    // Somebody else has just written it: the pace is no condition of anything.
+    if (isConflict(error)) return found;
+    throw error;
+  }
+}
+
+async function create(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {
+  try {
+    return await hub.kube.create<ManagedClusterView>(view);
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    return hub.view(view.metadata.namespace ?? '', view.metadata.name);
+  }
+}
+
+/**
+ * Makes a view anew, and waits for what the agent answers to it. What comes back is the new view, or undefined where the old
+ * one could not be replaced in time.
+ */
+export async function renewView(
+  hub: Hub,
+  view: KubeObject,
+  { waitMs, signal }: { waitMs: number; signal: AbortSignal },
+): Promise<ManagedClusterView | undefined> {
+  const { namespace = '', name } = view.metadata;
+  const end = Date.now() + waitMs;
+  await hub.kube.delete(KEYS.view(namespace, name));
+  let uid: string | undefined;
+  let newest: ManagedClusterView | undefined;
+  while (!signal.aborted) {
+    // Held by a finalizer of somebody else, the old one is still there: it proves nothing.
+    const made = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
+    if (made !== undefined && made.metadata.deletionTimestamp === undefined) {
+      uid ??= made.metadata.uid;
+      // Another has replaced it meanwhile: that one is newer than the question, too.
+      newest = made;
+      if (viewState(made) !== 'processing') return made;
+    } else uid = undefined;
+    if (Date.now() >= end) return newest;
+    await pause(LOOK_MS, signal);
+  }
+  return newest;
+}
+
+function pause(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = setTimeout(done, ms);
+    signal.addEventListener('abort', done, { once: true });
+  });
+}

@@ -1,0 +1,69 @@
+/** Whether a manifest is what would be written now with the same state. Pure. */
+import { canonicalJson } from '../../api/core/json.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
+import type { VolumeReplicationGroup } from '../../api/placement/types.js';
+import type { ClusterAnswer, VrgWant } from '../../workflows/placement/contract-activities.js';
+import type { Scene } from './scene.js';
+import { buildVrg } from './vrg-manifest.js';
+
+/** Storage classes that the volumes of an answer use; what a cluster showed last counts too. */
+export function usedClassesIn(answer: ClusterAnswer | undefined): string[] {
+  if (answer === undefined) return [];
+  switch (answer.kind) {
+    case 'Found':
+      return answer.vrg.storageClasses ?? [];
+    case 'Unknown':
+      return answer.last?.storageClasses ?? [];
+    case 'Absent':
+      return [];
+    default:
+      return answer satisfies never;
+  }
+}
+
+/** What a manifest says of its state: what a step would want to leave it as it is. */
+export const wantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
+  const test = metadata.annotations?.[RAMEN_ANNOTATIONS.testFailover];
+  return {
+    replicationState: spec.replicationState === 'primary' ? 'primary' : 'secondary',
+    action: spec.action === 'Failover' || spec.action === 'Relocate' ? spec.action : '',
+    prepareForFinalSync: spec.prepareForFinalSync === true,
+    runFinalSync: spec.runFinalSync === true,
+    dryRun: spec.dryRun === true,
+    ...((test === 'true' || test === 'false') && { test }),
+  };
+};
+
+/** The manifest as it would be written now; undefined where it cannot be built. */
+export function rebuilt(options: {
+  scene: Scene;
+  cluster: string;
+  before: VolumeReplicationGroup;
+  peer: VolumeReplicationGroup | undefined;
+  usedClasses: readonly string[];
+}): VolumeReplicationGroup | undefined {
+  const { scene, cluster, before, peer, usedClasses } = options;
+  if (scene.drpc === undefined) return undefined;
+  const built = buildVrg(
+    {
+      ...{ drpc: scene.drpc, policy: scene.policy, drClusters: scene.drClusters },
+      ...{ vrgNamespace: scene.names.vrgNamespace, cluster, before, usedClasses },
+      ...(peer !== undefined && { peer }),
+    },
+    wantOf(before),
+    before.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token] ?? '',
+  );
+  return built.kind === 'built' ? built.vrg : undefined;
+}
+
+/** Whether two manifests have the same content; what others have added to metadata counts. */
+export const isSameManifest = (a: VolumeReplicationGroup, b: VolumeReplicationGroup): boolean =>
+  canonicalJson(contentOf(a)) === canonicalJson(contentOf(b));
+
+const contentOf = ({ metadata, spec }: VolumeReplicationGroup): unknown => ({
+  ...{ name: metadata.name, namespace: metadata.namespace },
+  ...{ labels: metadata.labels ?? {}, annotations: withoutEmpty(metadata.annotations), spec },
+});
+
+const withoutEmpty = (annotations: Record<string, string> = {}): Record<string, string> =>
+  Object.fromEntries(Object.entries(annotations).filter(([, value]) => value !== ''));

@@ -1,0 +1,117 @@
+/** What steps read of a VolumeReplicationGroup: pure. */
+import { createHash } from 'node:crypto';
+import { canonicalJson } from '../../api/core/json.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
+import { protectedOf } from '../../api/placement/protected.js';
+import type { PeerClass, ProtectedPvc, VolumeReplicationGroup, VrgSpec } from '../../api/placement/types.js';
+import type { ReplicationId, VrgFacts } from '../../workflows/placement/contract-activities.js';
+
+const MAX_MESSAGE = 300;
+const MAX_PVCS = 10;
+const READ_CONDITIONS = ['DataReady', 'DataProtected', 'ClusterDataReady', 'ClusterDataProtected'];
+
+/** Whether a value from a view, a store or a manifest is a VRG that can be read. */
+export function isVrg(value: unknown): value is VolumeReplicationGroup {
+  const { metadata, spec } = (value ?? {}) as Partial<VolumeReplicationGroup>;
+  return (
+    typeof value === 'object' &&
+    typeof metadata === 'object' &&
+    metadata !== null &&
+    typeof metadata.name === 'string' &&
+    typeof spec === 'object' &&
+    spec !== null &&
+    typeof spec.replicationState === 'string'
+  );
+}
+
+/** The facts of a VRG. Unknown strings pass as they are: they equal nothing that is awaited. */
+export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFacts {
+  const { metadata, spec, status = {} } = vrg;
+  const annotations = metadata.annotations ?? {};
+  const conditions = listOf(status.conditions).filter(({ type }) => READ_CONDITIONS.includes(type));
+  const token = annotations[PLACEMENT_ANNOTATIONS.token];
+  const drpcUid = annotations[RAMEN_ANNOTATIONS.drpcUid];
+  const destinationCluster = annotations[RAMEN_ANNOTATIONS.destinationCluster];
+  const test = annotations[RAMEN_ANNOTATIONS.testFailover];
+  const peerClassesDigest = digestOf(peerClassesOf(spec));
+  const unsupported = unsupportedIn(vrg);
+  return {
+    uid: metadata.uid ?? '',
+    deleting: metadata.deletionTimestamp !== undefined,
+    generation: metadata.generation ?? 0,
+    observedGeneration: status.observedGeneration ?? -1,
+    ...(token !== undefined && { token }),
+    ...(drpcUid !== undefined && { drpcUid }),
+    ...(destinationCluster !== undefined && { destinationCluster }),
+    replicationState: spec.replicationState,
+    action: spec.action ?? '',
+    dryRun: spec.dryRun === true,
+    prepareForFinalSync: spec.prepareForFinalSync === true,
+    runFinalSync: spec.runFinalSync === true,
+    ...(test !== undefined && { test }),
+    state: status.state ?? '',
+    prepareForFinalSyncComplete: status.prepareForFinalSyncComplete === true,
+    finalSyncComplete: status.finalSyncComplete === true,
+    conditions: Object.fromEntries(
+      conditions.map(({ type, status: is, reason, message = '', observedGeneration = -1 }) => [
+        type,
+        { ...{ status: is, reason, observedGeneration }, message: message.slice(0, MAX_MESSAGE) },
+      ]),
+    ),
+    protected: protectedOf(vrg, { isAsync }),
+    failoverIds: failoverIdsOf(vrg),
+    storageClasses: [
+      ...new Set(pvcsOf(vrg).flatMap(({ storageClassName }) => storageClassName ?? [])),
+    ].sort(),
+    holdingPvcs: holdingPvcsOf(vrg),
+    ...(status.lastGroupSyncTime !== undefined && { lastGroupSyncTime: status.lastGroupSyncTime }),
+    ...(peerClassesDigest !== undefined && { peerClassesDigest }),
+    ...(unsupported !== undefined && { unsupported }),
+  };
+}
+
+/** What a managed cluster has written may have any shape. */
+const listOf = <T>(value: readonly T[] | undefined): T[] =>
+  Array.isArray(value) ? (value as T[]).filter((item) => typeof item === 'object' && item !== null) : [];
+
+const pvcsOf = ({ status }: VolumeReplicationGroup): ProtectedPvc[] => listOf(status?.protectedPVCs);
+
+/** Replications whose storage is to be put into mode Failover before a failover (F3). */
+export function failoverIdsOf(vrg: VolumeReplicationGroup): ReplicationId[] {
+  const byId = new Map<string, ReplicationId>();
+  for (const { replicationID, csiProvisioner = '' } of pvcsOf(vrg)) {
+    const { id, modes } = replicationID ?? {};
+    if (id === undefined || id === '' || !Array.isArray(modes) || !modes.includes('Failover')) continue;
+    byId.set(id, { replicationId: id, storageProvisioner: csiProvisioner });
+  }
+  return [...byId.values()].sort((a, b) => a.replicationId.localeCompare(b.replicationId));
+}
+
+/** What a volume says while it is not deleted, or in use: it keeps the VRG from being Secondary. */
+const HOLDS = /not deleted|in use|is being used|PVCsInUse|unable to transition to Secondary/i;
+
+function holdingPvcsOf(vrg: VolumeReplicationGroup): string[] {
+  if (vrg.spec.replicationState !== 'secondary') return [];
+  return pvcsOf(vrg)
+    .filter(({ conditions }) =>
+      listOf(conditions).some(
+        ({ status, message = '', reason }) => status !== 'True' && HOLDS.test(`${reason} ${message}`),
+      ),
+    )
+    .flatMap(({ name }) => (name === undefined ? [] : [name]))
+    .slice(0, MAX_PVCS);
+}
+
+function unsupportedIn(vrg: VolumeReplicationGroup): string | undefined {
+  if (vrg.metadata.labels?.[RAMEN_LABELS.globalVgr] !== undefined)
+    return `label ${RAMEN_LABELS.globalVgr}: the VRG belongs to a group that spans applications`;
+  const pvc = pvcsOf(vrg).find(({ protectedByVolSync }) => protectedByVolSync === true);
+  return pvc === undefined ? undefined : `PVC ${pvc.name ?? ''} is protected by VolSync`;
+}
+
+/** The peerClasses of a VRG, wherever its kind of replication keeps them. */
+export const peerClassesOf = ({ async: regional, sync }: VrgSpec): PeerClass[] =>
+  listOf(regional?.peerClasses ?? sync?.peerClasses);
+
+const digestOf = (classes: PeerClass[]): string | undefined =>
+  classes.length === 0 ? undefined : createHash('sha256').update(canonicalJson(classes)).digest('hex');

@@ -1,0 +1,52 @@
+/** What a ManifestWork of a VRG says. Pure. */
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
+import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
+import type { WorkFacts } from '../../workflows/placement/contract-activities.js';
+import { isVrg } from './vrg-facts.js';
+
+/** The VRG in a ManifestWork; undefined where it holds none that can be read. */
+export function vrgInWork(work: ManifestWork | undefined): VolumeReplicationGroup | undefined {
+  const manifests: unknown = work?.spec?.workload?.manifests;
+  if (!Array.isArray(manifests)) return undefined;
+  const [vrg] = manifests.filter(
+    (manifest) =>
+      (manifest as { kind?: unknown } | null)?.kind === 'VolumeReplicationGroup' && isVrg(manifest),
+  ) as VolumeReplicationGroup[];
+  return vrg;
+}
+
+/**
+ * The facts of a ManifestWork.
+ *
+ * @param isCurrent whether its content is what would be written now
+ */
+export function workFacts(
+  work: ManifestWork,
+  isCurrent: (vrg: VolumeReplicationGroup) => boolean,
+): WorkFacts {
+  const vrg = vrgInWork(work);
+  const annotations = vrg?.metadata.annotations ?? {};
+  const token = annotations[PLACEMENT_ANNOTATIONS.token];
+  const drpcUid = annotations[RAMEN_ANNOTATIONS.drpcUid];
+  const test = annotations[RAMEN_ANNOTATIONS.testFailover];
+  const notApplied = work.status?.conditions?.find(
+    ({ type, status }) => type === 'Applied' && status === 'False',
+  );
+  return {
+    uid: work.metadata.uid ?? '',
+    deleting: work.metadata.deletionTimestamp !== undefined,
+    ...(drpcUid !== undefined && { drpcUid }),
+    ...(token !== undefined && { token }),
+    replicationState: vrg?.spec.replicationState ?? '',
+    action: vrg?.spec.action ?? '',
+    dryRun: vrg?.spec.dryRun === true,
+    prepareForFinalSync: vrg?.spec.prepareForFinalSync === true,
+    runFinalSync: vrg?.spec.runFinalSync === true,
+    ...(test !== undefined && { test }),
+    isCurrent: vrg !== undefined && isCurrent(vrg),
+    ...(notApplied !== undefined && {
+      notApplied: `${notApplied.reason}: ${notApplied.message ?? ''}`.slice(0, 300),
+    }),
+    ...(vrg === undefined && { malformed: true }),
+  };
+}

@@ -1,0 +1,182 @@
+/** ManifestWorks: of the application's namespace, and of the VRG (P3.1, P3.2). */
+import {
+  OCM_APIS,
+  PLACEMENT_ANNOTATIONS,
+  RAMEN_ANNOTATIONS,
+  RAMEN_LABELS,
+} from '../../api/placement/names.js';
+import { compareTokens } from '../../api/placement/token.js';
+import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
+import type { KubeObject } from '../../kube/object.js';
+import type { VrgWant, WriteResult } from '../../workflows/placement/contract-activities.js';
+import { isHeard, viewState } from './cluster-answer.js';
+import { KEYS, type Hub, type Names } from './hub.js';
+import { markOf } from './marks.js';
+import { retried } from './retried.js';
+import type { Scene } from './scene.js';
+import { ensureView, vrgView } from './views.js';
+import { isSameManifest } from './vrg-current.js';
+import { isVrg } from './vrg-facts.js';
+import { buildVrg } from './vrg-manifest.js';
+import { vrgInWork } from './work-facts.js';
+
+/** A ManifestWork of ours. */
+const workOf = (options: {
+  cluster: string;
+  name: string;
+  names: Names;
+  manifests: object[];
+  isOrphan?: boolean;
+}): KubeObject => ({
+  ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+  metadata: {
+    ...{ name: options.name, namespace: options.cluster, annotations: markOf(options.names.drpc) },
+    labels: { [RAMEN_LABELS.createdByRamen]: 'true', [RAMEN_LABELS.excludeFromBackup]: 'true' },
+  },
+  spec: {
+    workload: { manifests: options.manifests },
+    ...(options.isOrphan === true && { deleteOption: { propagationPolicy: 'Orphan' } }),
+  },
+});
+
+const deleting = (cluster: string, name: string): WriteResult => ({
+  kind: 'Deleting',
+  message: `ManifestWork ${cluster}/${name} is being deleted`,
+});
+
+/** Makes sure of the application's namespace on a cluster; it stays when the ManifestWork goes. */
+export function writeNamespace(hub: Hub, { names }: Scene, cluster: string): Promise<WriteResult> {
+  const name = names.namespaceWork;
+  const manifest = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: names.vrgNamespace } };
+  return retried(async () => {
+    const found = await hub.work(cluster, name);
+    if (found !== undefined) {
+      if (found.metadata.deletionTimestamp !== undefined) return deleting(cluster, name);
+      // What it holds of labels and annotations beside may be another's.
+      const has = found.spec.workload?.manifests?.some(
+        (each) =>
+          each['kind'] === 'Namespace' &&
+          (each['metadata'] as KubeObject['metadata'])?.name === names.vrgNamespace,
+      );
+      const isOrphan = found.spec.deleteOption?.propagationPolicy === 'Orphan';
+      if (has === true && isOrphan) return { kind: 'Unchanged' };
+    }
+    return put(hub, workOf({ cluster, name, names, manifests: [manifest], isOrphan: true }), found);
+  });
+}
+
+/** Writes the manifest of a VRG as a step wants it, and makes sure of its view. */
+export async function writeVrg(
+  hub: Hub,
+  scene: Scene,
+  options: { cluster: string; want: VrgWant; token: string },
+): Promise<WriteResult> {
+  const { cluster, want, token } = options;
+  const { names, drpc } = scene;
+  if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl is gone' };
+  const view = await ensureView(hub, vrgView(cluster, names, 'fast'));
+  const peerName = scene.clusters.find((each) => each !== cluster);
+  const result = await retried(async () => {
+    const [found, peerWork] = await Promise.all([
+      hub.work(cluster, names.work),
+      peerName === undefined ? undefined : hub.work(peerName, names.work),
+    ]);
+    const before = vrgInWork(found);
+    const refused = refuseWrite(found, { cluster, names, uid: drpc.metadata.uid ?? '', token });
+    if (refused !== undefined) return refused;
+    const peer = vrgInWork(peerWork);
+    const shown = isVrg(view?.status?.result) ? view.status.result : undefined;
+    const usedClasses =
+      shown?.status?.protectedPVCs?.flatMap(({ storageClassName }) => storageClassName ?? []) ?? [];
+    const built = buildVrg(
+      {
+        ...{ drpc, policy: scene.policy, drClusters: scene.drClusters, cluster, usedClasses },
+        vrgNamespace: names.vrgNamespace,
+        ...(before !== undefined && { before }),
+        ...(peer !== undefined && { peer }),
+      },
+      want,
+      token,
+    );
+    if (built.kind === 'invalid') return { kind: 'Invalid', message: built.message };
+    if (before !== undefined && isSameManifest(built.vrg, before)) return { kind: 'Unchanged' };
+    return put(hub, workOf({ cluster, name: names.work, names, manifests: [built.vrg] }), found);
+  });
+  return result;
+}
+
+/** Makes a manifest from the VRG that a cluster has, its spec unchanged: agents delete what has none (P13.3). */
+export async function adoptVrg(
+  hub: Hub,
+  scene: Scene,
+  { cluster, token }: { cluster: string; token: string },
+): Promise<WriteResult> {
+  const { names, drpc } = scene;
+  if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl is gone' };
+  const view = await hub.view(cluster, names.view);
+  const vrg = view?.status?.result;
+  if (
+    view === undefined ||
+    viewState(view) !== 'found' ||
+    !isVrg(vrg) ||
+    !isHeard(await hub.managedCluster(cluster))
+  )
+    return { kind: 'Missing', message: `${cluster} shows no VolumeReplicationGroup that could be adopted` };
+  const higher = vrg.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
+  if (compareTokens(higher, token) > 0) return { kind: 'Superseded', token: higher ?? '' };
+  const { name, namespace, labels, annotations } = vrg.metadata;
+  const adopted: VolumeReplicationGroup = {
+    ...{ apiVersion: vrg.apiVersion ?? '', kind: 'VolumeReplicationGroup' },
+    metadata: {
+      ...{ name, namespace: namespace ?? names.vrgNamespace, ...(labels && { labels }) },
+      annotations: {
+        ...annotations,
+        [RAMEN_ANNOTATIONS.drpcUid]: drpc.metadata.uid ?? '',
+        [PLACEMENT_ANNOTATIONS.token]: token,
+      },
+    },
+    spec: vrg.spec,
+  };
+  return retried(async () => {
+    const found = await hub.work(cluster, names.work);
+    if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, names.work);
+    const before = vrgInWork(found);
+    const there = before?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
+    if (there !== undefined && compareTokens(there, token) > 0) return { kind: 'Superseded', token: there };
+    if (before !== undefined && isSameManifest(adopted, before)) return { kind: 'Unchanged' };
+    return put(hub, workOf({ cluster, name: names.work, names, manifests: [adopted] }), found);
+  });
+}
+
+function refuseWrite(
+  found: ManifestWork | undefined,
+  { cluster, names, uid, token }: { cluster: string; names: Names; uid: string; token: string },
+): WriteResult | undefined {
+  if (found === undefined) return undefined;
+  if (found.metadata.deletionTimestamp !== undefined) return deleting(cluster, names.work);
+  const annotations = vrgInWork(found)?.metadata.annotations;
+  const owner = annotations?.[RAMEN_ANNOTATIONS.drpcUid];
+  if (owner !== undefined && owner !== uid) return { kind: 'OtherOwner', uid: owner };
+  const there = annotations?.[PLACEMENT_ANNOTATIONS.token];
+  if (there !== undefined && compareTokens(there, token) > 0) return { kind: 'Superseded', token: there };
+  return undefined;
+}
+
+/** Creates it, or replaces its content in the version that was read. */
+async function put(hub: Hub, work: KubeObject, found: ManifestWork | undefined): Promise<WriteResult> {
+  const { namespace = '', name, annotations, labels } = work.metadata;
+  if (found === undefined) {
+    await hub.kube.create(work);
+    return { kind: 'Written' };
+  }
+  await hub.kube.patch(
+    KEYS.work(namespace, name),
+    {
+      metadata: { resourceVersion: found.metadata.resourceVersion, annotations, labels },
+      // A merge would keep what a list no longer has; lists are replaced whole.
+      spec: work['spec'],
+    },
+    { kind: 'merge' },
+  );
+  return { kind: 'Written' };
+}

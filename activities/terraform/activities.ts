@@ -1,0 +1,76 @@
+/** The activities of Terraform runs, by the queue that they are on (T17.1). */
+import type {
+  TfExecutingActivities,
+  TfHostActivities,
+  TfMainActivities,
+} from '../../workflows/terraform/contract-activities.js';
+import { untraced } from '../../api/core/trace-context.js';
+import type { ActivityDeps } from '../core/deps.js';
+import { createIdentityCheck } from '../core/identity.js';
+import type { TerraformDeps } from './deps.js';
+import { fetchRun } from './fetch/fetch.js';
+import type { Host } from './host.js';
+import { createJobActivities } from './job-host.js';
+import { createServerActivities } from './server-activities.js';
+import { startOnHost } from './start.js';
+import { createTaskActivities } from './tasks/activities.js';
+import { createTaskServer } from './tasks/task-server.js';
+import { watchOperation, withHeartbeats } from './watch.js';
+
+/** Those of the main queue. */
+export type TerraformActivities = TfMainActivities & TfExecutingActivities & TfHostActivities;
+
+/** Those of the main queue. */
+export function createTerraformActivities(
+  { server, env, log }: TerraformDeps,
+  {
+    kube,
+    egress,
+    controllerIdentity,
+    traceRequest = untraced,
+  }: Pick<ActivityDeps, 'kube' | 'egress' | 'controllerIdentity' | 'traceRequest'>,
+): TerraformActivities {
+  const cluster = { kube, controllerIdentity, confirmIdentity: createIdentityCheck() };
+  return {
+    ...livingAll(createServerActivities(server)),
+    ...createJobActivities({ server, cluster, log }),
+    ...livingAll(
+      createTaskActivities({
+        server: createTaskServer(server.requests),
+        secrets: cluster,
+        outgoing: { egress, traceRequest },
+      }),
+    ),
+    tfFetch: ({ run }) => withHeartbeats((signal) => fetchRun({ server, cluster, egress, env }, run, signal)),
+  };
+}
+
+/** Each gives signs of life: one whose worker has died is handed to another within seconds. */
+const livingAll = <A extends Record<keyof A, (task: never) => Promise<unknown>>>(activities: A): A =>
+  Object.fromEntries(
+    Object.entries<(task: never) => Promise<unknown>>(activities).map(([name, carryOut]) => [
+      name,
+      (task: never) => withHeartbeats(() => carryOut(task)),
+    ]),
+  ) as A;
+
+/** Those of a host: it starts engines and watches them. */
+export function createHostActivities(
+  { server, log }: Pick<TerraformDeps, 'server' | 'log'>,
+  host: Host,
+): TfExecutingActivities & TfHostActivities {
+  return {
+    tfStartOperation: (task) => withHeartbeats(() => startOnHost({ server, host }, task)),
+    tfWatchOperation: (task) =>
+      watchOperation(server, task, {
+        nameOf: (hostId) => (hostId === host.id ? host.name : hostId),
+        look: async ({ operation, record }) => {
+          // Another has it.
+          if (record.state === 'started' && record.runner.hostId !== host.id) return;
+          await host.lookAfter(operation.id).catch((error: unknown) => {
+            log.warn({ err: error, operation: operation.id }, 'the runner cannot be looked after');
+          });
+        },
+      }),
+  };
+}

@@ -1,0 +1,102 @@
+/** What is read of a cluster for a run: as the account of its workspace, and in its namespace (T5.1). */
+import { accountUser, isAccountName, isNamespaceName } from '../../../api/plan/authority.js';
+import { accountIn } from '../../../api/terraform/pinned-specs.js';
+import type { RunPin } from '../../../api/terraform/run-pin.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { KubeError } from '../../../kube/error.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { Refused } from '../../../runner/refused.js';
+import { confirmed, type ConfirmIdentity } from '../../core/identity.js';
+import { fromKubeError } from '../../core/kube-errors.js';
+import { readSecretKey } from '../../core/secrets.js';
+
+/** The cluster, and as whom it is read. */
+export interface ClusterReader {
+  /** As the controller. */
+  kube: KubeClient;
+  confirmIdentity: ConfirmIdentity;
+  /** Whether a workspace without an account is read for as the controller (S1.5). */
+  controllerIdentity: boolean;
+}
+
+/** Reads as an account. What it may not read is refused; what may be over soon is thrown. */
+export interface AccountReader {
+  /** @param host that the value is sent to; absent: it stays in the run */
+  secretKey(ref: { name: string; key: string }, what: string, host?: string): Promise<string>;
+  /** The files of a ConfigMap. */
+  configMap(name: string, what: string): Promise<Map<string, Buffer>>;
+}
+
+/**
+ * The cluster as the account of a workspace.
+ *
+ * @throws Refused `NoServiceAccount`
+ */
+export function accountKube(
+  { kube, confirmIdentity, controllerIdentity }: ClusterReader,
+  { namespace, workspaceName, specs }: RunPin,
+  signal: AbortSignal,
+): { kube: KubeClient; user: string } {
+  const account = accountIn(specs);
+  const where = `workspace ${namespace}/${workspaceName}`;
+  if (account === undefined && !controllerIdentity)
+    throw new Refused({
+      reason: 'NoServiceAccount',
+      message: `${where} names no service account to act as; set spec.serviceAccountName`,
+    });
+  if ((account !== undefined && !isAccountName(account)) || !isNamespaceName(namespace))
+    throw new Refused({
+      reason: 'NoServiceAccount',
+      message: `${where} names the service account ${JSON.stringify(account)}, which is no valid name`,
+    });
+  if (account === undefined) return { kube, user: 'the controller' };
+  const user = accountUser(namespace, account);
+  return { kube: confirmed(kube.as({ user }), user, { confirm: confirmIdentity, signal }), user };
+}
+
+/** @throws Refused `NoServiceAccount` */
+export function readAs(cluster: ClusterReader, pin: RunPin, signal: AbortSignal): AccountReader {
+  const { kube: reader, user } = accountKube(cluster, pin, signal);
+  const { namespace } = pin;
+  const reading = async <T>(read: () => Promise<T>): Promise<T> => {
+    try {
+      return await read();
+    } catch (error) {
+      if (!(error instanceof KubeError)) throw error;
+      const failure = fromKubeError(error, { identity: user, effect: 'None' });
+      if (failure.kind === 'retry') throw error;
+      throw new Refused({ reason: failure.reason, message: failure.message });
+    }
+  };
+  return {
+    async secretKey(ref, what, host) {
+      const read = await reading(() =>
+        readSecretKey(ref, what, {
+          ...{ kube: reader, namespace, signal },
+          ...(host !== undefined && { host }),
+        }),
+      );
+      if ('kind' in read) throw new Refused({ reason: read.reason, message: read.message });
+      return read.text;
+    },
+    async configMap(name, what) {
+      const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace, name };
+      const found = await reading(() => reader.get<ConfigMap>(key, { signal }));
+      if (found === undefined)
+        throw new Refused({
+          reason: 'ConfigMapNotFound',
+          message: `ConfigMap ${namespace}/${name}, ${what}, does not exist; create it`,
+        });
+      const { data = {}, binaryData = {} } = found;
+      return new Map([
+        ...Object.entries(data).map(([file, text]): [string, Buffer] => [file, Buffer.from(text)]),
+        ...Object.entries(binaryData).map(([file, text]): [string, Buffer] => [
+          file,
+          Buffer.from(text, 'base64'),
+        ]),
+      ]);
+    },
+  };
+}
+
+type ConfigMap = KubeObject & { data?: Record<string, string>; binaryData?: Record<string, string> };

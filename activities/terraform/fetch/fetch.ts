@@ -1,0 +1,167 @@
+/**
+ * Reads what a run works from: its configuration, the outputs of others that it sees, and its variables with their values
+ * (T5.1). It may be repeated: what is stored first counts, and without a snapshot nothing of it does.
+ */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { MAX_ARCHIVE_BYTES } from '../../../api/terraform/bounds.js';
+import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
+import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
+import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
+import { makePrivate } from '../../../runtime/durable-files.js';
+import { unpackArchive } from '../../../runner/archive-files.js';
+import { Refused, orRefused } from '../../../runner/refused.js';
+import type { FetchAnswer } from '../../../workflows/terraform/contract-activities.js';
+import type { EgressPolicy } from '../../core/egress.js';
+import type { IacServer } from '../iac-server.js';
+import { askServer, refused } from '../refusals.js';
+import { readAs, type AccountReader, type ClusterReader } from './account.js';
+import { download, unzipped } from './download.js';
+import { fetchCommit } from './git.js';
+import { insistent } from './not-fetched.js';
+import { packArchive } from './pack.js';
+import { remoteDataFiles } from './remote-data.js';
+import { fileOf, filesIn, type SourceEntry } from './source.js';
+import { variablesOf } from './variables.js';
+
+/** What is fetched with. */
+export interface FetchDeps {
+  server: IacServer;
+  cluster: ClusterReader;
+  egress: EgressPolicy;
+  /** The worker's own variables: of them PATH and certificates are passed on to git. */
+  env: NodeJS.ProcessEnv;
+  /** Before the second try to reach something; default a second. */
+  pauseMs?: number;
+}
+
+/** What one fetching works with. */
+interface Fetching extends FetchDeps {
+  pin: RunPin;
+  specs: PinnedSpecs;
+  reader: AccountReader;
+  /** For what is only needed meanwhile. */
+  folder: string;
+  signal: AbortSignal;
+}
+
+const PAUSE_MS = 1000;
+
+/** Fetches for a run, once. Refusals are answers. */
+export async function fetchRun(deps: FetchDeps, run: string, signal: AbortSignal): Promise<FetchAnswer> {
+  const { server } = deps;
+  const pin = await askServer(server.pin(run));
+  const known = await server.snapshot(run);
+  if (known !== undefined) return fetched(known);
+  const folder = await mkdtemp(join(tmpdir(), 'drover-fetch-'));
+  try {
+    const { specs } = pin;
+    if (specs === undefined) return refused('InvalidConfiguration', `run ${run} is pinned without its specs`);
+    const reader = readAs(deps.cluster, pin, signal);
+    return fetched(await fetchAll({ ...deps, pin, specs, reader, folder, signal }));
+  } catch (error) {
+    if (error instanceof Refused) return refused(error.reason, error.message);
+    throw error;
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+const fetched = ({ lineage, serial, commit }: RunSnapshot): FetchAnswer => ({
+  ...{ kind: 'fetched', lineage, serial },
+  ...(commit !== undefined && { commit }),
+});
+
+async function fetchAll(fetching: Fetching): Promise<RunSnapshot> {
+  const { server, pin, specs, reader, folder } = fetching;
+  const { run, workdir } = pin;
+  const source = sourceOf(pin, specs);
+  const { entries, commit } = await bring(source, fetching);
+  const remote = await remoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
+  const archive = join(folder, 'archive.tar');
+  await packArchive([...entries, ...remote], { workdir, file: archive });
+  // Never on a disk here: they are secrets.
+  const variables = await variablesOf(specs.workspace.variables ?? [], specs.run.variables ?? [], reader);
+  const { digest, isOurs } = await server.storeArchive(run, archive);
+  return server.makeSnapshot(run, {
+    archive: digest,
+    variables: await server.storeVariables(run, variables),
+    // An earlier try may have stored another archive: then its commit is not this one.
+    ...(commit !== undefined && isOurs && { commit }),
+  });
+}
+
+type Source = NonNullable<WorkspaceSpec['configuration']>;
+
+/** A run that changes nothing may bring a configuration of its own (T1.3). */
+function sourceOf({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
+  if (run.configuration === undefined) return workspace.configuration;
+  if (type === 'plan_only') return run.configuration;
+  throw new Refused({
+    reason: 'InvalidConfiguration',
+    message: `a ${type} uses the configuration of its workspace; only plan_only may bring its own`,
+  });
+}
+
+/** Brings the files of a configuration. */
+async function bring(
+  { files, configMapRef, git, archive }: Source,
+  fetching: Fetching,
+): Promise<{ entries: SourceEntry[]; commit?: string }> {
+  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = fetching;
+  if (files !== undefined)
+    return { entries: Object.entries(files).map(([path, text]) => fileOf(path, text)) };
+  if (configMapRef !== undefined) {
+    const found = await reader.configMap(configMapRef.name, 'which the configuration comes from');
+    return { entries: [...found].map(([path, bytes]) => fileOf(path, bytes)) };
+  }
+  if (archive !== undefined) {
+    const file = join(folder, 'download');
+    await insistent(() => download(archive, { egress, file, signal }), { pauseMs, signal });
+    return { entries: await unpacked(await unzipped(file), folder) };
+  }
+  if (git === undefined)
+    throw new Refused({
+      reason: 'InvalidConfiguration',
+      message: 'configuration has none of files, configMapRef, git and archive',
+    });
+  const credentials = await credentialsOf(git, reader);
+  const { commit, tar } = await insistent(
+    async (attempt) => {
+      const own = join(folder, `git-${attempt}`);
+      await makePrivate(own);
+      const source = { url: git.url, ref: git.ref, ...(credentials !== undefined && { credentials }) };
+      return fetchCommit(source, { egress, folder: own, env, signal });
+    },
+    { pauseMs, signal },
+  );
+  return { entries: await unpacked(tar, folder), commit };
+}
+
+async function credentialsOf(
+  { url, credentialsSecretRef }: NonNullable<Source['git']>,
+  reader: AccountReader,
+): Promise<{ username: string; password: string } | undefined> {
+  if (credentialsSecretRef === undefined) return undefined;
+  const { hostname } = new URL(url);
+  const { name } = credentialsSecretRef;
+  const read = (key: string): Promise<string> =>
+    reader.secretKey({ name, key }, 'which git is authenticated with', hostname);
+  return { username: await read('username'), password: await read('password') };
+}
+
+/** @throws Refused `InvalidArchive` */
+async function unpacked(tar: string, folder: string): Promise<SourceEntry[]> {
+  const tree = join(folder, 'tree');
+  await makePrivate(tree);
+  orRefused(await unpackArchive(tar, tree));
+  const entries = await filesIn(tree);
+  const bytes = entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.size : 0), 0);
+  if (bytes > MAX_ARCHIVE_BYTES)
+    throw new Refused({
+      reason: 'TooLarge',
+      message: `the configuration has ${bytes} bytes; allowed are ${MAX_ARCHIVE_BYTES}`,
+    });
+  return entries;
+}

@@ -1,0 +1,171 @@
+/**
+ * Fetches a commit with the system's git (T5.2): over https, from addresses that were checked, and with nothing of the
+ * repository, the user or the machine having a say in it. Credentials are in files that only this process and git read.
+ */
+import { spawn } from 'node:child_process';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { secretsOf } from '../../../api/core/redact.js';
+import { PRIVATE_FILE, makePrivate } from '../../../runtime/durable-files.js';
+import { Refused } from '../../../runner/refused.js';
+import { portOf } from '../../core/addresses.js';
+import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
+import { NotFetched } from './not-fetched.js';
+
+/** Where from, and as whom. */
+export interface GitSource {
+  url: string;
+  ref: string;
+  credentials?: { username: string; password: string };
+}
+
+/** What git is called with. */
+export interface GitOptions {
+  egress: EgressPolicy;
+  /** An empty folder. */
+  folder: string;
+  /** Of it PATH and certificates are passed on. */
+  env: NodeJS.ProcessEnv;
+  signal: AbortSignal;
+}
+
+const MAX_TEXT = 4000;
+/** Refusals that another try does not change. */
+const FINAL =
+  /couldn't find remote ref|Authentication failed|could not read (Username|Password)|not found|not our ref/i;
+const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
+
+/**
+ * Fetches a commit as a tar file.
+ *
+ * @throws Refused `EgressRefused`, `FetchFailed`; NotFetched where another try may help
+ */
+export async function fetchCommit(
+  source: GitSource,
+  options: GitOptions,
+): Promise<{ commit: string; tar: string }> {
+  const { folder } = options;
+  const url = new URL(source.url);
+  const pinned = await pinnedAddress(url, options.egress);
+  const git = await gitFor(source, options, pinned);
+  const repository = join(folder, 'repository');
+  const tar = join(folder, 'commit.tar');
+  const inside = [`--git-dir=${repository}`];
+  await git(['init', '--quiet', '--bare', '--template=', repository]);
+  // Whatever a repository says of itself: all files, as they are.
+  await mkdir(join(repository, 'info'), { recursive: true });
+  await writeFile(
+    join(repository, 'info', 'attributes'),
+    '* -export-ignore -export-subst -text -ident -filter\n',
+  );
+  const fetch = (...refs: string[]): Promise<string> =>
+    git([...inside, 'fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...refs]);
+  if (SHORT_COMMIT.test(source.ref)) {
+    await fetch('--', url.href, '+refs/heads/*:refs/heads/*', '+refs/tags/*:refs/tags/*');
+  } else {
+    await fetch('--depth=1', '--', url.href, `+${source.ref}:refs/fetched`);
+  }
+  const name = SHORT_COMMIT.test(source.ref) ? source.ref : 'refs/fetched';
+  const commit = (await git([...inside, 'rev-parse', '--verify', '--quiet', `${name}^{commit}`])).trim();
+  await git([...inside, 'archive', '--format=tar', `--output=${tar}`, commit]);
+  return { commit, tar };
+}
+
+/** The addresses that git is to connect to, as libcurl takes them; undefined where the URL names one. */
+async function pinnedAddress(url: URL, egress: EgressPolicy): Promise<string | undefined> {
+  const refuse = (why: string): Refused =>
+    new Refused({ reason: 'EgressRefused', message: `${url.origin} is not allowed: ${why}` });
+  if (url.protocol !== 'https:') throw refuse('git is fetched over https alone');
+  const why = egress.refuse(url);
+  if (why !== undefined) throw refuse(why);
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const port = portOf(url);
+  try {
+    const addresses = await egress.addresses(host, port);
+    if (isIP(host) !== 0) return undefined;
+    const texts = addresses.map(({ address, family }) => (family === 6 ? `[${address}]` : address));
+    return `${host}:${port}:${texts.join(',')}`;
+  } catch (error) {
+    if (error instanceof EgressRefused) throw refuse(error.message);
+    throw new NotFetched(`${url.origin}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+async function gitFor(
+  { url, credentials }: GitSource,
+  { folder, env, signal }: GitOptions,
+  pinned: string | undefined,
+): Promise<(args: string[]) => Promise<string>> {
+  const home = join(folder, 'home');
+  await makePrivate(home);
+  const secrets = secretsOf();
+  if (credentials !== undefined) {
+    secrets.add(credentials.password);
+    await writeFile(join(home, 'username'), credentials.username, { mode: PRIVATE_FILE });
+    await writeFile(join(home, 'password'), credentials.password, { mode: PRIVATE_FILE });
+    // It is told where the answers are, and never the answers: neither arguments nor variables have them.
+    const ask =
+      '#!/bin/sh\ncase "$1" in Username*) cat "$HOME/username" ;; *) cat "$HOME/password" ;; esac\n';
+    await writeFile(join(home, 'ask'), ask, { mode: 0o700 });
+  }
+  const certificates = env.GIT_SSL_CAINFO ?? env.SSL_CERT_FILE;
+  const own: Record<string, string> = {
+    PATH: env.PATH ?? '/usr/local/bin:/usr/bin:/bin',
+    HOME: home,
+    LC_ALL: 'C',
+    GIT_CONFIG_NOSYSTEM: '1',
+    GIT_CONFIG_GLOBAL: '/dev/null',
+    GIT_ATTR_NOSYSTEM: '1',
+    GIT_TERMINAL_PROMPT: '0',
+    GIT_ASKPASS: credentials === undefined ? '' : join(home, 'ask'),
+    ...(certificates !== undefined && { GIT_SSL_CAINFO: certificates }),
+  };
+  const settings = [
+    ...['protocol.allow=never', 'protocol.https.allow=always', 'http.followRedirects=false', 'http.proxy='],
+    ...['credential.helper=', 'core.hooksPath=/dev/null', 'core.askPass=', 'submodule.recurse=false'],
+    ...['gc.auto=0', 'http.lowSpeedLimit=1000', 'http.lowSpeedTime=60', 'tar.umask=0022'],
+    ...(pinned === undefined ? [] : [`http.curloptResolve=${pinned}`]),
+  ].flatMap((setting) => ['-c', setting]);
+  return async (args) => {
+    const { code, out, err } = await run('git', [...settings, ...args], { env: own, folder: home, signal });
+    if (code === 0) return out;
+    const said = secrets.redact(err).trim().split('\n').at(-1) ?? '';
+    const message = `${url}: git ended with ${code}: ${said.slice(0, MAX_TEXT)}`;
+    if (FINAL.test(err)) throw new Refused({ reason: 'FetchFailed', message });
+    throw new NotFetched(message);
+  };
+}
+
+/** Runs a program to its end; a signal ends it with all that it has started. */
+async function run(
+  program: string,
+  args: string[],
+  { env, folder, signal }: { env: Record<string, string>; folder: string; signal: AbortSignal },
+): Promise<{ code: number; out: string; err: string }> {
+  signal.throwIfAborted();
+  const child = spawn(program, args, { env, cwd: folder, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  const texts = { out: '', err: '' };
+  child.stdout.on('data', (chunk: Buffer) => (texts.out = (texts.out + chunk.toString()).slice(-MAX_TEXT)));
+  child.stderr.on('data', (chunk: Buffer) => (texts.err = (texts.err + chunk.toString()).slice(-MAX_TEXT)));
+  const end = (): void => {
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+    } catch {
+      // It has just ended.
+    }
+  };
+  signal.addEventListener('abort', end, { once: true });
+  try {
+    const code = await new Promise<number>((resolve, reject) => {
+      child.once('error', (error) =>
+        reject(new NotFetched(`${program} cannot be started: ${error.message}`)),
+      );
+      child.once('close', (exit) => resolve(exit ?? -1));
+    });
+    signal.throwIfAborted();
+    return { code, ...texts };
+  } finally {
+    signal.removeEventListener('abort', end);
+  }
+}

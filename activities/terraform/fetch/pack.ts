@@ -1,0 +1,79 @@
+/** Packs a configuration: the same files give the same bytes, whoever packs them and when (T5.1). */
+import { createWriteStream } from 'node:fs';
+import { posix } from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { pack } from 'tar-stream';
+import { checkArchive } from '../../../api/terraform/archive.js';
+import { isConfigFile, refuseConfig } from '../../../api/terraform/config-scan.js';
+import { PRIVATE_FILE } from '../../../runtime/durable-files.js';
+import { Refused, orRefused } from '../../../runner/refused.js';
+import type { SourceEntry } from './source.js';
+
+/**
+ * Writes a sorted archive of what may be in one.
+ *
+ * @param options.workdir where the engine will work: what it reads there is looked through
+ * @throws Refused `InvalidArchive`, `InvalidConfiguration`, `BackendConflict`, `EncryptionUnsupported`
+ */
+export async function packArchive(
+  entries: readonly SourceEntry[],
+  { workdir, file }: { workdir: string; file: string },
+): Promise<void> {
+  const checked = orRefused(checkArchive(entries.map((entry) => ({ size: 0, ...entry }))));
+  const kept = checked.entries.map(({ position, path }) => ({ ...entries[position]!, path }));
+  await lookThrough(kept, workdir);
+  const archive = pack();
+  const written = pipeline(archive, createWriteStream(file, { mode: PRIVATE_FILE }));
+  const adding = (async () => {
+    for (const entry of kept.sort((a, b) => (a.path < b.path ? -1 : 1))) await add(archive, entry);
+    archive.finalize();
+  })();
+  try {
+    await Promise.all([adding, written]);
+  } catch (error) {
+    archive.destroy();
+    await written.catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Nothing of an entry tells when, where or by whom it was made. */
+const BEGINNING = new Date(0);
+
+async function add(archive: ReturnType<typeof pack>, entry: SourceEntry): Promise<void> {
+  const { path: name } = entry;
+  if (entry.kind === 'symlink') {
+    archive.entry({ name, type: 'symlink', linkname: entry.target, mtime: BEGINNING });
+    return;
+  }
+  const mode = entry.isProgram ? 0o755 : 0o644;
+  const stream = entry.content.stream();
+  if (Buffer.isBuffer(stream)) {
+    archive.entry({ name, mode, mtime: BEGINNING }, stream);
+    return;
+  }
+  const sink = archive.entry({ name, mode, size: entry.size, mtime: BEGINNING });
+  await pipeline(stream instanceof Readable ? stream : Readable.from(stream), sink);
+}
+
+async function lookThrough(entries: readonly SourceEntry[], workdir: string): Promise<void> {
+  const isThere =
+    workdir === '' || entries.some(({ path }) => path === workdir || path.startsWith(`${workdir}/`));
+  if (!isThere)
+    throw new Refused({
+      reason: 'InvalidConfiguration',
+      message: `workdir is ${JSON.stringify(workdir)}; the configuration has no such folder`,
+    });
+  const files = entries.flatMap((entry) => {
+    const folder = posix.dirname(entry.path);
+    const isThere = (folder === '.' ? '' : folder) === workdir && isConfigFile(posix.basename(entry.path));
+    return isThere && entry.kind === 'file' ? [entry] : [];
+  });
+  const texts = await Promise.all(
+    files.map(async ({ path, content }) => ({ name: posix.basename(path), text: await content.text() })),
+  );
+  // What a link leads to is looked through on the host, before the engine sees it.
+  const refusal = refuseConfig(texts);
+  if (refusal !== undefined) throw new Refused(refusal);
+}

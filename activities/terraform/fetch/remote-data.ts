@@ -1,0 +1,54 @@
+/** Outputs of other workspaces, as data sources of backend `local` (T9.4). */
+import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
+import { Refused } from '../../../runner/refused.js';
+import type { IacServer } from '../iac-server.js';
+import { fileOf, type SourceEntry } from './source.js';
+
+/** Folder of the states that only have outputs, beside the configuration. */
+const FOLDER = '.drover-remote-data';
+
+/**
+ * Files to be added to a configuration.
+ *
+ * @throws Refused `OutputsNotShared`, `NoOutputs`
+ */
+export async function remoteDataFiles(
+  server: Pick<IacServer, 'remoteOutputs'>,
+  run: string,
+  { remoteData, workdir }: { remoteData: readonly PinnedRemoteData[]; workdir: string },
+): Promise<SourceEntry[]> {
+  const folder = workdir === '' ? '' : `${workdir}/`;
+  const entries: SourceEntry[] = [];
+  for (const { dataName, namespace, name, workspace } of remoteData) {
+    if (workspace === undefined)
+      throw new Refused({
+        reason: 'OutputsNotShared',
+        message: `remoteData ${dataName}: workspace ${namespace}/${name} is not there, or does not share its outputs with this one; its spec.outputsSharing says with whom it does`,
+      });
+    const outputs = await server.remoteOutputs(run, dataName);
+    if (outputs === undefined)
+      throw new Refused({
+        reason: 'NoOutputs',
+        message: `remoteData ${dataName}: workspace ${namespace}/${name} has no state yet; apply it first`,
+      });
+    const state = `${FOLDER}/${dataName}.json`;
+    const before = '{"version":4,"terraform_version":"1.1.0","serial":1,"lineage":"drover","outputs":';
+    entries.push(
+      fileOf(
+        `${folder}${state}`,
+        Buffer.concat([Buffer.from(before), outputs, Buffer.from(',"resources":[]}')]),
+      ),
+      fileOf(
+        `${folder}drover_remote_data_${dataName}.tf.json`,
+        JSON.stringify({
+          data: {
+            terraform_remote_state: {
+              [dataName]: { backend: 'local', config: { path: `\${path.module}/${state}` } },
+            },
+          },
+        }),
+      ),
+    );
+  }
+  return entries;
+}

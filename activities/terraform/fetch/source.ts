@@ -1,0 +1,47 @@
+/** Files of a configuration, wherever they come from, until they are packed. */
+import { createReadStream } from 'node:fs';
+import { readFile, readdir, readlink, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+
+/** One of them. */
+export type SourceEntry =
+  | { path: string; kind: 'symlink'; target: string }
+  | { path: string; kind: 'file'; size: number; isProgram: boolean; content: Content };
+
+/** What is in a file. */
+export interface Content {
+  stream(): Readable | Buffer;
+  text(): Promise<string>;
+}
+
+/** A file that is in memory. */
+export function fileOf(path: string, bytes: string | Buffer): SourceEntry {
+  const buffer = Buffer.from(bytes);
+  const content: Content = {
+    stream: () => buffer,
+    text: () => Promise.resolve(buffer.toString('utf8')),
+  };
+  return { path, kind: 'file', size: buffer.length, isProgram: false, content };
+}
+
+/** All that is in a folder, but for what belongs to git. */
+export async function filesIn(root: string, folder = ''): Promise<SourceEntry[]> {
+  const found: SourceEntry[] = [];
+  for (const entry of await readdir(join(root, folder), { withFileTypes: true })) {
+    const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
+    const file = join(root, path);
+    if (entry.name === '.git') continue;
+    if (entry.isDirectory()) found.push(...(await filesIn(root, path)));
+    else if (entry.isSymbolicLink()) found.push({ path, kind: 'symlink', target: await readlink(file) });
+    else {
+      const { size, mode } = await stat(file);
+      const content: Content = {
+        stream: () => createReadStream(file),
+        text: () => readFile(file, 'utf8'),
+      };
+      found.push({ path, kind: 'file', size, isProgram: (mode & 0o100) !== 0, content });
+    }
+  }
+  return found;
+}

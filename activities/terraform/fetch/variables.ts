@@ -1,0 +1,60 @@
+/** Variables of a run with their values (T1.2a, T5.1). */
+import { MAX_VARIABLES_BYTES } from '../../../api/terraform/bounds.js';
+import type { Variable } from '../../../api/terraform/operation-terms.js';
+import type { VariableSpec } from '../../../api/terraform/schema/common.js';
+import { refuseVariableName } from '../../../api/terraform/variables.js';
+import { Refused } from '../../../runner/refused.js';
+import type { AccountReader } from './account.js';
+
+/**
+ * The variables of a workspace, with those of its run in their places, sorted.
+ *
+ * @returns JSON of a list
+ * @throws Refused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`, `TooLarge`
+ */
+export async function variablesOf(
+  workspace: readonly VariableSpec[],
+  run: readonly VariableSpec[],
+  reader: AccountReader,
+): Promise<Buffer> {
+  const chosen = new Map([...workspace, ...run].map((spec) => [nameOf(spec), spec]));
+  const variables: Variable[] = [];
+  for (const [, spec] of [...chosen].sort(([a], [b]) => (a < b ? -1 : 1)))
+    variables.push(await variableOf(spec, reader));
+  const bytes = Buffer.from(JSON.stringify(variables));
+  if (bytes.length > MAX_VARIABLES_BYTES)
+    throw new Refused({
+      reason: 'TooLarge',
+      message: `the variables have ${bytes.length} bytes together; allowed are ${MAX_VARIABLES_BYTES}`,
+    });
+  return bytes;
+}
+
+const nameOf = ({ key, variableType = 'terraform' }: VariableSpec): string => `${variableType} ${key}`;
+
+async function variableOf(spec: VariableSpec, reader: AccountReader): Promise<Variable> {
+  const { key, variableType = 'terraform', valueFormat = 'string', sensitive = false } = spec;
+  const refusal = refuseVariableName({ key, variableType });
+  if (refusal !== undefined) throw new Refused(refusal);
+  const { value, isSecret } = await valueOf(spec, reader);
+  return { key, value, variableType, valueFormat, sensitive: sensitive || isSecret };
+}
+
+async function valueOf(
+  { key, value, valueFrom }: VariableSpec,
+  reader: AccountReader,
+): Promise<{ value: string; isSecret: boolean }> {
+  const what = `which variable ${key} comes from`;
+  const { secretKeyRef, configMapKeyRef } = valueFrom ?? {};
+  if (secretKeyRef !== undefined)
+    return { value: await reader.secretKey(secretKeyRef, what), isSecret: true };
+  if (configMapKeyRef === undefined) return { value: value ?? '', isSecret: false };
+  const files = await reader.configMap(configMapKeyRef.name, what);
+  const found = files.get(configMapKeyRef.key);
+  if (found === undefined)
+    throw new Refused({
+      reason: 'ConfigMapNotFound',
+      message: `ConfigMap ${configMapKeyRef.name} has no key "${configMapKeyRef.key}", ${what}; it has ${[...files.keys()].join(', ') || 'none'}`,
+    });
+  return { value: found.toString('utf8'), isSecret: false };
+}

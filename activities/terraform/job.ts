@@ -1,0 +1,114 @@
+/** Operations of executionMode `k8s`: a Job for each, made as the account of the workspace (T7.2). */
+import { readFile } from 'node:fs/promises';
+import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
+import { jobName, parseOperationId } from '../../api/terraform/operation-terms.js';
+import { accountIn } from '../../api/terraform/pinned-specs.js';
+import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
+import { POD_VARIABLES, type RunnerTimes } from '../../api/terraform/runner-order.js';
+import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
+import type { KubeObject } from '../../kube/object.js';
+import { Refused } from '../../runner/refused.js';
+import type { ServerAddress } from '../../runtime/server-requests.js';
+
+/** Where the image of Drover has node and the runner; images with an engine are made from it. */
+const PROGRAM = ['/nodejs/bin/node', '--max-semi-space-size=1', '/app/dist/programs/runner.js'];
+const FOLDER = '/drover';
+const TOKENS = '/var/run/secrets/drover';
+const GRACE_SECONDS = 3600;
+const TOKEN_SECONDS = 3600;
+/** The pods show how a runner has ended: for a while after it has. */
+const KEPT_SECONDS = 86_400;
+/** Of a Job and its pods. */
+export const JOB_LABEL = 'iac.drover.dev/operation';
+
+/** What a Job is told of the server. */
+export interface JobServer {
+  address: ServerAddress;
+  times?: Partial<RunnerTimes>;
+}
+
+/**
+ * A plan goes with its run. An apply does not: whoever deletes the run by force, and with it what is collected after it, would
+ * interrupt an engine. Its Job goes a while after its end, or once it was revoked.
+ */
+const ownerOf = ({
+  runName,
+  run,
+}: RunPin): NonNullable<KubeObject['metadata']['ownerReferences']>[number] => ({
+  ...{ apiVersion: `${TERRAFORM_GROUP}/v1alpha1`, kind: 'TerraformRun' },
+  ...{ name: runName, uid: run },
+});
+
+/** The Job of an operation. @throws Refused `InvalidWorkspace` */
+export async function jobOf(pin: RunPin, operation: string, server: JobServer): Promise<KubeObject> {
+  const { namespace, specs } = pin;
+  const { job } = specs?.workspace ?? {};
+  const serviceAccountName = accountIn(specs);
+  if (job === undefined || serviceAccountName === undefined)
+    throw new Refused({
+      reason: 'InvalidWorkspace',
+      message: 'executionMode k8s needs spec.job and spec.serviceAccountName in the workspace',
+    });
+  const name = jobName(operation);
+  const labels = { [JOB_LABEL]: operation, 'app.kubernetes.io/managed-by': 'drover' };
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: {
+      ...{ name, namespace, labels },
+      ...(parseOperationId(operation)?.kind === 'plan' && { ownerReferences: [ownerOf(pin)] }),
+    },
+    spec: {
+      // A second pod would be a second engine.
+      ...{ backoffLimit: 0, completions: 1, parallelism: 1, ttlSecondsAfterFinished: KEPT_SECONDS },
+      template: {
+        metadata: { labels },
+        spec: {
+          ...{ restartPolicy: 'Never', serviceAccountName },
+          terminationGracePeriodSeconds: job.terminationGracePeriodSeconds ?? GRACE_SECONDS,
+          securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
+          containers: [await containerOf(operation, job, server)],
+          volumes: [
+            { name: 'operation', emptyDir: {} },
+            {
+              name: 'token',
+              projected: {
+                sources: [
+                  {
+                    serviceAccountToken: {
+                      ...{ audience: SERVER_AUDIENCE, path: 'token', expirationSeconds: TOKEN_SECONDS },
+                    },
+                  },
+                ],
+              },
+            },
+          ],
+        },
+      },
+    },
+  };
+}
+
+async function containerOf(
+  operation: string,
+  { image, resources }: NonNullable<WorkspaceSpec['job']>,
+  { address: { url, caFile }, times }: JobServer,
+): Promise<object> {
+  const variables: Record<string, string> = {
+    [POD_VARIABLES.operation]: operation,
+    [POD_VARIABLES.url]: url,
+    [POD_VARIABLES.tokenFile]: `${TOKENS}/token`,
+    ...(caFile !== undefined && { [POD_VARIABLES.certificates]: await readFile(caFile, 'utf8') }),
+    ...(times !== undefined && { [POD_VARIABLES.times]: JSON.stringify(times) }),
+  };
+  return {
+    ...{ name: 'runner', image, command: [...PROGRAM, FOLDER] },
+    ...(resources !== undefined && { resources }),
+    env: Object.entries(variables).map(([name, value]) => ({ name, value })),
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+    volumeMounts: [
+      { name: 'operation', mountPath: FOLDER },
+      { name: 'token', mountPath: TOKENS, readOnly: true },
+    ],
+  };
+}

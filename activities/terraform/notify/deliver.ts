@@ -1,0 +1,159 @@
+/** Tells a target (T11.3). What comes of it changes no run. */
+import { createHmac } from 'node:crypto';
+import { Context } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import { secretsOf } from '../../../api/core/redact.js';
+import { cutText } from '../../../api/core/text.js';
+import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
+import { pinnedName } from '../../../api/terraform/run-task.js';
+import { headerFault } from '../../core/header-names.js';
+import { larkCode } from '../../core/lark.js';
+import { post, type Posted } from '../../core/post.js';
+import type { DeliveryAnswer, TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
+import { readAccountSecret, type ReadSecret, type SecretAccess } from '../account-secrets.js';
+import type { TaskDeps } from '../tasks/send.js';
+import { eventFacts, webhookBody, type EventFacts } from './event-facts.js';
+import { larkBody } from './lark-card.js';
+
+/** What is asked for. */
+type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
+type Hidden = ReturnType<typeof secretsOf>;
+
+/** What an attempt has come to. */
+type Attempted =
+  | { kind: 'success'; status: number }
+  | { kind: 'again' | 'failed'; message: string; status?: number };
+
+const MAX_MESSAGE = 1000;
+/** They want nothing more of this kind. */
+const GONE = 410;
+/** Codes of Lark's that stay: signature, address, keyword. */
+const isFinalCode = (code: number | undefined): boolean =>
+  code !== undefined && code >= 19_000 && code < 19_100;
+
+/** Tells a target once. Throws while another attempt may help. */
+export async function deliver(deps: TaskDeps, delivery: Delivery): Promise<DeliveryAnswer> {
+  const { server } = deps;
+  const pin = await server.pin(delivery.run);
+  const target = pin.notifications?.find((each) => pinnedName(pin, each) === delivery.target);
+  if (target === undefined)
+    return { status: 'failed', errorMessage: `the run has no target ${JSON.stringify(delivery.target)}` };
+  const facts = eventFacts(delivery, pin, await server.plan(delivery.run));
+  const attempted = await attempt(deps, target, facts);
+  if (attempted.kind === 'success') return { status: 'success', responseStatusCode: attempted.status };
+  const { message, status } = attempted;
+  const attempts = Math.max(delivery.attempt, Context.current().info.attempt);
+  if (attempted.kind === 'again' && attempts <= target.retryCount)
+    throw ApplicationFailure.create({
+      message,
+      type: 'NotDelivered',
+      nextRetryDelay: `${target.retryIntervalSeconds} s`,
+    });
+  return {
+    status: 'failed',
+    errorMessage: cutText(message, MAX_MESSAGE, '…'),
+    ...(status !== undefined && { responseStatusCode: status }),
+  };
+}
+
+async function attempt(
+  { secrets, outgoing }: TaskDeps,
+  target: PinnedTarget,
+  facts: EventFacts,
+): Promise<Attempted> {
+  const signal = Context.current().cancellationSignal;
+  const hidden = secretsOf();
+  const url = await urlOf(target, secrets, hidden, signal);
+  if (!(url instanceof URL)) return { kind: 'failed', message: url.message };
+  const key = await secretOf(target, 'which deliveries are signed with', target.secretRef, secrets, signal);
+  if (key?.kind === 'refused') return { kind: 'failed', message: `${key.reason}: ${key.message}` };
+  if (key !== undefined) hidden.add(key.text);
+  const now = new Date();
+  const isLark = target.notificationType === 'lark_robot';
+  const body = isLark ? larkBody(facts, key?.text, now) : webhookBody(facts, now);
+  const headers = isLark
+    ? new Map<string, string>()
+    : webhookHeaders(target, facts, { key: key?.text, body });
+  if (!(headers instanceof Map)) return { kind: 'failed', message: headers.message };
+  headers.set('content-type', 'application/json; charset=utf-8');
+  headers.set('user-agent', 'drover');
+  const answer = await post({ url, headers, body, timeoutMs: target.timeoutSeconds * 1000 }, outgoing, {
+    signal,
+    redact: hidden.redact,
+  });
+  return judge(answer, isLark);
+}
+
+function judge(answer: Posted, isLark: boolean): Attempted {
+  switch (answer.kind) {
+    case 'refused':
+      return { kind: 'failed', message: `${answer.reason}: ${answer.message}` };
+    case 'broken':
+      return { kind: 'again', message: answer.message };
+    case 'answered': {
+      const { status, text, message } = answer;
+      if (status < 200 || status > 299)
+        return { kind: status === GONE ? 'failed' : 'again', message, status };
+      if (!isLark) return { kind: 'success', status };
+      // It answers 200 to everything.
+      const code = larkCode(text);
+      if (code === 0) return { kind: 'success', status };
+      const told = `${message}; code 0 would mean that the message was taken`;
+      return { kind: isFinalCode(code) ? 'failed' : 'again', message: told, status };
+    }
+  }
+}
+
+/** Own headers, then ours: nobody signs in our name. */
+function webhookHeaders(
+  { customHeaders = {} }: PinnedTarget,
+  { event }: EventFacts,
+  { key, body }: { key: string | undefined; body: string },
+): Map<string, string> | { message: string } {
+  const headers = new Map<string, string>();
+  for (const [written, value] of Object.entries(customHeaders)) {
+    const name = written.toLowerCase();
+    if (headerFault(name) !== undefined || name === 'host')
+      return { message: `InvalidHeader: customHeaders may not set ${JSON.stringify(written)}` };
+    headers.set(name, value);
+  }
+  headers.set('x-iac-event', event);
+  headers.delete('x-iac-signature');
+  if (key !== undefined)
+    headers.set('x-iac-signature', `sha256=${createHmac('sha256', key).update(body).digest('hex')}`);
+  return headers;
+}
+
+/** Where it is told. The URL of a bot is a credential: path and query are shown to nobody. */
+async function urlOf(
+  target: PinnedTarget,
+  secrets: SecretAccess,
+  hidden: Hidden,
+  signal: AbortSignal,
+): Promise<URL | { message: string }> {
+  const { endpointUrl, endpointUrlFrom, notificationType } = target;
+  const read = await secretOf(target, 'which endpointUrlFrom names', endpointUrlFrom, secrets, signal);
+  if (read?.kind === 'refused') return { message: `${read.reason}: ${read.message}` };
+  const text = (read?.text ?? endpointUrl ?? '').trim();
+  const isUrl = /^https?:\/\//.test(text) && URL.canParse(text);
+  if (!isUrl) return { message: `InvalidURL: the address of target ${target.name} is no http or https URL` };
+  const url = new URL(text);
+  url.hash = '';
+  if (read !== undefined || notificationType === 'lark_robot') {
+    hidden.add(text);
+    hidden.add(url.pathname + url.search);
+    for (const part of url.pathname.split('/')) if (part.length >= SECRET_PART) hidden.add(part);
+  }
+  return url;
+}
+
+const SECRET_PART = 8;
+
+const secretOf = async (
+  target: PinnedTarget,
+  what: string,
+  key: PinnedTarget['secretRef'],
+  secrets: SecretAccess,
+  signal: AbortSignal,
+): Promise<ReadSecret | undefined> =>
+  key === undefined ? undefined : readAccountSecret(secrets, target, { key, what, signal });

@@ -1,0 +1,83 @@
+/** What is told of a run when something happens to it. Ids are uids. */
+import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
+import { cutText, printable } from '../../../api/core/text.js';
+import { descriptionOf } from '../run-text.js';
+import type { RunEvent } from '../../../workflows/terraform/contract.js';
+
+/** An event of a run. */
+export interface EventFacts {
+  event: RunEvent;
+  /** Phase of the run, as the event says it. */
+  status: string;
+  /** What else there is to say, such as what somebody has to look after. */
+  about?: string;
+  pin: RunPin;
+  plan?: StoredPlan;
+}
+
+const MAX_ABOUT = 1000;
+
+/** Phase that a run is in when an event is told. */
+const STATUS: Record<RunEvent, string> = {
+  task_created: 'pending',
+  task_planning: 'running',
+  task_planned: 'success',
+  approval_required: 'apply_pending',
+  approval_timeout: 'cancelled',
+  task_applying: 'running',
+  task_completed: 'applied',
+  task_failed: 'failed',
+  task_cancelled: 'cancelled',
+  drift_detected: 'success',
+  attention_required: 'running',
+};
+
+/** Puts together what is known. Texts of people are cleaned and cut. */
+export function eventFacts(
+  { event, about }: { event: RunEvent; about?: string },
+  pin: RunPin,
+  plan: StoredPlan | undefined,
+): EventFacts {
+  return {
+    event,
+    status: statusOf(event, pin, about),
+    pin,
+    ...(about !== undefined && { about: cutText(printable(about), MAX_ABOUT, '…') }),
+    ...(plan !== undefined && { plan }),
+  };
+}
+
+function statusOf(event: RunEvent, { type }: RunPin, about: string | undefined): string {
+  if (event === 'task_planned' && type === 'plan_and_apply') return 'planned_and_finished';
+  if (event === 'task_failed' && about === 'apply_unknown') return about;
+  return STATUS[event];
+}
+
+/** The body of a webhook. */
+export function webhookBody({ event, status, about, pin, plan }: EventFacts, now: Date): string {
+  return JSON.stringify({
+    event,
+    timestamp: now.toISOString(),
+    ...(about !== undefined && { message: about }),
+    task: {
+      id: pin.run,
+      name: pin.runName,
+      type: pin.type,
+      status,
+      description: descriptionOf(pin),
+      created_by: pin.about?.requester ?? null,
+      created_at: pin.about?.createdAt ?? null,
+      app_url: null,
+      ...(plan !== undefined && {
+        plan_changes: { add: plan.plan.add, change: plan.plan.change, destroy: plan.plan.destroy },
+      }),
+    },
+    workspace: {
+      id: pin.workspace,
+      name: pin.workspaceName,
+      namespace: pin.namespace,
+      terraform_version: pin.engine.version,
+      app_url: null,
+    },
+  });
+}

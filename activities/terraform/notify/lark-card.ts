@@ -1,0 +1,54 @@
+/** A card for a bot of Lark or Feishu. Everything is plain text: what people wrote can format, link or mention nobody. */
+import { cutText } from '../../../api/core/text.js';
+import { signLark } from '../../core/lark.js';
+import type { RunEvent } from '../../../workflows/terraform/contract.js';
+import { descriptionOf } from '../run-text.js';
+import type { EventFacts } from './event-facts.js';
+
+/** Characters of a line: five of them are below the 20 KB that a bot takes, however they are written. */
+const MAX_LINE = 600;
+
+const TEMPLATES: Record<RunEvent, 'green' | 'red' | 'orange' | 'blue' | 'grey'> = {
+  task_created: 'blue',
+  task_planning: 'blue',
+  task_planned: 'green',
+  approval_required: 'orange',
+  approval_timeout: 'red',
+  task_applying: 'blue',
+  task_completed: 'green',
+  task_failed: 'red',
+  task_cancelled: 'grey',
+  drift_detected: 'orange',
+  attention_required: 'orange',
+};
+
+/** The body, signed for this moment: a signature is good for an hour, so each attempt makes its own. */
+export function larkBody(facts: EventFacts, secret: string | undefined, now: Date): string {
+  return JSON.stringify({
+    ...(secret !== undefined && signLark(secret, now)),
+    msg_type: 'interactive',
+    card: {
+      header: {
+        title: { tag: 'plain_text', content: `${facts.event}: ${facts.pin.workspaceName}` },
+        template: TEMPLATES[facts.event],
+      },
+      elements: linesOf(facts).map((line) => ({
+        tag: 'div',
+        text: { tag: 'plain_text', content: cutText(line, MAX_LINE, '…') },
+      })),
+    },
+  });
+}
+
+function linesOf({ status, about, pin, plan }: EventFacts): string[] {
+  const description = descriptionOf(pin);
+  return [
+    `${pin.namespace}/${pin.runName} (${pin.type}): ${status}`,
+    ...(about === undefined ? [] : [about]),
+    ...(plan === undefined
+      ? []
+      : [`${plan.plan.add} to add, ${plan.plan.change} to change, ${plan.plan.destroy} to destroy`]),
+    ...(pin.about === undefined ? [] : [`asked for by ${pin.about.requester} at ${pin.about.createdAt}`]),
+    ...(description === '' ? [] : [description]),
+  ];
+}

@@ -1,0 +1,111 @@
+/** Operations as their workflows see them: small facts, no contents (T17.2). */
+import { doubtsAfterLoss, gatherInstances } from '../../api/terraform/apply-progress.js';
+import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
+import type { InDoubt, OperationResult } from '../../api/terraform/operation-result.js';
+import { judgeApply, judgePlan, type ApplyVerdict, type PlanVerdict } from '../../api/terraform/verdict.js';
+import type { OperationEndNews, OperationNews } from '../../workflows/terraform/contract-activities.js';
+import type { IacServer } from './iac-server.js';
+import { readStateInstances } from '../../runner/state-file.js';
+import { readingState, shownOutputs } from './outputs.js';
+
+/** Whether nothing more will come of an operation. */
+export const isOver = ({ state }: OperationRecord): boolean => state !== 'prepared' && state !== 'started';
+
+/**
+ * What is told of an operation.
+ *
+ * @param nameOf what a person calls a host
+ */
+export async function newsOf(
+  server: IacServer,
+  view: OperationView,
+  nameOf: (hostId: string) => string,
+): Promise<OperationNews> {
+  const { operation, record, revision, heartbeatAt, step, moves, control } = view;
+  const hostId = record.state === 'started' ? record.runner.hostId : resultOf(record)?.runner.hostId;
+  const end = await endOf(server, view);
+  return {
+    ...{ operation: operation.id, revision, state: record.state },
+    // Ids are for what is in doubt; a row needs none, and they may be long.
+    moves: moves.map(({ id: _, ...move }) => move),
+    ...(hostId !== undefined && { host: nameOf(hostId) }),
+    ...(step !== undefined && { step }),
+    ...(heartbeatAt !== undefined && { heartbeatAt }),
+    ...(control.interrupt !== undefined && { isInterrupted: true }),
+    ...(end !== undefined && { end }),
+  };
+}
+
+function resultOf(record: OperationRecord): OperationResult | undefined {
+  switch (record.state) {
+    case 'ended':
+      return record.result;
+    case 'lost':
+      return record.found;
+    case 'prepared':
+    case 'started':
+    case 'revoked':
+      return undefined;
+  }
+}
+
+async function endOf(
+  server: IacServer,
+  { operation, record, moves, heartbeatAt }: OperationView,
+): Promise<OperationEndNews | undefined> {
+  const { id, run, kind } = operation;
+  const none = { inDoubt: [], inDoubtCount: 0 };
+  if (!isOver(record)) return undefined;
+  if (record.state === 'revoked') return { verdict: { kind: 'revoked', reason: record.reason }, ...none };
+  const result = resultOf(record);
+  const found = {
+    ...(result === undefined ? none : { inDoubt: result.inDoubt, inDoubtCount: result.inDoubtCount }),
+    ...(result?.engine !== undefined && { engine: result.engine }),
+  };
+  if (kind === 'plan') {
+    const verdict = planVerdict(result);
+    const plan = verdict.phase === 'planned' ? await server.plan(run) : undefined;
+    const made = plan === undefined ? {} : { plan: { digest: plan.planDigest, facts: plan.plan } };
+    return { verdict: { kind: 'plan', verdict, ...made }, ...found };
+  }
+  const { state } = await server.slot(run);
+  const outputs = await shownOutputs(server, id);
+  // Nobody has looked into its folder: what its runner told last is all that is known.
+  const lost = result === undefined ? await doubtsOf(server, id, moves) : undefined;
+  return {
+    verdict: { kind: 'apply', verdict: applyVerdict(result, heartbeatAt) },
+    ...found,
+    ...(lost !== undefined && { inDoubt: lost, inDoubtCount: lost.length }),
+    ...(state !== undefined && {
+      state: { serial: state.serial, lineage: state.lineage, resourceCount: state.resourceCount },
+    }),
+    ...(outputs !== undefined && { outputs }),
+  };
+}
+
+async function doubtsOf(
+  server: IacServer,
+  operation: string,
+  moves: OperationView['moves'],
+): Promise<InDoubt[]> {
+  const known = await readingState(server, operation, async (file) => (await readStateInstances(file)).known);
+  return doubtsAfterLoss(moves, known ?? gatherInstances());
+}
+
+const planVerdict = (result: OperationResult | undefined): PlanVerdict =>
+  result === undefined
+    ? { phase: 'lost', message: 'the runner of the plan was lost without a result' }
+    : judgePlan(result);
+
+function applyVerdict(result: OperationResult | undefined, heardAt: string | undefined): ApplyVerdict {
+  if (result !== undefined) return judgeApply(result);
+  const last =
+    heardAt === undefined
+      ? 'its runner was never heard: nothing of the plan is named as in doubt, and all of it is'
+      : `its runner was last heard at ${heardAt}: what it has begun after that is not named as in doubt`;
+  return {
+    phase: 'apply_unknown',
+    reason: 'RunnerLost',
+    message: `nobody has seen how the apply ended; ${last}`,
+  };
+}

@@ -1,0 +1,83 @@
+/** Activities that ask the server alone: about the slot, which it decides about (T3.3, T3.4), and what has become of operations. */
+import type { SlotView } from '../../api/terraform/run-pin.js';
+import { ServerRefused } from '../../runtime/server-requests.js';
+import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract-activities.js';
+import type { IacServer } from './iac-server.js';
+import { askServer } from './refusals.js';
+import { refuseForeign, watchOperation, type Look } from './watch.js';
+
+/** Others may take the slot, or give it back, between a look and a grant. */
+const MAX_LOOKS = 5;
+const CHANGED: ReadonlySet<string> = new Set(['OtherTurn', 'Locked', 'NotHolder']);
+
+const NO_LOOK: Look = () => Promise.resolve();
+const byId = (hostId: string): string => hostId;
+
+/** Makes them. */
+export function createServerActivities(
+  server: IacServer,
+): Pick<TfMainActivities, 'tfGrant' | 'tfRelease' | 'tfRevoke' | 'tfWatchRecord'> {
+  return {
+    tfWatchRecord: (task) => watchOperation(server, task, { look: NO_LOOK, nameOf: byId }),
+    async tfGrant({ run }) {
+      const { isReconcile } = await askServer(server.pin(run));
+      let slot = await askServer(server.slot(run));
+      for (let looks = 1; ; looks += 1) {
+        if (slot.held?.kind === 'run' && slot.held.holder === run)
+          return { kind: 'granted', turn: slot.turn };
+        const held = heldBack(slot, isReconcile);
+        if (held !== undefined) return held;
+        try {
+          return { kind: 'granted', turn: (await server.grant(run, slot.turn)).turn };
+        } catch (error) {
+          const hasChanged = error instanceof ServerRefused && CHANGED.has(error.reason);
+          if (!hasChanged || looks === MAX_LOOKS) return await askServer(Promise.reject(error as Error));
+        }
+        slot = await server.slot(run);
+      }
+    },
+    async tfRelease({ run, turn }) {
+      const { held } = await askServer(server.release(run, turn));
+      return { kind: held?.kind === 'recovery' ? 'recovery' : 'free' };
+    },
+    async tfRevoke({ run, operation, reason }) {
+      refuseForeign(run, operation);
+      try {
+        await server.revoke(operation, reason);
+        return { kind: 'revoked' };
+      } catch (error) {
+        if (!(error instanceof ServerRefused)) throw error;
+        if (error.reason === 'Begun') return { kind: 'begun' };
+        // It was never prepared.
+        if (error.reason === 'UnknownOperation') return { kind: 'revoked' };
+        throw error;
+      }
+    },
+  };
+}
+
+/** Why a run has to wait; undefined where the slot can be taken. */
+function heldBack({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer | undefined {
+  if (locked !== undefined) {
+    const message = `the workspace is locked since ${locked.since}: ${locked.reason}`;
+    return { kind: 'held', by: 'lock', reason: 'Locked', message };
+  }
+  switch (held?.kind) {
+    case undefined:
+      return undefined;
+    case 'recovery': {
+      if (isReconcile) return undefined;
+      const why = held.reason === undefined ? '' : `: ${held.reason}`;
+      const message = `the state is held for the recovery of run ${held.holder} since ${held.since}${why}`;
+      return { kind: 'held', by: 'recovery', reason: 'NeedsReconcile', message };
+    }
+    case 'run': {
+      const message = `the state is held by run ${held.holder} since ${held.since}`;
+      return { kind: 'held', by: 'run', reason: 'Queued', message };
+    }
+    case 'user': {
+      const message = `the state is held by somebody's engine, with lock ${held.holder}, since ${held.since}`;
+      return { kind: 'held', by: 'user', reason: 'StateLocked', message };
+    }
+  }
+}

@@ -1,0 +1,76 @@
+/** What a task is asked with: the keys that others of its kind send, and those of the original platform (T10.2). */
+import { createHmac } from 'node:crypto';
+import type { PinnedRunTask, RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
+import { descriptionOf } from '../run-text.js';
+import type { TaskCall, TaskRequestFacts, TaskStageName } from '../../../api/terraform/run-task.js';
+
+/** Signs a body as it is sent: services hold it against the very bytes. */
+export const signTask = (key: string, body: string): string =>
+  createHmac('sha512', key).update(body).digest('hex');
+
+/** Header of the signature. */
+export const TASK_SIGNATURE = 'x-tfc-task-signature';
+
+/** The whole body, as text: it is made once, signed and sent as it is. */
+export function taskBody(
+  { pin, task, stage }: { pin: RunPin; task: PinnedRunTask; stage: TaskStageName },
+  { result, request }: { result: TaskCall['result']; request: TaskRequestFacts },
+  plan: StoredPlan | undefined,
+): string {
+  const { about, engine } = pin;
+  // Some read it as a time, and refuse what is none.
+  const createdAt = about?.createdAt ?? result.startedAt;
+  const description = descriptionOf(pin) || null;
+  return JSON.stringify({
+    payload_version: 1,
+    stage,
+    access_token: request.token,
+    capabilities: { outcomes: true },
+    configuration_version_download_url: request.configurationUrl,
+    configuration_version_id: null,
+    is_speculative: pin.type !== 'plan_and_apply',
+    organization_name: pin.namespace,
+    run_app_url: null,
+    run_created_at: createdAt,
+    run_created_by: about?.requester ?? null,
+    run_id: pin.run,
+    run_message: description,
+    task_result_callback_url: request.callbackUrl,
+    task_result_enforcement_level: task.enforcementLevel,
+    task_result_id: request.id,
+    vcs_branch: null,
+    vcs_commit_url: null,
+    vcs_pull_request_url: null,
+    vcs_repo_url: null,
+    workspace_app_url: null,
+    workspace_id: pin.workspace,
+    workspace_name: pin.workspaceName,
+    workspace_working_directory: pin.workdir,
+    ...planKeys(request, plan),
+    task_id: pin.run,
+    task_type: pin.type,
+    task_status: 'running',
+    task_description: description,
+    task_created_at: createdAt,
+    task_created_by: about?.requester ?? null,
+    task_app_url: null,
+    workspace_workdir: pin.workdir,
+    workspace_terraform_version: engine.version,
+    workspace_execution_mode: pin.executionMode,
+    timeout_seconds: task.timeoutSeconds,
+  });
+}
+
+/** What there is once there is a plan. */
+function planKeys(
+  { planJsonUrl, resourceChangesUrl }: TaskRequestFacts,
+  stored: StoredPlan | undefined,
+): Record<string, unknown> {
+  if (planJsonUrl === undefined || stored === undefined) return {};
+  const { add, change, destroy } = stored.plan;
+  return {
+    plan_json_api_url: planJsonUrl,
+    plan_changes: { add, change, destroy },
+    resource_changes_api_url: resourceChangesUrl,
+  };
+}

@@ -1,0 +1,51 @@
+/** What activities of tasks and deliveries ask of `drover-server`. */
+import { RUNS_PATH, type RunPin, type StoredPlan } from '../../../api/terraform/run-pin.js';
+import type {
+  TaskCall,
+  TaskQuery,
+  TaskResults,
+  TaskResultView,
+  TaskSent,
+  TaskStageName,
+} from '../../../api/terraform/run-task.js';
+import { ServerRefused, type ServerRequests } from '../../../runtime/server-requests.js';
+
+/** Each method throws `ServerRefused` or `ServerUnavailable`. */
+export interface TaskServer {
+  pin(run: string): Promise<RunPin>;
+  /** Undefined: there is none yet. */
+  plan(run: string): Promise<StoredPlan | undefined>;
+  call(run: string, stage: TaskStageName, task: string): Promise<TaskCall>;
+  sent(run: string, stage: TaskStageName, task: string, sent: TaskSent): Promise<TaskResultView>;
+  /** @param query waits for results other than those */
+  results(run: string, stage: TaskStageName, query?: Required<TaskQuery>): Promise<TaskResults>;
+  cancel(run: string, stage: TaskStageName): Promise<TaskResults>;
+}
+
+/** @param requests with paths from the root of the server */
+export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskServer {
+  const ofRun = (run: string, path: string): string => `${RUNS_PATH}/${encodeURIComponent(run)}/${path}`;
+  const ofStage = (run: string, stage: TaskStageName, path = ''): string =>
+    ofRun(run, `tasks/${encodeURIComponent(stage)}${path}`);
+  const ofTask = (run: string, stage: TaskStageName, task: string, path: string): string =>
+    ofStage(run, stage, `/${encodeURIComponent(task)}/${path}`);
+  return {
+    pin: (run) => requests.json('GET', ofRun(run, 'pin')),
+    async plan(run) {
+      try {
+        return await requests.json<StoredPlan>('GET', ofRun(run, 'plan'));
+      } catch (error) {
+        if (error instanceof ServerRefused && error.reason === 'NotStored') return undefined;
+        throw error;
+      }
+    },
+    call: (run, stage, task) => requests.json('POST', ofTask(run, stage, task, 'call'), {}),
+    sent: (run, stage, task, sent) => requests.json('POST', ofTask(run, stage, task, 'sent'), sent),
+    results: (run, stage, query) =>
+      requests.json(
+        'GET',
+        ofStage(run, stage, query === undefined ? '' : `?seen=${query.seen}&wait=${query.wait}`),
+      ),
+    cancel: (run, stage) => requests.json('POST', ofStage(run, stage, '/cancel'), {}),
+  };
+}

@@ -1,0 +1,314 @@
+import { describe, expect, it } from 'vitest';
+import { judgeSpec, type Finding, type Neighbour, type Surroundings } from './judge.js';
+import { RAMEN_ANNOTATIONS } from './names.js';
+import type { DRPlacementControl, DRPolicy, Placement, PlacementDecision } from './types.js';
+
+const drpc = (spec: Partial<DRPlacementControl['spec']> = {}, annotations = {}): DRPlacementControl => ({
+  metadata: { name: 'web', namespace: 'shop', uid: 'u1', annotations },
+  spec: {
+    placementRef: { name: 'where' },
+    drPolicyRef: { name: 'metro' },
+    pvcSelector: {},
+    preferredCluster: 'east',
+    ...spec,
+  },
+});
+const policy = (more: Partial<DRPolicy['metadata']> = {}, validated = true): DRPolicy => ({
+  metadata: { name: 'metro', ...more },
+  spec: { drClusters: ['east', 'west'], schedulingInterval: '5m' },
+  status: {
+    conditions: [{ type: 'Validated', status: validated ? 'True' : 'False', reason: 'x', message: 'why' }],
+  },
+});
+const placement = (annotations: Record<string, string> = {}): Placement => ({
+  metadata: {
+    name: 'where',
+    namespace: 'shop',
+    annotations: { [RAMEN_ANNOTATIONS.schedulingDisabled]: 'true', ...annotations },
+  },
+});
+const decides = (...clusters: string[]): PlacementDecision => ({
+  metadata: { name: 'where-decision-1' },
+  status: { decisions: clusters.map((clusterName) => ({ clusterName, reason: '' })) },
+});
+const retains = (cluster: string): PlacementDecision => ({
+  metadata: { name: 'where-decision-1' },
+  status: { decisions: [{ clusterName: cluster, reason: 'RetainedForFailover' }] },
+});
+const neighbour = (more: Partial<Neighbour> = {}): Neighbour => ({
+  ...{ namespace: 'other', name: 'web', vrgNamespace: 'other', clusters: ['east', 'west'] },
+  protectedNamespaces: [],
+  ...more,
+});
+const around = (more: Partial<Surroundings> = {}): Surroundings => ({
+  isDeployed: false,
+  vrgNamespace: 'shop',
+  policy: policy(),
+  isMetro: false,
+  drClusters: ['east', 'west'].map((name) => ({ metadata: { name }, spec: { s3ProfileName: 's3' } })),
+  placement: placement(),
+  hasPlacementRule: false,
+  decisions: [],
+  works: [],
+  neighbours: [],
+  opsNamespace: { kind: 'read', name: 'ramen-ops' },
+  unsupported: {},
+  ...more,
+});
+const without = (...keys: (keyof Surroundings)[]): Surroundings =>
+  Object.fromEntries(
+    Object.entries(around()).filter(([key]) => !keys.includes(key as keyof Surroundings)),
+  ) as unknown as Surroundings;
+const said = (findings: Finding[]): string[] =>
+  findings.map((found) => `${found.kind}${'reason' in found ? ` ${found.reason}` : ''}: ${found.message}`);
+const failover = { action: 'Failover', failoverCluster: 'west' } as const;
+const works = (deletionTimestamp?: string, uid = 'u0') => [
+  {
+    metadata: { name: 'web-shop-vrg-mw', namespace: 'west', ...(deletionTimestamp && { deletionTimestamp }) },
+    spec: { workload: { manifests: [{ metadata: { annotations: { [RAMEN_ANNOTATIONS.drpcUid]: uid } } }] } },
+  },
+];
+const discovered = (protectedNamespaces?: string[]): DRPlacementControl => {
+  const { metadata, spec } = drpc(protectedNamespaces === undefined ? {} : { protectedNamespaces });
+  return { metadata: { ...metadata, namespace: 'ramen-ops' }, spec };
+};
+const inOps: Partial<Surroundings> = { vrgNamespace: 'ramen-ops' };
+
+describe('a DRPlacementControl', () => {
+  it('that is as it should be is found nothing about [P2.1] [P2.2] [P2.9]', () => {
+    expect(judgeSpec(drpc(), around())).toEqual([]);
+    expect(judgeSpec(drpc(), around({ decisions: [decides('east')] }))).toEqual([]);
+    expect(judgeSpec(drpc(failover), around({ isDeployed: true, decisions: [retains('east')] }))).toEqual([]);
+    expect(judgeSpec(discovered(['a']), around(inOps))).toEqual([]);
+    expect(judgeSpec(drpc(), around({ works: works(undefined) }))).toEqual([]);
+    expect(judgeSpec(drpc(), around({ works: works('now', 'u1') }))).toEqual([]);
+  });
+
+  it.each<[string, DRPlacementControl, Surroundings, RegExp]>([
+    [
+      'a Placement of another namespace',
+      drpc({ placementRef: { name: 'where', namespace: 'bank' } }),
+      around(),
+      /^refused Invalid: spec\.placementRef\.namespace "bank": only its own namespace "shop"/,
+    ],
+    [
+      'a Placement that is missing',
+      drpc(),
+      without('placement'),
+      /^refused Invalid: .*"where": no such Placement in namespace "shop"/,
+    ],
+    [
+      'a PlacementRule',
+      drpc({ placementRef: { name: 'where', kind: 'PlacementRule' } }),
+      around(),
+      /^refused UnsupportedField: /,
+    ],
+    [
+      'a name that only a PlacementRule has',
+      drpc(),
+      { ...without('placement'), hasPlacementRule: true },
+      /^refused UnsupportedField: .*use a Placement/,
+    ],
+    [
+      'another kind of Placement',
+      drpc({ placementRef: { name: 'where', kind: 'Pod' } }),
+      around(),
+      /kind "Pod": only Placement/,
+    ],
+    [
+      'a Placement that the hub schedules',
+      drpc(),
+      around({ placement: placement({ [RAMEN_ANNOTATIONS.schedulingDisabled]: 'false' }) }),
+      /annotate it with .*scheduling-disable: "true"/,
+    ],
+    [
+      'a Placement of another DRPlacementControl',
+      drpc(),
+      around({
+        placement: placement({
+          [RAMEN_ANNOTATIONS.drpcName]: 'api',
+          [RAMEN_ANNOTATIONS.drpcNamespace]: 'shop',
+        }),
+      }),
+      /^refused PlacementConflict: .*"shop\/api"/,
+    ],
+    [
+      'a Placement with two decisions',
+      drpc(),
+      around({ decisions: [decides('east', 'west')] }),
+      /^refused PlacementConflict: .*east and west/,
+    ],
+    [
+      'a Placement with two PlacementDecisions',
+      drpc(),
+      around({ decisions: [decides(), decides()] }),
+      /2 PlacementDecisions: one is allowed/,
+    ],
+    [
+      'a cluster that is not in the policy',
+      drpc({ preferredCluster: 'north' }),
+      around(),
+      /spec\.preferredCluster "north": one of east, west is allowed/,
+    ],
+    [
+      'no cluster to deploy to',
+      drpc({ preferredCluster: '' }),
+      around(),
+      /spec\.preferredCluster is empty: the first deploy needs one of east, west/,
+    ],
+    [
+      'no cluster to relocate to',
+      drpc({ action: 'Relocate', preferredCluster: '' }),
+      around({ isDeployed: true }),
+      /is empty: Relocate needs/,
+    ],
+    [
+      'no cluster to fail over to',
+      drpc({ action: 'Failover' }),
+      around({ isDeployed: true }),
+      /spec\.failoverCluster is empty: Failover needs one of east, west/,
+    ],
+    [
+      'a failover to a cluster that is not in the policy',
+      drpc({ action: 'Failover', failoverCluster: 'north' }),
+      around({ isDeployed: true }),
+      /spec\.failoverCluster "north"/,
+    ],
+    [
+      'a Placement that selects another cluster',
+      drpc(),
+      around({ decisions: [decides('west')] }),
+      /^refused PlacementConflict: .*selects "west" already/,
+    ],
+    [
+      'a foreign namespace',
+      drpc({}, { [RAMEN_ANNOTATIONS.appNamespace]: 'bank' }),
+      around(),
+      /^refused ForeignNamespace: .*"bank": only "shop" is allowed/,
+    ],
+    [
+      'a test of a relocate',
+      drpc({ action: 'Relocate', dryRun: true }),
+      around({ isDeployed: true }),
+      /dryRun is for action Failover alone/,
+    ],
+    [
+      'a test at home',
+      drpc({ ...failover, dryRun: true }),
+      around({ isDeployed: true, home: 'west' }),
+      /a test needs the other cluster/,
+    ],
+    [
+      'a test on one storage',
+      drpc({ ...failover, dryRun: true }),
+      around({ isDeployed: true, isMetro: true }),
+      /second writer/,
+    ],
+    [
+      'protectedNamespaces elsewhere',
+      drpc({ protectedNamespaces: ['a'] }),
+      around(),
+      /only in ramenOpsNamespace "ramen-ops", not in "shop"/,
+    ],
+    [
+      'no protectedNamespaces where they are needed',
+      discovered(),
+      around(inOps),
+      /protectedNamespaces is empty/,
+    ],
+    [
+      'protectedNamespaces that name their own',
+      discovered(['ramen-ops']),
+      around(inOps),
+      /ramenOpsNamespace itself/,
+    ],
+    [
+      'protectedNamespaces of another',
+      discovered(['a', 'b']),
+      around({ ...inOps, neighbours: [neighbour({ name: 'api', protectedNamespaces: ['b'] })] }),
+      /"other\/api" protects b already/,
+    ],
+    [
+      'volumes that are copied otherwise',
+      drpc(),
+      around({ unsupported: { east: 'volumes of VolSync' } }),
+      /^refused UnsupportedField: .*east has volumes of VolSync/,
+    ],
+    [
+      'a name that is too long',
+      { ...drpc(), metadata: { ...drpc().metadata, name: 'w'.repeat(242) } },
+      around(),
+      /would be called by 254 characters, 253 are allowed/,
+    ],
+    [
+      'a VRG that another has',
+      drpc(),
+      around({ neighbours: [neighbour({ vrgNamespace: 'shop' })] }),
+      /^refused PlacementConflict: "other\/web" has .*"shop\/web"/,
+    ],
+    [
+      'what a former one has left',
+      drpc(),
+      around({ works: works('now') }),
+      /^refused LeftBehind: ManifestWork "west\/web-shop-vrg-mw"/,
+    ],
+  ])(
+    'is refused for %s [P2.1] [P2.3] [P2.4] [P2.5] [P2.6] [P2.7] [P2.8] [P2.9]',
+    (_, object, surroundings, words) => {
+      const findings = said(judgeSpec(object, surroundings));
+      expect(findings).toHaveLength(1);
+      expect(findings[0]).toMatch(words);
+    },
+  );
+
+  it.each<[string, Surroundings, RegExp]>([
+    [
+      'a DRPolicy that is missing',
+      without('policy'),
+      /^awaited: DRPolicy "metro" does not exist \(drpolicies\.ramendr/,
+    ],
+    [
+      'a DRPolicy that goes',
+      around({ policy: policy({ deletionTimestamp: 'now' }) }),
+      /^awaited: .*is being deleted/,
+    ],
+    [
+      'a DRPolicy that is not Validated',
+      around({ policy: policy({}, false) }),
+      /^awaited: .*not Validated yet: why/,
+    ],
+    ['a DRCluster', around({ drClusters: [] }), /^awaited: DRCluster "east"/],
+  ])('waits for %s before its first deploy, and for none of their health later', (_, surroundings, words) => {
+    expect(said(judgeSpec(drpc(), surroundings))).toEqual([expect.stringMatching(words)]);
+    const later = judgeSpec(drpc(failover), { ...surroundings, isDeployed: true });
+    expect(later.map(({ kind }) => kind)).toEqual(surroundings.policy === undefined ? ['awaited'] : []);
+  });
+
+  it('waits for settings only where they count [P2.7]', () => {
+    const opsNamespace = { kind: 'unread', message: 'no ConfigMap' } as const;
+    expect(judgeSpec(drpc(), around({ opsNamespace }))).toEqual([]);
+    expect(said(judgeSpec(drpc({ protectedNamespaces: ['a'] }), around({ opsNamespace })))).toEqual([
+      'awaited: no ConfigMap',
+    ]);
+  });
+
+  it('is warned of what is let in and does not do what one may think [P2.3] [P2.8]', () => {
+    const moved = {
+      ...drpc({ preferredCluster: 'west' }),
+      status: { preferredDecision: { clusterName: 'east' } },
+    };
+    expect(said(judgeSpec(moved, around({ isDeployed: true, home: 'east' })))).toEqual([
+      expect.stringMatching(/^warning PreferredClusterIgnored: .*"west" moves nothing/),
+    ]);
+    const recipe = drpc({ kubeObjectProtection: { recipeRef: { name: 'db' } } });
+    expect(said(judgeSpec(recipe, around()))).toEqual([
+      expect.stringMatching(/^warning RecipeNotChecked: Recipe "db"/),
+    ]);
+  });
+
+  it('shares names with others whose clusters are others [P2.7] [P2.9]', () => {
+    const far = neighbour({ clusters: ['north', 'south'], vrgNamespace: 'shop', protectedNamespaces: ['a'] });
+    expect(judgeSpec(drpc(), around({ neighbours: [far] }))).toEqual([]);
+    expect(judgeSpec(discovered(['a']), around({ ...inOps, neighbours: [far] }))).toEqual([]);
+  });
+});

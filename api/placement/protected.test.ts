@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest';
+import { protectedOf } from './protected.js';
+import type { RamenCondition, VolumeReplicationGroup } from './types.js';
+
+const condition = (type: string, more: Partial<RamenCondition> = {}): RamenCondition => ({
+  ...{ type, status: 'True', reason: 'Ready', message: '', observedGeneration: 2 },
+  ...more,
+});
+const GOOD = ['ClusterDataReady', 'DataReady', 'NoClusterDataConflict', 'ClusterDataProtected'];
+
+function vrg(
+  changed: Record<string, Partial<RamenCondition> | null> = {},
+  status: Partial<VolumeReplicationGroup['status']> = {},
+): VolumeReplicationGroup {
+  const types = [...new Set([...GOOD, ...Object.keys(changed)])];
+  return {
+    metadata: { name: 'app', generation: 2 },
+    spec: { pvcSelector: {}, replicationState: 'primary', s3Profiles: [] },
+    status: {
+      state: 'Primary',
+      observedGeneration: 2,
+      protectedPVCs: [{ name: 'data' }],
+      lastGroupSyncTime: '2026-01-01T00:00:00Z',
+      conditions: types.flatMap((type) => (changed[type] === null ? [] : [condition(type, changed[type])])),
+      ...status,
+    },
+  };
+}
+const REGIONAL = { isAsync: true };
+
+describe('Protected', () => {
+  it('is said of a primary that has all of it [P10.5]', () => {
+    expect(protectedOf(vrg(), REGIONAL)).toMatchObject({ ok: true, reason: 'Protected' });
+  });
+
+  it('names the first check that fails, in the order of the original [P10.5]', () => {
+    const bad = { status: 'False', reason: 'Progressing', message: 'not yet' } as const;
+    const order = [
+      'HooksReady',
+      'ClusterDataReady',
+      'DataReady',
+      'DestinationInfoAvailable',
+      'NoClusterDataConflict',
+    ];
+    for (const [index, type] of order.entries()) {
+      const broken = Object.fromEntries(order.slice(index).map((each) => [each, bad]));
+      expect(protectedOf(vrg(broken), REGIONAL).message).toBe(`${type}: not yet`);
+    }
+    expect(protectedOf(vrg({ ClusterDataProtected: bad }), REGIONAL).message).toBe(
+      'ClusterDataProtected: not yet',
+    );
+  });
+
+  it('does not believe a condition of an older generation [P10.5]', () => {
+    expect(protectedOf(vrg({ DataReady: { observedGeneration: 1 } }), REGIONAL)).toEqual({
+      ...{ ok: false, reason: 'Progressing' },
+      message: 'DataReady is of generation 1',
+    });
+  });
+
+  it('tells a fault from work under way [P10.5]', () => {
+    const fault = { ClusterDataProtected: { status: 'False', reason: 'UploadError' } } as const;
+    expect(protectedOf(vrg(fault), REGIONAL)).toMatchObject({ ok: false, reason: 'Error' });
+  });
+
+  it('awaits a sync of the volumes, where they are replicated at an interval [P10.5]', () => {
+    const never = vrg({}, { lastGroupSyncTime: undefined });
+    expect(protectedOf(never, REGIONAL).ok).toBe(false);
+    expect(protectedOf(never, { isAsync: false }).ok).toBe(true);
+  });
+
+  it('is not said before the state is reached, nor of a VRG without a status [P10.5]', () => {
+    expect(protectedOf(vrg({}, { observedGeneration: 1 }), REGIONAL).ok).toBe(false);
+    expect(protectedOf(vrg({ DataProtected: {} }, { state: 'Unknown' }), REGIONAL).message).toContain(
+      'is Unknown, not Primary',
+    );
+    const { status: _, ...bare } = vrg();
+    expect(protectedOf(bare, REGIONAL).ok).toBe(false);
+  });
+});

@@ -1,0 +1,265 @@
+/** Objects of placements, as far as Drover reads or writes them. Plain types: workflows and activities read them (facts of the original's API). */
+
+/** Metadata of any of them. */
+interface Meta {
+  name: string;
+  namespace?: string;
+  uid?: string;
+  generation?: number;
+  resourceVersion?: string;
+  creationTimestamp?: string;
+  deletionTimestamp?: string;
+  labels?: Record<string, string>;
+  annotations?: Record<string, string>;
+  finalizers?: string[];
+  ownerReferences?: { apiVersion: string; kind: string; name: string; uid: string; controller?: boolean }[];
+}
+
+interface Typed {
+  apiVersion?: string;
+  kind?: string;
+  metadata: Meta;
+}
+
+/** A condition of any of them. */
+export interface RamenCondition {
+  type: string;
+  status: 'True' | 'False' | 'Unknown';
+  reason: string;
+  message?: string;
+  lastTransitionTime?: string;
+  observedGeneration?: number;
+}
+
+/** A selector of labels. */
+export interface LabelSelector {
+  matchLabels?: Record<string, string>;
+  matchExpressions?: { key: string; operator: string; values?: string[] }[];
+}
+
+/** Reference to an object in the same namespace, unless it says otherwise. */
+export interface ObjectReference {
+  apiVersion?: string;
+  kind?: string;
+  name?: string;
+  namespace?: string;
+}
+
+/** How Kubernetes objects of an application are protected. Passed on as it is. */
+export interface KubeObjectProtection {
+  captureInterval?: string;
+  recipeRef?: { name?: string; namespace?: string };
+  recipeParameters?: Record<string, string[]>;
+  kubeObjectSelector?: LabelSelector;
+}
+
+export interface DrpcSpec {
+  placementRef: ObjectReference;
+  drPolicyRef: ObjectReference;
+  pvcSelector: LabelSelector;
+  preferredCluster?: string;
+  failoverCluster?: string;
+  action?: 'Failover' | 'Relocate' | '';
+  dryRun?: boolean;
+  protectedNamespaces?: string[];
+  kubeObjectProtection?: KubeObjectProtection;
+  volSyncSpec?: Record<string, unknown>;
+  retainNamespaceSCCAcrossPeers?: boolean;
+}
+
+export interface DrpcStatus {
+  phase?: string;
+  observedGeneration?: number;
+  actionStartTime?: string;
+  actionDuration?: string;
+  progression?: string;
+  preferredDecision?: { clusterName?: string; clusterNamespace?: string };
+  conditions?: RamenCondition[];
+  resourceConditions?: {
+    resourceMeta?: {
+      kind?: string;
+      name?: string;
+      namespace?: string;
+      generation?: number;
+      protectedpvcs?: string[];
+      pvcgroups?: { grouped?: string[] }[];
+      resourceVersion?: string;
+    };
+    conditions?: RamenCondition[];
+  };
+  lastUpdateTime?: string;
+  lastGroupSyncTime?: string;
+  lastGroupSyncDuration?: string;
+  lastGroupSyncBytes?: number;
+  lastKubeObjectProtectionTime?: string;
+}
+
+export interface DRPlacementControl extends Typed {
+  spec: DrpcSpec;
+  status?: DrpcStatus;
+}
+
+/** A class of volumes on both clusters. Passed on as it is. */
+export interface PeerClass {
+  replicationID?: string;
+  storageID?: string[];
+  storageClassName?: string;
+  clusterIDs?: string[];
+  [field: string]: unknown;
+}
+
+export interface DRPolicy extends Typed {
+  spec: {
+    schedulingInterval?: string;
+    drClusters: string[];
+    replicationClassSelector?: LabelSelector;
+    volumeSnapshotClassSelector?: LabelSelector;
+    volumeGroupSnapshotClassSelector?: LabelSelector;
+  };
+  status?: {
+    conditions?: RamenCondition[];
+    async?: { peerClasses?: PeerClass[] };
+    sync?: { peerClasses?: PeerClass[] };
+  };
+}
+
+/** State of a MaintenanceMode, as the DRCluster shows it. */
+export interface MaintenanceModeState {
+  storageProvisioner: string;
+  targetID: string;
+  state: string;
+  conditions?: RamenCondition[];
+}
+
+export interface DRCluster extends Typed {
+  spec: {
+    clusterFence?: 'Unfenced' | 'Fenced' | 'ManuallyFenced' | 'ManuallyUnfenced';
+    region?: string;
+    s3ProfileName: string;
+    cidrs?: string[];
+  };
+  status?: {
+    phase?: string;
+    conditions?: RamenCondition[];
+    maintenanceModes?: MaintenanceModeState[];
+  };
+}
+
+export interface VrgSpec {
+  pvcSelector: LabelSelector;
+  replicationState: string;
+  s3Profiles: string[];
+  async?: {
+    schedulingInterval?: string;
+    replicationClassSelector?: LabelSelector;
+    volumeSnapshotClassSelector?: LabelSelector;
+    volumeGroupSnapshotClassSelector?: LabelSelector;
+    peerClasses?: PeerClass[];
+  };
+  sync?: { peerClasses?: PeerClass[] };
+  volSync?: { disabled?: boolean; rdSpec?: unknown; rsSpec?: unknown };
+  prepareForFinalSync?: boolean;
+  runFinalSync?: boolean;
+  action?: string;
+  dryRun?: boolean;
+  kubeObjectProtection?: KubeObjectProtection;
+  protectedNamespaces?: string[];
+}
+
+/** Of storage, or of a pair that replicates; `modes`: the MaintenanceModes it needs. */
+export interface StorageIdentifier {
+  id?: string;
+  modes?: string[];
+}
+
+export interface ProtectedPvc {
+  name?: string;
+  namespace?: string;
+  protectedByVolSync?: boolean;
+  storageClassName?: string;
+  csiProvisioner?: string;
+  storageID?: StorageIdentifier;
+  replicationID?: StorageIdentifier;
+  conditions?: RamenCondition[];
+  lastSyncTime?: string;
+}
+
+export interface VrgStatus {
+  state?: string;
+  protectedPVCs?: ProtectedPvc[];
+  conditions?: RamenCondition[];
+  observedGeneration?: number;
+  lastUpdateTime?: string;
+  prepareForFinalSyncComplete?: boolean;
+  finalSyncComplete?: boolean;
+  lastGroupSyncTime?: string;
+  lastGroupSyncDuration?: string;
+  lastGroupSyncBytes?: number;
+  kubeObjectProtection?: {
+    captureToRecoverFrom?: { number?: number; startTime?: string; endTime?: string };
+  };
+  pvcgroups?: { grouped?: string[] }[];
+}
+
+export interface VolumeReplicationGroup extends Typed {
+  spec: VrgSpec;
+  status?: VrgStatus;
+}
+
+export interface ManifestWork extends Typed {
+  spec: {
+    deleteOption?: { propagationPolicy?: string };
+    workload?: { manifests?: Record<string, unknown>[] };
+    executor?: unknown;
+  };
+  status?: { conditions?: RamenCondition[]; resourceStatus?: unknown };
+}
+
+export interface ManagedClusterView extends Typed {
+  spec: {
+    scope: {
+      apiGroup?: string;
+      version?: string;
+      kind?: string;
+      resource?: string;
+      name?: string;
+      namespace?: string;
+      updateIntervalSeconds?: number;
+    };
+  };
+  status?: { conditions?: RamenCondition[]; result?: unknown };
+}
+
+export interface Placement extends Typed {
+  spec?: Record<string, unknown>;
+  status?: { numberOfSelectedClusters?: number; conditions?: RamenCondition[] };
+}
+
+export interface PlacementDecision extends Typed {
+  status?: { decisions?: { clusterName: string; reason: string }[] | null };
+}
+
+export interface ManagedCluster extends Typed {
+  spec?: { hubAcceptsClient?: boolean };
+  status?: { conditions?: RamenCondition[] };
+}
+
+/** A store of a cluster, in the settings. */
+export interface S3Profile {
+  s3ProfileName: string;
+  s3Bucket: string;
+  s3CompatibleEndpoint: string;
+  s3Region: string;
+  s3SecretRef: { name: string; namespace?: string };
+  /** Base64 of PEM. */
+  caCertificates?: string;
+}
+
+/** The original's settings, as far as Drover reads them (P1.7). */
+export interface RamenSettings {
+  profiles: readonly S3Profile[];
+  /** Namespace of discovered applications. */
+  opsNamespace?: string;
+  multiNamespace: boolean;
+  volSyncDisabled: boolean;
+}

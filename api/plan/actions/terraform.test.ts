@@ -1,0 +1,99 @@
+import { describe, expect, it } from 'vitest';
+import type { StepFields } from '../schema/actions/step-fields.js';
+import { terraform } from './terraform.js';
+import type { TerraformAction } from './terraform.js';
+
+const PATH = 'spec.actions[0].terraform';
+const found = (block: Partial<TerraformAction>, step: StepFields = {}): string[] =>
+  terraform
+    .check({ workspaceRef: { name: 'site' }, ...block }, step, PATH)
+    .map(({ severity, path, message }) => `${severity} ${path.replace(PATH, 'tf')}: ${message}`);
+const variable = (
+  one: Partial<NonNullable<TerraformAction['variables']>[number]>,
+): NonNullable<TerraformAction['variables']> => [{ key: 'site', ...one }];
+
+describe('an action of type Terraform', () => {
+  it('is good as the example has it, with placeholders wherever there is a text [T14.1]', () => {
+    const block: Partial<TerraformAction> = {
+      workspaceRef: { name: '{{ .params.which }}' },
+      targets: ['module.site["a b"]', '{{ .params.target }}'],
+      variables: [
+        { key: 'site', value: '{{ .params.site }}' },
+        { key: '{{ .params.key }}', value: 'x' },
+        { key: '{{ .params.other }}', value: 'y' },
+        { key: 'TOKEN', variableType: 'environment', valueFrom: { secretKeyRef: { name: 's', key: 'k' } } },
+      ],
+      undo: 'Destroy',
+    };
+    expect(found(block, { timeout: '2h' })).toEqual([]);
+  });
+
+  it.each<[string, Partial<TerraformAction>, string]>([
+    ['a bad name', { workspaceRef: { name: 'Site_1' } }, 'error tf.workspaceRef.name: '],
+    [
+      'a target that is an option',
+      { targets: ['-destroy'] },
+      'error tf.targets[0]: is "-destroy"; must be the address',
+    ],
+    ['no value', { variables: variable({}) }, 'error tf.variables[0]: has neither value nor valueFrom'],
+    [
+      'two values',
+      { variables: variable({ value: 'a', valueFrom: { configMapKeyRef: { name: 'c', key: 'k' } } }) },
+      'error tf.variables[0]: has both value and valueFrom; allowed is one of them',
+    ],
+    [
+      'no source',
+      { variables: variable({ valueFrom: {} }) },
+      'error tf.variables[0].valueFrom: names 0 sources; allowed is one of secretKeyRef and configMapKeyRef',
+    ],
+    [
+      'an expression in the environment',
+      { variables: variable({ value: '1', variableType: 'environment', valueFormat: 'hcl' }) },
+      'error tf.variables[0].valueFormat: is "hcl"; allowed',
+    ],
+    [
+      'a variable of the engine itself',
+      { variables: variable({ key: 'TF_LOG', value: '1', variableType: 'environment' }) },
+      'error tf.variables[0].key: is "TF_LOG"',
+    ],
+    [
+      'one variable twice',
+      { variables: [...variable({ value: 'a' }), ...variable({ value: 'b' })] },
+      'error tf.variables[1].key: is "site", as',
+    ],
+    [
+      'the undo of what takes down',
+      { isDestroy: true, undo: 'Destroy' },
+      'error tf.undo: is "Destroy", and the action takes everything down itself (isDestroy); allowed is None',
+    ],
+    [
+      'the undo of what only plans',
+      { runType: 'plan_only', undo: 'Destroy' },
+      'warning tf.undo: has no effect: a run of type plan_only changes nothing',
+    ],
+  ])('%s is told with path, value and what is allowed [T14.1]', (_, block, message) => {
+    const problems = found(block);
+    expect(problems).toHaveLength(1);
+    expect(problems[0]).toContain(message);
+  });
+
+  it('is never repeated, and has no limit of time unless one is written [T14.1]', () => {
+    const step = { totalTimeout: '1h', retryPolicy: { limit: 3 } };
+    expect(found({}, step).map((text) => text.split(': ', 1)[0])).toEqual([
+      'warning spec.actions[0].totalTimeout',
+      'warning spec.actions[0].retryPolicy',
+    ]);
+    const block = { workspaceRef: { name: 'site' } };
+    expect(terraform.step(block, {})).toEqual({ kind: 'terraform' });
+    expect(terraform.step(block, { timeout: '2h' })).toEqual({ kind: 'terraform', timeoutMs: 7_200_000 });
+  });
+
+  it('that only plans leaves nothing to undo, and a sensitive value stays out of histories [T14.1] [T14.3]', () => {
+    const block = { workspaceRef: { name: 'site' } };
+    expect(terraform.changesNothing({ ...block, runType: 'plan_only' })).toBe(true);
+    expect(terraform.changesNothing(block)).toBe(false);
+    const variables = variable({ value: 'x', sensitive: true });
+    expect(terraform.carriesSecret({ ...block, variables })).toBe(true);
+    expect(terraform.carriesSecret({ ...block, variables: variable({ value: 'x' }) })).toBe(false);
+  });
+});

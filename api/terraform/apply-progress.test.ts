@@ -1,0 +1,41 @@
+import { expect, it } from 'vitest';
+import { doubtsAfterLoss, gatherInstances } from './apply-progress.js';
+import type { ResourceMove } from './operation-result.js';
+import { instanceKey } from './state.js';
+
+const move = (
+  address: string,
+  action: ResourceMove['action'],
+  status: ResourceMove['status'],
+): ResourceMove => ({ address, action, status });
+
+it('of a lost apply all is in doubt that its last state does not show to be done [T8.9]', () => {
+  const after = gatherInstances();
+  for (const name of [
+    { type: 't', name: 'there' },
+    { module: 'module.m["x.y"]', type: 't', name: 'each', index: 'k"1' },
+    { type: 't', name: 'counted', index: 0 },
+    { type: 't', name: 'kept' },
+    { type: 't', name: 'replaced' },
+  ])
+    after.add({ key: instanceKey(name), isDeposed: false });
+  const moves = [
+    move('t.there', 'create', 'completed'),
+    move('module.m["x.y"].t.each["k\\"1"]', 'create', 'completed'),
+    move('t.counted[0]', 'create', 'completed'),
+    move('t.counted[1]', 'create', 'completed'),
+    move('t.begun', 'create', 'applying'),
+    move('t.refused', 'create', 'failed'),
+    move('t.kept', 'delete', 'completed'),
+    move('t.gone', 'delete', 'completed'),
+    move('t.replaced', 'delete', 'completed'),
+    move('t.replaced', 'create', 'completed'),
+    move('t.changed', 'update', 'completed'),
+  ];
+  expect(doubtsAfterLoss(moves, after).map(({ address, why }) => [address, why])).toEqual([
+    ['t.counted[1]', 'notInState'],
+    ['t.begun', 'noEnd'],
+    ['t.refused', 'notInState'],
+    ['t.kept', 'stillInState'],
+  ]);
+});

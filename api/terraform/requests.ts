@@ -1,0 +1,95 @@
+/** What the annotations say by which people ask for something at a run or a workspace (T1.8). */
+import { RUN_REQUEST_VERBS, WORKSPACE_REQUEST_VERBS } from './annotations.js';
+import { TERRAFORM_GROUP } from './kind-names.js';
+
+/** Words by which an approval says that somebody has seen something. */
+export const ACKNOWLEDGEMENTS = ['WorkspaceChanged', 'InDoubt'] as const;
+/** One of {@link ACKNOWLEDGEMENTS}. */
+export type Acknowledgement = (typeof ACKNOWLEDGEMENTS)[number];
+
+/** What somebody asks for. */
+export type IacRequest =
+  | { verb: 'approve'; digest: string; acknowledged: Acknowledgement[]; comment?: string }
+  | { verb: 'reject'; digest: string; comment?: string }
+  | { verb: 'override'; task: string; comment: string }
+  | { verb: 'trigger'; name: string; isOn: boolean }
+  | { verb: 'cancel'; interrupt: boolean }
+  | { verb: 'kill' | 'release' | 'resolve'; reason: string };
+
+/** A request, or what is wrong with it and what is allowed. */
+export type ReadRequest = { kind: 'request'; request: IacRequest } | { kind: 'bad'; message: string };
+
+/** How each verb is written. */
+const FORMS = {
+  approve:
+    'DIGEST [ack=WorkspaceChanged,InDoubt] [COMMENT], with at least 12 digits of the digest of the plan',
+  reject: 'DIGEST [COMMENT], with at least 12 digits of the digest of the plan',
+  override: 'TASK COMMENT: which task of the run, and why it goes on',
+  trigger: 'NAME=on or NAME=off, with the name of a trigger of the run',
+  cancel: 'true, or interrupt for an apply',
+  kill: 'REASON',
+  release: 'REASON',
+  resolve: 'REASON: what was found, and what was done about it',
+} as const satisfies Record<IacRequest['verb'], string>;
+
+const isVerb = (verb: string): verb is IacRequest['verb'] =>
+  [...RUN_REQUEST_VERBS, ...WORKSPACE_REQUEST_VERBS].some((known) => known === verb);
+
+/** Reads the value of an annotation. */
+export function readIacRequest(verb: string, text: string): ReadRequest {
+  if (!isVerb(verb)) return { kind: 'bad', message: `"${verb}" is nothing that can be asked for` };
+  const request = parse(verb, text.trim());
+  if (request !== undefined) return { kind: 'request', request };
+  const shown = JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text);
+  return {
+    kind: 'bad',
+    message: `annotation ${TERRAFORM_GROUP}/${verb} is ${shown}; allowed is ${FORMS[verb]}`,
+  };
+}
+
+function parse(verb: IacRequest['verb'], text: string): IacRequest | undefined {
+  switch (verb) {
+    case 'approve':
+      return approval(text);
+    case 'reject': {
+      const { digest, rest } = digestAnd(text) ?? {};
+      return digest === undefined ? undefined : { verb, digest, ...commentOf(rest) };
+    }
+    case 'override': {
+      const [, task, comment] = /^(\S+)\s+(\S[^]*)$/.exec(text) ?? [];
+      return task === undefined || comment === undefined ? undefined : { verb, task, comment };
+    }
+    case 'trigger': {
+      const [, name, word] = /^(\S+)=(on|off)$/.exec(text) ?? [];
+      return name === undefined ? undefined : { verb, name, isOn: word === 'on' };
+    }
+    case 'cancel':
+      return text === 'true' || text === 'interrupt' ? { verb, interrupt: text === 'interrupt' } : undefined;
+    case 'kill':
+    case 'release':
+    case 'resolve':
+      return text === '' ? undefined : { verb, reason: text };
+  }
+}
+
+function approval(text: string): IacRequest | undefined {
+  const { digest, rest = '' } = digestAnd(text) ?? {};
+  if (digest === undefined) return undefined;
+  const [, words, comment] = /^ack=(\S*)(?:\s+([^]*))?$/.exec(rest) ?? [undefined, undefined, rest];
+  const acknowledged = (words ?? '').split(',').filter((word) => word !== '');
+  if (words !== undefined && acknowledged.length === 0) return undefined;
+  if (!acknowledged.every(isAcknowledgement)) return undefined;
+  return { verb: 'approve', digest, acknowledged, ...commentOf(comment) };
+}
+
+const isAcknowledgement = (word: string): word is Acknowledgement =>
+  ACKNOWLEDGEMENTS.some((known) => known === word);
+
+/** Twelve digits are as many as a person compares; nobody finds another plan with the same. */
+function digestAnd(text: string): { digest: string; rest: string } | undefined {
+  const [, digest, rest = ''] = /^([0-9a-f]{12,64})(?:\s+([^]*))?$/.exec(text) ?? [];
+  return digest === undefined ? undefined : { digest, rest: rest.trim() };
+}
+
+const commentOf = (comment: string | undefined): { comment?: string } =>
+  comment === undefined || comment === '' ? {} : { comment };

@@ -1,0 +1,117 @@
+import { describe, expect, it } from 'vitest';
+import type { WorkspaceSpec } from '../schema/workspace.js';
+import { runProblems, workspaceProblems } from './spec-problems.js';
+
+const FILES = { 'main.tf': 'resource "terraform_data" "a" {}\n' };
+const spec = (more: Partial<WorkspaceSpec> = {}): WorkspaceSpec => ({
+  configuration: { files: FILES },
+  ...more,
+});
+const files = (more: Record<string, string>): Partial<WorkspaceSpec> => ({
+  configuration: { files: { ...FILES, ...more } },
+});
+
+it('nothing is wrong with a usual workspace', () => {
+  const usual = spec({
+    variables: [
+      { key: 'size', value: '1' },
+      { key: 'size', value: '2', variableType: 'environment' },
+    ],
+    planTimeout: '90m',
+    driftCheckTimeZone: 'Europe/Berlin',
+  });
+  expect(workspaceProblems(usual)).toEqual([]);
+});
+
+describe('what a definition lets through is refused with path, value and what is allowed [T1.2] [T5.3] [T5.4]', () => {
+  it.each<[string, Partial<WorkspaceSpec>, string, RegExp]>([
+    [
+      'a backend',
+      files({ 'b.tf': 'terraform {\n  backend "s3" {}\n}' }),
+      'spec.configuration.files',
+      /b\.tf, line 2/,
+    ],
+    [
+      'a cloud block in JSON',
+      files({ 'c.tf.json': '{"terraform":{"cloud":{}}}' }),
+      'spec.configuration.files',
+      /"cloud"/,
+    ],
+    [
+      'encryption',
+      files({ 'e.tofu': 'terraform {\n encryption {}\n}' }),
+      'spec.configuration.files',
+      /encryption/,
+    ],
+    [
+      'a file outside',
+      files({ '../a.tf': '' }),
+      'spec.configuration.files',
+      /"\.\.\/a\.tf"; a name is a relative path/,
+    ],
+    ['an absolute file', files({ '/etc/a.tf': '' }), 'spec.configuration.files', /relative path/],
+    [
+      'large files',
+      files({ 'a.tf': '#'.repeat(200_000), 'b.tf': '#'.repeat(100_000) }),
+      'spec.configuration.files',
+      /allowed are 262144/,
+    ],
+    [
+      'a refused variable',
+      { variables: [{ key: 'LD_PRELOAD', value: 'x', variableType: 'environment' }] },
+      'spec.variables[0].key',
+      /"LD_PRELOAD".*refused are/,
+    ],
+    [
+      'a variable that is there twice',
+      {
+        variables: [
+          { key: 'a', value: '1' },
+          { key: 'a', value: '2' },
+        ],
+      },
+      'spec.variables[1].key',
+      /allowed is one/,
+    ],
+    ['no time for a plan', { planTimeout: '0s' }, 'spec.planTimeout', /"0s"; must be more than 0s/],
+    ['a long wait', { lockTimeout: '25h' }, 'spec.lockTimeout', /at most 24h/],
+    [
+      'an unknown zone',
+      { driftCheckTimeZone: 'Europe/Atlantis' },
+      'spec.driftCheckTimeZone',
+      /"Europe\/Atlantis"; must be a time zone/,
+    ],
+    [
+      'a task twice',
+      {
+        runTasks: [
+          { name: 'cost', stages: ['pre_plan'] },
+          { name: 'cost', stages: ['post_plan'] },
+        ],
+      },
+      'spec.runTasks[1].name',
+      /"cost"/,
+    ],
+  ])('%s', (_, more, path, message) => {
+    expect(workspaceProblems(spec(more))).toEqual([
+      expect.objectContaining({ path, message: expect.stringMatching(message) as string }),
+    ]);
+  });
+
+  it('a module may have what the root may not, and the root is the folder that is worked in', () => {
+    const backend = 'terraform {\n backend "s3" {}\n}';
+    expect(workspaceProblems(spec(files({ 'modules/net/b.tf': backend })))).toEqual([]);
+    expect(workspaceProblems(spec({ ...files({ 'live/b.tf': backend }), workdir: 'live' }))).toHaveLength(1);
+  });
+
+  it('a run of its own configuration', () => {
+    const bad = {
+      workspaceRef: { name: 'app' },
+      configuration: { files: { 'b.tf': 'terraform {\n cloud {}\n}' } },
+    };
+    expect(runProblems(bad)).toMatchObject([{ reason: 'BackendConflict' }]);
+    expect(
+      runProblems({ workspaceRef: { name: 'app' }, variables: [{ key: 'count', value: '1' }] }),
+    ).toMatchObject([{ path: 'spec.variables[0].key', reason: 'InvalidVariable' }]);
+  });
+});

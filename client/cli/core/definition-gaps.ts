@@ -1,0 +1,20 @@
+import { definitionGaps } from '../../../api/core/definition-gap.js';
+import type { DefinitionGap } from '../../../api/core/definition-gap.js';
+import type { KindDescriptor } from '../../../api/core/kind-descriptor.js';
+import { KINDS } from '../../../api/kinds.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { createOpenApi } from '../../../kube/openapi.js';
+
+const versionOf = ({ group, version }: KindDescriptor): string => `${group}/${version}`;
+const kindsOf = (apiVersion: string): KindDescriptor[] =>
+  KINDS.filter((kind) => versionOf(kind) === apiVersion);
+
+/** How the definitions of all our kinds in a cluster differ from those of this release. Each group has a document of its own. */
+export async function readDefinitionGaps(kube: Pick<KubeClient, 'raw'>): Promise<DefinitionGap[]> {
+  const openApi = createOpenApi(kube, (schemas, apiVersion) => definitionGaps(kindsOf(apiVersion), schemas));
+  const versions = [...new Set(KINDS.map(versionOf))];
+  const read = await Promise.all(
+    versions.map(async (one) => (await openApi.of(one)) ?? definitionGaps(kindsOf(one), {})),
+  );
+  return read.flat();
+}

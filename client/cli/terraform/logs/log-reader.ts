@@ -1,0 +1,62 @@
+/** Reads the logs of the operations of a run from where the last look has ended. */
+import { OPERATIONS_PATH } from '../../../../api/terraform/operation.js';
+import { LOG_STREAMS, operationId, type LogStream } from '../../../../api/terraform/operation-terms.js';
+import { good, type ServerDesk } from '../server/ask.js';
+
+/** Lines of one stream of one operation. */
+export interface LogPart {
+  /** `plan-1`, `apply`. */
+  operation: string;
+  stream: LogStream;
+  lines: string[];
+}
+
+/** As often as a plan is made (T7.4). */
+const MAX_PLANS = 3;
+
+/** Operations that a run may have, in their order. */
+export const OPERATION_NAMES = [
+  ...Array.from({ length: MAX_PLANS }, (_, index) => `plan-${index + 1}`),
+  'apply',
+] as const;
+
+/** A reader of the logs of a run, by its uid. */
+export function createLogReader(
+  desk: Pick<ServerDesk, 'ask'>,
+  run: string,
+  operations: readonly string[] = OPERATION_NAMES,
+): { read: (isEnd: boolean) => Promise<LogPart[]> } {
+  const tails = new Map<string, { offset: number; rest: Buffer }>();
+
+  async function readStream(
+    operation: string,
+    stream: LogStream,
+    isEnd: boolean,
+  ): Promise<LogPart | undefined> {
+    const [, n] = /^plan-(\d+)$/.exec(operation) ?? [];
+    const id = operationId(run, n === undefined ? { kind: 'apply' } : { kind: 'plan', n: Number(n) });
+    const key = `${operation}/${stream}`;
+    const { offset, rest } = tails.get(key) ?? { offset: 0, rest: Buffer.alloc(0) };
+    const answer = await desk.ask('GET', `${OPERATIONS_PATH}/${id}/log/${stream}?offset=${offset}`);
+    if (answer.status === 404) return undefined;
+    const { bytes } = good(answer);
+    const all = Buffer.concat([rest, bytes]);
+    // A line, or a character, may be cut where the log ends for now.
+    const end = isEnd ? all.length : all.lastIndexOf(0x0a) + 1;
+    tails.set(key, { offset: offset + bytes.length, rest: all.subarray(end) });
+    const text = all.subarray(0, end).toString('utf8');
+    return { operation, stream, lines: text === '' ? [] : text.replace(/\n$/, '').split('\n') };
+  }
+
+  return {
+    async read(isEnd) {
+      const parts: LogPart[] = [];
+      for (const operation of operations) {
+        const found = await Promise.all(LOG_STREAMS.map((stream) => readStream(operation, stream, isEnd)));
+        // There is no later plan without this one, but there may be an apply.
+        parts.push(...found.filter((part) => part !== undefined));
+      }
+      return parts;
+    },
+  };
+}

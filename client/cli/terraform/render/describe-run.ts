@@ -1,0 +1,168 @@
+/** A run for a person: where it is, what it would change, who has to act, what is in doubt, what to type next. */
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
+import { fieldLines, timeWithAge } from '../../core/render/fields.js';
+import type { Style } from '../../core/render/style.js';
+import { table } from '../../core/render/table.js';
+import { oneLine } from '../../core/render/text.js';
+import { age, elapsed } from '../../core/render/time.js';
+import { changesOf, hasEnded, phaseOf, SHOWN_DIGITS, typeOf } from '../plan-summary.js';
+import { waitingOf } from '../watch/transitions.js';
+import { personWaitOf } from '../watch/waits.js';
+
+/** How it is written. */
+export interface DescribeHow {
+  style: Style;
+  now: number;
+  /** A command line to type next. */
+  say: (command: string) => string;
+}
+
+/** @param workspace its workspace; absent: it is not there any more */
+export function describeRun(run: TerraformRun, workspace: Workspace | undefined, how: DescribeHow): string[] {
+  const { style, now } = how;
+  return [
+    ...headLines(run, how),
+    ...section('Approval', approvalLines(run, workspace), style),
+    ...section('Tasks', taskLines(run), style),
+    ...section('Resources', resourceLines(run), style),
+    ...section('In doubt', doubtLines(run, style), style),
+    ...section('Triggers', triggerLines(run), style),
+    ...section('Deliveries', deliveryLines(run, now), style),
+    ...section('Outputs', outputLines(run), style),
+    ...section('Next', nextLines(run, how), style),
+  ];
+}
+
+const section = (title: string, lines: readonly string[], style: Style): string[] =>
+  lines.length === 0 ? [] : ['', style.bold(`${title}:`), ...lines.map((line) => `  ${line}`)];
+
+function headLines(run: TerraformRun, { style, now }: DescribeHow): string[] {
+  const { metadata, spec, status } = run;
+  const partial = status?.partial === true ? '; a part of the plan was carried out, and its state saved' : '';
+  return fieldLines(
+    [
+      ['Run', style.bold(oneLine(metadata.name))],
+      ['Namespace', oneLine(metadata.namespace ?? '')],
+      ['Workspace', oneLine(spec.workspaceRef.name)],
+      ['Type', typeOf(run)],
+      ['Phase', `${phaseOf(run)}${partial}`],
+      ['Message', status?.message === undefined ? undefined : oneLine(status.message)],
+      ['Waits', waitingOf(run)],
+      ['Asked for by', status?.requester === undefined ? undefined : oneLine(status.requester)],
+      ['Description', spec.description === undefined ? undefined : oneLine(spec.description)],
+      ['Only', spec.targets?.map(oneLine).join(', ')],
+      ['Anew', spec.replace?.map(oneLine).join(', ')],
+      ['Plan', changesOf(status)],
+      [
+        'Digest',
+        status?.planDigest === undefined
+          ? undefined
+          : `${status.planDigest.slice(0, SHOWN_DIGITS)} (${status.planDigest})`,
+      ],
+      ['Engine', status?.engineVersion === undefined ? undefined : oneLine(status.engineVersion)],
+      ['Host', status?.host === undefined ? undefined : oneLine(status.host)],
+      ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
+      ['Took', status?.startTime === undefined ? undefined : elapsed(status, now)],
+    ],
+    style,
+  );
+}
+
+/** Who has to approve, by when, and who has answered. */
+function approvalLines(run: TerraformRun, workspace: Workspace | undefined): string[] {
+  const { status } = run;
+  const answers = (status?.answers ?? []).map(({ user, at, answer, comment }) =>
+    oneLine(`${answer} by ${user} at ${at}${comment === undefined ? '' : `: ${comment}`}`),
+  );
+  if (status?.phase !== 'apply_pending') return answers;
+  const { approvers, quorum = 1, excludeRequester } = workspace?.spec.approval ?? {};
+  const named = [...(approvers?.users ?? []), ...(approvers?.groups ?? []).map((group) => `group ${group}`)];
+  const who = named.length === 0 ? 'whoever has the verb approve on the workspace' : named.join(', ');
+  return [
+    oneLine(`needs ${quorum} of: ${who}${excludeRequester === true ? '; not who asked for the run' : ''}`),
+    ...(status.approveBy === undefined ? [] : [`until ${oneLine(status.approveBy)}, else it is cancelled`]),
+    ...(status.acknowledge ?? []).map(({ word, why }) => oneLine(`has to acknowledge ${word}: ${why}`)),
+    ...answers,
+  ];
+}
+
+function taskLines({ status }: TerraformRun): string[] {
+  const rows = (status?.taskResults ?? []).map(
+    ({ name, stage, enforcementLevel, status: result, message, overrideBy }) => [
+      name,
+      stage,
+      enforcementLevel,
+      result,
+      oneLine(overrideBy === undefined ? (message ?? '') : `let through by ${overrideBy}; ${message ?? ''}`),
+    ],
+  );
+  return rows.length === 0 ? [] : table(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
+}
+
+function resourceLines({ status }: TerraformRun): string[] {
+  const rows = (status?.resources ?? []).map(({ resourceAddress, action, applyStatus }) => [
+    action,
+    oneLine(resourceAddress),
+    applyStatus,
+  ]);
+  const left = status?.resourcesLeftOut ?? 0;
+  return [
+    ...(rows.length === 0 ? [] : table(['ACTION', 'ADDRESS', 'APPLY'], rows)),
+    ...(left > 0 ? [`and ${left} more`] : []),
+  ];
+}
+
+const doubtLines = ({ status }: TerraformRun, style: Style): string[] =>
+  (status?.inDoubt ?? []).map(({ address, action, id }) =>
+    style.bad(
+      oneLine(`${action} ${address}${id === undefined ? '' : `, id ${id}`}: may or may not have happened`),
+    ),
+  );
+
+/** What starts after it. */
+export function triggerLines({ status }: Pick<TerraformRun, 'status'>): string[] {
+  const rows = (status?.triggers ?? []).map((trigger) => [
+    oneLine(trigger.name),
+    oneLine(trigger.target),
+    trigger.temporarilyDisabled === true ? `${trigger.status}, switched off` : trigger.status,
+    oneLine(trigger.targetRun ?? trigger.errorMessage ?? trigger.disabledBy ?? ''),
+  ]);
+  return rows.length === 0 ? [] : table(['TRIGGER', 'TARGET', 'STATUS', ''], rows);
+}
+
+/** Who was told of it. */
+export function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: number): string[] {
+  const rows = (status?.notifications ?? []).map((delivery) => [
+    oneLine(delivery.name),
+    delivery.event,
+    delivery.status,
+    delivery.responseStatusCode === undefined ? '' : String(delivery.responseStatusCode),
+    String(delivery.retryCount ?? 0),
+    age(delivery.completedAt, now),
+    oneLine(delivery.errorMessage ?? ''),
+  ]);
+  return rows.length === 0 ? [] : table(['TARGET', 'EVENT', 'STATUS', 'ANSWER', 'RETRIES', 'AGE', ''], rows);
+}
+
+const outputLines = ({ status }: TerraformRun): string[] =>
+  Object.entries(status?.outputs ?? {}).map(([name, value]) => oneLine(`${name} = ${value}`));
+
+/** Commands that fit where it is. */
+function nextLines(run: TerraformRun, { say }: DescribeHow): string[] {
+  const { metadata, spec, status } = run;
+  const wait = personWaitOf(run);
+  if (wait !== undefined) return wait.next.map(say);
+  if (!hasEnded(run)) return [say(`tf watch ${metadata.name}`), say(`tf logs ${metadata.name} --follow`)];
+  switch (status?.phase) {
+    case 'apply_unknown':
+      return [
+        say(`tf get runs -w ${spec.workspaceRef.name}`),
+        say(`tf describe workspace/${spec.workspaceRef.name}`),
+      ];
+    case 'failed':
+      return [say(`tf logs ${metadata.name}`)];
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,126 @@
+/** A workspace for a person: its state, who holds it since when, what runs and waits, what is in doubt. */
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
+import { fieldLines, timeWithAge } from '../../core/render/fields.js';
+import { table } from '../../core/render/table.js';
+import { oneLine } from '../../core/render/text.js';
+import { age } from '../../core/render/time.js';
+import { changesOf, conditionOf, hasEnded, phaseOf, typeOf } from '../plan-summary.js';
+import { personWaitOf } from '../watch/waits.js';
+import type { DescribeHow } from './describe-run.js';
+
+const MAX_RUNS = 10;
+
+/** @param runs its runs, the newest first */
+export function describeWorkspace(
+  workspace: Workspace,
+  runs: readonly TerraformRun[],
+  how: DescribeHow,
+): string[] {
+  const { style, now } = how;
+  const title = (text: string): string[] => ['', style.bold(`${text}:`)];
+  const rows = runs
+    .slice(0, MAX_RUNS)
+    .map((run) => [
+      run.metadata.name,
+      typeOf(run),
+      phaseOf(run),
+      changesOf(run.status) ?? '',
+      age(run.metadata.creationTimestamp, now),
+    ]);
+  const doubts = workspace.status?.inDoubt ?? [];
+  const next = nextLines(workspace, runs, how);
+  return [
+    ...headLines(workspace, runs, how),
+    ...(doubts.length === 0 ? [] : title('In doubt')),
+    ...doubts.map(({ address, action, id }) =>
+      style.bad(`  ${oneLine(`${action} ${address}${id === undefined ? '' : `, id ${id}`}`)}`),
+    ),
+    ...(rows.length === 0 ? [] : title('Runs')),
+    ...(rows.length === 0
+      ? []
+      : table(['RUN', 'TYPE', 'PHASE', 'PLAN', 'AGE'], rows).map((line) => `  ${line}`)),
+    ...(next.length === 0 ? [] : title('Next')),
+    ...next.map((line) => `  ${line}`),
+  ];
+}
+
+function headLines(
+  workspace: Workspace,
+  runs: readonly TerraformRun[],
+  { style, now }: DescribeHow,
+): string[] {
+  const { metadata, spec, status } = workspace;
+  const ready = conditionOf(workspace, 'Ready');
+  const state = status?.stateVersion;
+  return fieldLines(
+    [
+      ['Workspace', style.bold(oneLine(metadata.name))],
+      ['Namespace', oneLine(metadata.namespace ?? '')],
+      [
+        'Engine',
+        `${spec.engine ?? 'terraform'} ${spec.terraformVersion ?? 'latest'}, ${spec.executionMode ?? 'local'}`,
+      ],
+      [
+        'Ready',
+        ready === undefined
+          ? 'not looked at yet'
+          : oneLine(`${ready.status} ${ready.reason}: ${ready.message}`),
+      ],
+      ['State', status?.state],
+      ['Held by', heldBy(workspace, runs, now)],
+      ['Locked', spec.locked === true ? oneLine(spec.lockReason ?? 'no reason was given') : undefined],
+      [
+        'Version',
+        state === undefined
+          ? undefined
+          : `serial ${state.serial}, ${state.resourceCount ?? 0} resources, lineage ${oneLine(state.lineage)}`,
+      ],
+      [
+        'Applies',
+        spec.planOnly === true ? 'never' : spec.autoApply === true ? 'by itself' : 'after an approval',
+      ],
+      ['Waiting', status?.waitingRuns === undefined ? undefined : `${status.waitingRuns} runs`],
+      ['Drift', driftOf(workspace, now)],
+      ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
+    ],
+    style,
+  );
+}
+
+/** Runs hold it by their uid, which says nothing to a person. */
+function heldBy({ status }: Workspace, runs: readonly TerraformRun[], now: number): string | undefined {
+  const { lock } = status ?? {};
+  if (lock === undefined) return undefined;
+  const holder = runs.find(({ metadata }) => metadata.uid === lock.holder)?.metadata.name ?? lock.holder;
+  const since = lock.since === undefined ? '' : ` since ${lock.since} (${age(lock.since, now)})`;
+  return oneLine(`${lock.kind} ${holder}${since}${lock.reason === undefined ? '' : `: ${lock.reason}`}`);
+}
+
+function driftOf({ status }: Workspace, now: number): string | undefined {
+  const { drift } = status ?? {};
+  if (drift === undefined) return undefined;
+  const found = drift.hasDrift
+    ? `${drift.driftCount ?? 0} of ${drift.totalResources ?? '?'} resources differ: ${(drift.resources ?? []).join(', ')}`
+    : 'none';
+  const error = drift.errorMessage === undefined ? '' : `, ${drift.errorMessage}`;
+  return oneLine(`${found} (check ${drift.checkStatus}${error}, ${age(drift.lastCheckAt, now)} ago)`);
+}
+
+function nextLines(workspace: Workspace, runs: readonly TerraformRun[], { say }: DescribeHow): string[] {
+  const { metadata, spec, status } = workspace;
+  if (spec.locked === true) return [say(`tf unlock ${metadata.name}`)];
+  if (status?.state === 'needs_reconcile') {
+    const live = runs.find((run) => run.spec.reconcile === true && !hasEnded(run));
+    const wait = live === undefined ? undefined : personWaitOf(live);
+    return [
+      ...(wait?.next ?? []).map(say),
+      ...(live === undefined ? [say(`tf run ${metadata.name} --reconcile`)] : []),
+      say(`tf resolve ${metadata.name} --reason "what was found"`),
+    ];
+  }
+  const waiting = runs.map(personWaitOf).find((wait) => wait !== undefined);
+  if (waiting !== undefined) return waiting.next.map(say);
+  if (status?.lock?.kind === 'user') return [say(`tf state unlock ${metadata.name}`)];
+  return runs.some((run) => !hasEnded(run)) ? [] : [say(`tf run ${metadata.name}`)];
+}

@@ -1,0 +1,155 @@
+import { describe, expect, it } from 'vitest';
+import { createStyle } from '../../core/render/style.js';
+import { conditionIs, DIGEST, runOf, workspaceOf } from '../testing/objects.js';
+import { describeRun } from './describe-run.js';
+import { describeWorkspace } from './describe-workspace.js';
+
+const how = {
+  style: createStyle({ color: false, unicode: true }),
+  now: Date.parse('2026-11-30T11:00:00Z'),
+  say: (command: string) => `drover ${command} -n shop`,
+};
+
+const planned = {
+  phase: 'apply_pending',
+  stage: 'apply_pending',
+  planDigest: DIGEST,
+  changesAdd: 2,
+  changesChange: 0,
+  changesDestroy: 1,
+  requester: 'alice',
+  conditions: [conditionIs('Progressing', 'False', 'ApprovalRequired', 'waits for an approval')],
+  approveBy: '2026-12-01T10:00:00Z',
+  resources: [
+    { resourceAddress: 'terraform_data.a["x\u001b[31m y"]', action: 'replace', applyStatus: 'pending' },
+  ],
+  resourcesLeftOut: 3,
+  taskResults: [
+    {
+      name: 'cost-check',
+      stage: 'post_plan',
+      enforcementLevel: 'mandatory',
+      status: 'overridden',
+      message: 'too dear',
+      overrideBy: 'bob',
+    },
+  ],
+} as const;
+
+describe('a run that waits for an approval', () => {
+  const approval = { approvers: { users: ['carol'], groups: ['leads'] }, quorum: 2, excludeRequester: true };
+  const lines = describeRun(
+    runOf({
+      ...planned,
+      conditions: [...planned.conditions],
+      resources: [...planned.resources],
+      taskResults: [...planned.taskResults],
+      answers: [{ user: 'carol', at: '2026-11-30T10:30:00Z', answer: 'approve', comment: 'fine' }],
+    }),
+    workspaceOf({}, { approval }),
+    how,
+  ).join('\n');
+
+  it('says counts and digest, who has to approve until when, and who has', () => {
+    expect(lines).toMatch(/Plan: +2 to create, 0 to change, 1 to destroy/);
+    expect(lines).toMatch(/Digest: +0123456789ab \(0123456789abcdef/);
+    expect(lines).toContain('needs 2 of: carol, group leads; not who asked for the run');
+    expect(lines).toContain('until 2026-12-01T10:00:00Z, else it is cancelled');
+    expect(lines).toContain('approve by carol at 2026-11-30T10:30:00Z: fine');
+  });
+
+  it('says the verdict of each gate, and what changes', () => {
+    expect(lines).toMatch(/cost-check +post_plan +mandatory +overridden +let through by bob; too dear/);
+    expect(lines).toMatch(/replace +terraform_data\.a\["x/);
+    expect(lines).toContain('and 3 more');
+  });
+
+  it('says what to type next, and lets no text of others write to the terminal', () => {
+    expect(lines).toContain('drover tf approve network-1 --digest 0123456789ab -n shop');
+    expect(lines).toContain('drover tf reject network-1');
+    expect(lines).not.toContain('\u001b');
+  });
+});
+
+describe('a run', () => {
+  it('that ended apply_unknown says what is in doubt, and where to look', () => {
+    const lines = describeRun(
+      runOf({
+        phase: 'apply_unknown',
+        stage: 'applying',
+        reason: 'EngineKilled',
+        inDoubt: [{ address: 'net_vpc.a', action: 'create', id: 'vpc-1' }],
+      }),
+      undefined,
+      how,
+    ).join('\n');
+    expect(lines).toMatch(/Phase: +apply_unknown, applying, EngineKilled/);
+    expect(lines).toContain('create net_vpc.a, id vpc-1: may or may not have happened');
+    expect(lines).toContain('drover tf get runs -w network');
+  });
+
+  it('whose host is silent says since when, and how to get out', () => {
+    const silent = conditionIs('Progressing', 'False', 'HostSilent', 'host h7 says nothing since 10:05');
+    const lines = describeRun(
+      runOf({ phase: 'running', stage: 'applying', conditions: [silent] }),
+      undefined,
+      how,
+    ).join('\n');
+    expect(lines).toMatch(/Waits: +HostSilent: host h7 says nothing since 10:05/);
+    expect(lines).toContain('drover tf release network-1');
+  });
+});
+
+describe('a workspace', () => {
+  it('says who holds the state since when, and how it stands', () => {
+    const lines = describeWorkspace(
+      workspaceOf(
+        {
+          state: 'waiting_apply',
+          lock: { kind: 'run', holder: 'uid-1', since: '2026-11-30T10:00:00Z', reason: 'apply' },
+          stateVersion: { serial: 7, lineage: 'l', turn: 3, resourceCount: 12 },
+          drift: {
+            hasDrift: true,
+            driftCount: 1,
+            totalResources: 12,
+            checkStatus: 'success',
+            lastCheckAt: '2026-11-30T10:30:00Z',
+            resources: ['net_vpc.a'],
+          },
+        },
+        { autoApply: true },
+      ),
+      [runOf({ ...planned, conditions: [...planned.conditions], resources: [], taskResults: [] })],
+      how,
+    ).join('\n');
+    expect(lines).toMatch(/Held by: +run network-1 since 2026-11-30T10:00:00Z \(60m\): apply/);
+    expect(lines).toMatch(/Version: +serial 7, 12 resources/);
+    expect(lines).toMatch(/Drift: +1 of 12 resources differ: net_vpc\.a \(check success, 30m ago\)/);
+    expect(lines).toMatch(/network-1 +plan_and_apply +apply_pending/);
+    expect(lines).toContain('drover tf approve network-1');
+  });
+
+  it('that has to be reconciled says so, with what is in doubt', () => {
+    const lines = describeWorkspace(
+      workspaceOf({ state: 'needs_reconcile', inDoubt: [{ address: 'net_vpc.a', action: 'delete' }] }),
+      [],
+      how,
+    ).join('\n');
+    expect(lines).toContain('delete net_vpc.a');
+    expect(lines).toContain('drover tf run network --reconcile');
+    expect(lines).toContain('drover tf resolve network');
+  });
+
+  it.each([
+    ['locked by a person', {}, { locked: true, lockReason: 'freeze' }, 'drover tf unlock network'],
+    [
+      'locked by an engine',
+      { lock: { kind: 'user', holder: 'me', since: '2026-11-30T10:00:00Z' } },
+      {},
+      'drover tf state unlock network',
+    ],
+    ['at rest', { state: 'completed' }, {}, 'drover tf run network'],
+  ] as const)('%s says what to type next', (_, status, spec, next) => {
+    expect(describeWorkspace(workspaceOf(status, spec), [], how).join('\n')).toContain(next);
+  });
+});

@@ -1,0 +1,86 @@
+/** States of one workspace, as the server keeps them, for a person. */
+import { randomUUID } from 'node:crypto';
+import { hostname, userInfo } from 'node:os';
+import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
+import { CliError } from '../../core/cli-error.js';
+import { good, messageOf, type ServerDesk } from '../server/ask.js';
+
+/** A version as the server lists it. */
+export interface StateVersion {
+  version: number;
+  kind: string;
+  digest: string;
+  sizeBytes: number;
+  serial: number;
+  lineage: string;
+  resourceCount: number;
+  at: string;
+  turn: number;
+  by: unknown;
+  rollbackOf?: number;
+}
+
+/** What is done with the states of a workspace. */
+export interface StateDesk {
+  /** The newest first. */
+  versions(): Promise<StateVersion[]>;
+  /** Bytes of the newest state, or of a version; none where there is no state. */
+  read(version?: number): Promise<Buffer>;
+  /** Does something under the lock of the workspace, and gives it back whatever comes. */
+  locked<T>(operation: string, work: (lock: string) => Promise<T>): Promise<T>;
+  store(lock: string, bytes: Buffer): Promise<void>;
+  rollBack(lock: string, version: number): Promise<StateVersion>;
+  /** @param id absent: whatever lock is there, unless it is a run's */
+  unlock(id: string | undefined): Promise<void>;
+}
+
+/** @param uid of the workspace */
+export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): StateDesk {
+  const path = `${STATES_PATH}/${uid}`;
+  const unlock = async (id: string | undefined): Promise<void> => {
+    good(await desk.ask('UNLOCK', path, id === undefined ? undefined : { json: { ID: id } }));
+  };
+  return {
+    async versions() {
+      const { body } = good(await desk.ask('GET', `${path}/versions`));
+      const { versions } = body as { versions?: StateVersion[] };
+      return (versions ?? []).toSorted((a, b) => b.version - a.version);
+    },
+    async read(version) {
+      const answer = good(
+        await desk.ask('GET', version === undefined ? path : `${path}/versions/${version}`),
+      );
+      return answer.status === 204 ? Buffer.alloc(0) : answer.bytes;
+    },
+    async locked(operation, work) {
+      const id = randomUUID();
+      const info = {
+        ...{ ID: id, Operation: operation, Info: 'drover tf state', Version: '', Path: '' },
+        ...{ Who: `${userInfo().username}@${hostname()}`, Created: new Date().toISOString() },
+      };
+      const taken = await desk.ask('LOCK', path, { json: info });
+      if (taken.status === 423) {
+        const { Who, Created, Operation, Info } = taken.body;
+        throw new CliError(
+          `the state is held by ${[Who, Operation, Info].filter((word) => word !== '' && word !== undefined).join(', ')} since ${String(Created)}`,
+          { hints: ['wait for it, or take off the lock of an engine that died: tf state unlock'] },
+        );
+      }
+      good(taken);
+      try {
+        return await work(id);
+      } finally {
+        await unlock(id);
+      }
+    },
+    async store(lock, bytes) {
+      const answer = await desk.ask('POST', `${path}?ID=${lock}`, { bytes });
+      if (answer.status >= 300) throw new CliError(`the state was not stored: ${messageOf(answer)}`);
+    },
+    async rollBack(lock, version) {
+      const answer = await desk.ask('POST', `${path}/rollback?version=${version}&ID=${lock}`);
+      return good(answer).body as unknown as StateVersion;
+    },
+    unlock,
+  };
+}

@@ -1,0 +1,65 @@
+/** What differs between two states, without the values: they may be secrets. */
+import { isObject, parseJson } from '../../../../api/core/json.js';
+
+/** What happened to one resource or output. */
+export interface StateChange {
+  kind: 'added' | 'removed' | 'changed';
+  /** Address of a resource, or `output.NAME`. */
+  address: string;
+  /** Attributes that differ. */
+  attributes?: string[];
+}
+
+/** @returns undefined where one of them is no state */
+export function diffStates(before: string, after: string): StateChange[] | undefined {
+  const [old, young] = [partsOf(before), partsOf(after)];
+  if (old === undefined || young === undefined) return undefined;
+  const addresses = [...new Set([...old.keys(), ...young.keys()])].sort();
+  return addresses.flatMap((address): StateChange[] => {
+    const [was, is] = [old.get(address), young.get(address)];
+    if (was === undefined) return [{ kind: 'added', address }];
+    if (is === undefined) return [{ kind: 'removed', address }];
+    const attributes = [...new Set([...Object.keys(was), ...Object.keys(is)])]
+      .filter((name) => JSON.stringify(was[name]) !== JSON.stringify(is[name]))
+      .sort();
+    return attributes.length === 0 ? [] : [{ kind: 'changed', address, attributes }];
+  });
+}
+
+/** Attributes of each instance and output, by address. An empty text is a state of nothing. */
+function partsOf(text: string): Map<string, Record<string, unknown>> | undefined {
+  const parts = new Map<string, Record<string, unknown>>();
+  if (text.trim() === '') return parts;
+  const state = parseJson(text);
+  if (!isObject(state) || state.version !== 4) return undefined;
+  for (const resource of listOf(state.resources)) {
+    for (const instance of listOf(resource.instances)) {
+      const { attributes, status, deposed } = instance;
+      parts.set(addressOf(resource, instance), {
+        ...(isObject(attributes) ? attributes : {}),
+        ...(status !== undefined && { '(status)': status }),
+        ...(deposed !== undefined && { '(deposed)': deposed }),
+      });
+    }
+  }
+  for (const [name, output] of Object.entries(isObject(state.outputs) ? state.outputs : {}))
+    parts.set(`output.${name}`, isObject(output) ? { value: output.value } : {});
+  return parts;
+}
+
+function addressOf(resource: Record<string, unknown>, instance: Record<string, unknown>): string {
+  const { module, mode, type, name } = resource;
+  const { index_key: index, deposed } = instance;
+  const key = index === undefined ? '' : `[${JSON.stringify(index)}]`;
+  return [
+    ...(typeof module === 'string' ? [module] : []),
+    ...(mode === 'data' ? ['data'] : []),
+    textOf(type),
+    `${textOf(name)}${key}${deposed === undefined ? '' : ` (deposed ${textOf(deposed)})`}`,
+  ].join('.');
+}
+
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+
+const listOf = (value: unknown): Record<string, unknown>[] =>
+  (Array.isArray(value) ? (value as unknown[]) : []).filter(isObject);

@@ -1,0 +1,97 @@
+/** What changed between two states of a run, a line each. */
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
+import type { Style } from '../../core/render/style.js';
+import { oneLine } from '../../core/render/text.js';
+import { conditionOf, phaseOf, planSummaryOf } from '../plan-summary.js';
+
+/** Lines of what is new; all of it where there was nothing before. */
+export function transitionLines(
+  before: TerraformRun | undefined,
+  after: TerraformRun,
+  style: Style,
+): string[] {
+  const lines: string[] = [];
+  if (before === undefined || phaseOf(before) !== phaseOf(after)) lines.push(phaseLine(after, style));
+  const plan = planSummaryOf(after.status);
+  if (plan !== undefined && plan !== planSummaryOf(before?.status)) lines.push(`  plan: ${plan}`);
+  lines.push(...taskLines(before, after, style), ...resourceLines(before, after, style));
+  for (const answer of (after.status?.answers ?? []).slice(before?.status?.answers?.length ?? 0)) {
+    const comment = answer.comment === undefined ? '' : `: ${oneLine(answer.comment)}`;
+    lines.push(
+      `  ${answer.answer === 'approve' ? 'approved' : 'rejected'} by ${oneLine(answer.user)}${comment}`,
+    );
+  }
+  lines.push(...triggerLines(before, after));
+  const waiting = waitingOf(after);
+  if (waiting !== undefined && waiting !== (before === undefined ? undefined : waitingOf(before)))
+    lines.push(`  ${style.warn(`waits: ${waiting}`)}`);
+  return lines;
+}
+
+function phaseLine(run: TerraformRun, style: Style): string {
+  const { phase = 'pending', message } = run.status ?? {};
+  const words = phaseOf(run);
+  const told = message === undefined ? '' : `: ${oneLine(message)}`;
+  switch (phase) {
+    case 'success':
+    case 'planned_and_finished':
+    case 'applied':
+      return `${style.sign('Succeeded')} ${style.good(words)}${told}`;
+    case 'failed':
+    case 'apply_unknown':
+      return `${style.sign('Failed')} ${style.bad(words)}${told}`;
+    case 'cancelled':
+      return `${style.sign('Cancelled')} ${style.dim(words)}${told}`;
+    default:
+      return `${style.sign('Running')} ${words}${told}`;
+  }
+}
+
+function taskLines(before: TerraformRun | undefined, after: TerraformRun, style: Style): string[] {
+  const keyOf = ({ stage, name, status }: { stage: string; name: string; status: string }): string =>
+    `${stage}/${name}/${status}`;
+  const known = new Set((before?.status?.taskResults ?? []).map(keyOf));
+  return (after.status?.taskResults ?? [])
+    .filter((result) => !known.has(keyOf(result)))
+    .map(({ stage, name, enforcementLevel, status, message }) => {
+      const isBad = ['failed', 'error', 'timeout', 'unreachable'].includes(status);
+      const words = `${status}${message === undefined ? '' : `: ${oneLine(message)}`}`;
+      return `  task ${name} (${enforcementLevel}, ${stage}) ${isBad ? style.bad(words) : words}`;
+    });
+}
+
+function resourceLines(before: TerraformRun | undefined, after: TerraformRun, style: Style): string[] {
+  const known = new Map(
+    (before?.status?.resources ?? []).map(({ resourceAddress, applyStatus }) => [
+      resourceAddress,
+      applyStatus,
+    ]),
+  );
+  return (after.status?.resources ?? [])
+    .filter(
+      ({ resourceAddress, applyStatus }) =>
+        applyStatus !== 'pending' && known.get(resourceAddress) !== applyStatus,
+    )
+    .map(({ resourceAddress, action, applyStatus }) => {
+      const words = `${action} ${applyStatus}`;
+      const isBad = applyStatus === 'failed' || applyStatus === 'unknown';
+      return `  ${oneLine(resourceAddress)} ${isBad ? style.bad(words) : words}`;
+    });
+}
+
+function triggerLines(before: TerraformRun | undefined, after: TerraformRun): string[] {
+  const known = new Set((before?.status?.triggers ?? []).map(({ name, status }) => `${name}/${status}`));
+  return (after.status?.triggers ?? [])
+    .filter(({ name, status }) => status !== 'pending' && !known.has(`${name}/${status}`))
+    .map(({ name, target, status, targetRun, errorMessage }) => {
+      const why = errorMessage === undefined ? '' : `: ${oneLine(errorMessage)}`;
+      return `  trigger ${name} for ${target} ${status}${targetRun === undefined ? '' : `, run ${targetRun}`}${why}`;
+    });
+}
+
+/** What a run waits for, where it goes on only when somebody or something else acts. */
+export function waitingOf(run: TerraformRun): string | undefined {
+  const progressing = conditionOf(run, 'Progressing');
+  if (progressing?.status !== 'False' || run.status?.completionTime !== undefined) return undefined;
+  return `${progressing.reason}: ${oneLine(progressing.message)}`;
+}

@@ -1,0 +1,97 @@
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
+import type { KubeClient } from '../../../../kube/client.js';
+import { CliError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { followObject } from '../../core/follow.js';
+import { onInterrupt } from '../../core/interrupt.js';
+import { printValue, withoutManagedFields } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { RUN_TYPE } from '../objects.js';
+import { hasEnded } from '../plan-summary.js';
+import { transitionLines } from './transitions.js';
+import { personWaitOf } from './waits.js';
+
+/** How a run is watched. */
+export interface WatchOptions {
+  output?: OutputFormat;
+  /** Whether it is watched on while it waits for a person. */
+  throughWaits?: boolean;
+}
+
+/** A run that waits for a person is looked at once more: it may be about to go on by itself. */
+const SETTLE_MS = 1500;
+
+/**
+ * Tells what a run does, a line for every change, until it ends or waits for a person. Ctrl-C leaves the run alone.
+ *
+ * @returns 0, 1, 2 for a run that ended well, failed, was cancelled; 5: it waits for a person; 130 after Ctrl-C
+ */
+export async function watchRun(
+  context: CommandContext,
+  kube: KubeClient,
+  key: { namespace: string; name: string; uid?: string },
+  { output, throughWaits = false }: WatchOptions,
+): Promise<number> {
+  const { terminal } = context;
+  const interrupt = onInterrupt();
+  const stop = new AbortController();
+  const onCtrlC = (): void => stop.abort();
+  interrupt.signal.addEventListener('abort', onCtrlC, { once: true });
+  let timer: NodeJS.Timeout | undefined;
+  let last: TerraformRun | undefined;
+  try {
+    for await (const event of followObject<TerraformRun>(kube, { ...key, type: RUN_TYPE }, stop.signal)) {
+      if (event.kind === 'deleted')
+        throw new CliError(`run ${key.namespace}/${key.name} was deleted while it was being watched`);
+      if (event.kind === 'unreachable') {
+        terminal.note(`${event.message}; trying again`);
+        continue;
+      }
+      for (const line of transitionLines(last, event.object, terminal.outStyle)) {
+        if (output === undefined) terminal.out(line);
+        else terminal.note(line);
+      }
+      last = event.object;
+      if (hasEnded(last)) break;
+      clearTimeout(timer);
+      if (!throughWaits && personWaitOf(last) !== undefined)
+        timer = setTimeout(() => stop.abort(), SETTLE_MS);
+    }
+  } finally {
+    clearTimeout(timer);
+    interrupt.dispose();
+  }
+  if (interrupt.interrupted() || last === undefined) {
+    terminal.note(`detached; the run goes on. To look again: ${context.say(`tf watch ${key.name}`)}`);
+    return EXIT.interrupted;
+  }
+  if (output !== undefined) await printValue(terminal, withoutManagedFields(last), output);
+  return tellEnd(context, last);
+}
+
+function tellEnd(context: CommandContext, run: TerraformRun): number {
+  const wait = personWaitOf(run);
+  if (wait !== undefined) {
+    context.terminal.note(`the run waits for a person: ${wait.what}`);
+    for (const next of wait.next) context.terminal.note(`next: ${context.say(next)}`);
+    return EXIT.waits;
+  }
+  const { phase } = run.status ?? {};
+  if (phase === 'apply_unknown')
+    context.terminal.note(`what may or may not exist: ${context.say(`tf describe ${run.metadata.name}`)}`);
+  return exitCodeOf(phase);
+}
+
+function exitCodeOf(phase: string | undefined): number {
+  switch (phase) {
+    case 'success':
+    case 'planned_and_finished':
+    case 'applied':
+      return EXIT.ok;
+    case 'cancelled':
+      return EXIT.runCancelled;
+    default:
+      return EXIT.runFailed;
+  }
+}

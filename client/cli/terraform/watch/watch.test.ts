@@ -1,0 +1,109 @@
+import { describe, expect, it } from 'vitest';
+import { createStyle } from '../../core/render/style.js';
+import { conditionIs, DIGEST, runOf } from '../testing/objects.js';
+import { transitionLines } from './transitions.js';
+import { personWaitOf } from './waits.js';
+
+const style = createStyle({ color: false, unicode: true });
+const task = (status: 'running' | 'failed') =>
+  ({ name: 'cost', stage: 'post_plan', enforcementLevel: 'mandatory', status, message: 'too dear' }) as const;
+
+describe('what changed in a run', () => {
+  it('is a line for each change, and nothing where nothing did', () => {
+    const before = runOf({ phase: 'running', stage: 'planning' });
+    const after = runOf({
+      phase: 'running',
+      stage: 'applying',
+      planDigest: DIGEST,
+      changesAdd: 1,
+      answers: [{ user: 'carol', at: '2026-11-30T10:30:00Z', answer: 'approve' }],
+      taskResults: [task('failed')],
+      resources: [{ resourceAddress: 'net_vpc.a', action: 'create', applyStatus: 'applying' }],
+      triggers: [{ name: 't', target: 'app', status: 'triggered', targetRun: 'app-trg-1' }],
+    });
+    expect(transitionLines(before, after, style)).toEqual([
+      '● running, applying',
+      '  plan: 1 to create, 0 to change, 0 to destroy; digest 0123456789ab',
+      '  task cost (mandatory, post_plan) failed: too dear',
+      '  net_vpc.a create applying',
+      '  approved by carol',
+      '  trigger t for app triggered, run app-trg-1',
+    ]);
+    expect(transitionLines(after, after, style)).toEqual([]);
+  });
+
+  it('is what it waits for, and how it ended', () => {
+    const waiting = conditionIs('Progressing', 'False', 'HostSilent', 'since 10:05');
+    const silent = runOf({ phase: 'running', stage: 'applying', conditions: [waiting] });
+    expect(transitionLines(undefined, silent, style)).toContain('  waits: HostSilent: since 10:05');
+    const ended = runOf({ phase: 'failed', stage: 'applying', reason: 'ApplyFailed', message: 'no\nquota' });
+    expect(transitionLines(silent, ended, style)[0]).toMatch(
+      /^✖ failed, applying, ApplyFailed: no\S?\s?quota$/,
+    );
+  });
+});
+
+describe('a run waits for a person', () => {
+  it.each([
+    [
+      'with a plan',
+      runOf({
+        phase: 'apply_pending',
+        planDigest: DIGEST,
+        conditions: [conditionIs('Progressing', 'False', 'ApprovalRequired', '')],
+      }),
+      'tf approve network-1 --digest',
+    ],
+    [
+      'whose engine hangs',
+      runOf({
+        phase: 'running',
+        stage: 'applying',
+        conditions: [conditionIs('Progressing', 'False', 'Stuck', '')],
+      }),
+      'tf kill network-1',
+    ],
+    [
+      'whose workspace is locked',
+      runOf({ phase: 'pending', conditions: [conditionIs('Progressing', 'False', 'Locked', 'freeze')] }),
+      'tf unlock network',
+    ],
+    [
+      'whose task did not pass',
+      runOf({
+        phase: 'running',
+        stage: 'post_plan_run_tasks',
+        taskResults: [task('failed')],
+        conditions: [conditionIs('Progressing', 'False', 'RunTaskFailed', 'may be overridden')],
+      }),
+      'tf override network-1 cost',
+    ],
+  ])('%s', (_, run, next) => {
+    expect(personWaitOf(run)?.next[0]).toContain(next);
+  });
+
+  it.each([
+    ['that is about to be permitted', runOf({ phase: 'apply_pending', planDigest: DIGEST })],
+    ['that works', runOf({ phase: 'running', stage: 'planning' })],
+    [
+      'whose plan is approved',
+      runOf({
+        phase: 'apply_pending',
+        conditions: [
+          conditionIs('Approved', 'True', 'Approved', ''),
+          conditionIs('Progressing', 'True', 'Running', ''),
+        ],
+      }),
+    ],
+    ['that has ended', runOf({ phase: 'applied', stage: 'completed' })],
+    [
+      'that waits for another run',
+      runOf({
+        phase: 'pending',
+        conditions: [conditionIs('Progressing', 'False', 'Queued', 'behind network-0')],
+      }),
+    ],
+  ])('but not one %s', (_, run) => {
+    expect(personWaitOf(run)).toBeUndefined();
+  });
+});

@@ -1,0 +1,59 @@
+import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { getTf, tfNameOf } from '../objects.js';
+import { openServer, type ServerAccess, type ServerOptions } from '../server/access.js';
+
+/** Options of `drover tf env`. */
+export interface EnvOptions extends ServerOptions {
+  block?: boolean;
+  output?: OutputFormat;
+}
+
+/** Nothing of it is secret: engines keep in their plans what the block says. */
+const BLOCK = ['terraform {', '  backend "http" {}', '}'];
+
+/** Prints what an engine of somebody's own needs. */
+export async function env(context: CommandContext, text: string, options: EnvOptions): Promise<number> {
+  const { terminal } = context;
+  if (options.block === true) {
+    for (const line of BLOCK) terminal.out(line);
+    return EXIT.ok;
+  }
+  const { name } = tfNameOf(text, ['Workspace']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
+  const access = await openServer(context, cluster, options);
+  const variables = variablesOf(access, workspace.metadata.uid ?? '');
+  if (options.output !== undefined) {
+    await printValue(terminal, variables, options.output);
+    return EXIT.ok;
+  }
+  terminal.out(`# Workspace ${namespace}/${name}, as ${access.whose}${untilOf(access)}.`);
+  terminal.out('# Beside the configuration, in a file such as backend_override.tf:');
+  for (const line of BLOCK) terminal.out(`#   ${line}`);
+  for (const [key, value] of Object.entries(variables)) terminal.out(`export ${key}=${inQuotes(value)}`);
+  terminal.note(`to set them in a shell: eval "$(${context.say(`tf env ${name}`)})"`);
+  return EXIT.ok;
+}
+
+function variablesOf({ url, ca, token }: ServerAccess, uid: string): Record<string, string> {
+  const address = new URL(`${STATES_PATH}/${uid}`, url).href;
+  return {
+    TF_HTTP_ADDRESS: address,
+    TF_HTTP_LOCK_ADDRESS: address,
+    TF_HTTP_UNLOCK_ADDRESS: address,
+    TF_HTTP_USERNAME: 'drover',
+    TF_HTTP_PASSWORD: token,
+    ...(ca !== undefined && { TF_HTTP_CLIENT_CA_CERTIFICATE_PEM: ca }),
+  };
+}
+
+const untilOf = ({ expiresAt }: ServerAccess): string =>
+  expiresAt === undefined ? '' : `, until ${expiresAt}`;
+
+/** As a shell reads it back, whatever is in it. */
+const inQuotes = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

@@ -1,0 +1,90 @@
+import { TERRAFORM_KINDS } from '../../../../api/terraform/kinds.js';
+import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import { rowsOfAny } from '../../core/any-kind.js';
+import { usageError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { asList, printValue, withoutManagedFields } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { table } from '../../core/render/table.js';
+import { listTf, tfKindOf, type TfKind } from '../objects.js';
+
+/** Options of `drover tf get`. */
+export interface GetOptions {
+  workspace?: string;
+  allNamespaces?: boolean;
+  output?: OutputFormat;
+}
+
+/** Words that are shorter than those of the kinds. */
+const SHORT: Readonly<Record<string, TfKind>> = {
+  task: 'RunTask',
+  tasks: 'RunTask',
+  trigger: 'RunTrigger',
+  triggers: 'RunTrigger',
+  target: 'NotificationTarget',
+  targets: 'NotificationTarget',
+};
+
+/** Lists objects of one kind, or workspaces and runs. */
+export async function get(
+  context: CommandContext,
+  word: string | undefined,
+  options: GetOptions,
+): Promise<number> {
+  const kinds = kindsOf(word, options);
+  const cluster = await context.openCluster();
+  const namespace = options.allNamespaces === true ? undefined : cluster.namespace;
+  const groups = await Promise.all(
+    kinds.map(async (kind) => ({
+      kind,
+      objects: ((await listTf(cluster.kube, kind, namespace)) as unknown as KubeObject[]).filter((object) =>
+        isOf(object, options.workspace),
+      ),
+    })),
+  );
+  const { terminal } = context;
+  if (options.output !== undefined) {
+    const objects = groups.flatMap((group) => group.objects.map(withoutManagedFields));
+    await printValue(terminal, asList(objects), options.output);
+    return EXIT.ok;
+  }
+  const shown = groups.filter(({ objects }) => objects.length > 0);
+  if (shown.length === 0) {
+    const words = kinds.map((kind) => descriptorOf(kind).words).join(', ');
+    terminal.note(`no ${words} in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}`);
+  }
+  shown.forEach(({ kind, objects }, index) => {
+    if (index > 0) terminal.out('');
+    const { header, rows } = rowsOfAny(descriptorOf(kind), objects, {
+      now: context.now(),
+      withNamespace: namespace === undefined,
+    });
+    for (const line of table(header, rows)) terminal.out(line);
+  });
+  return EXIT.ok;
+}
+
+function kindsOf(word: string | undefined, { workspace }: GetOptions): TfKind[] {
+  if (word === undefined) return workspace === undefined ? ['Workspace', 'TerraformRun'] : ['TerraformRun'];
+  const kind = SHORT[word] ?? tfKindOf(word);
+  if (kind === undefined)
+    throw usageError(
+      `"${word}" is none of workspaces, runs, tasks, triggers, targets`,
+      'to look at one object: tf describe NAME',
+    );
+  if (workspace !== undefined && kind !== 'TerraformRun')
+    throw usageError('--workspace goes with runs only', 'drop it, or say "tf get runs"');
+  return [kind];
+}
+
+const isOf = ({ spec }: KubeObject, workspace: string | undefined): boolean =>
+  workspace === undefined ||
+  (spec as { workspaceRef?: { name?: string } } | undefined)?.workspaceRef?.name === workspace;
+
+function descriptorOf(kind: TfKind): KindDescriptor {
+  const found = TERRAFORM_KINDS.find((each) => each.kind === kind);
+  if (found === undefined) throw new Error(`there is no kind ${kind}`);
+  return found;
+}

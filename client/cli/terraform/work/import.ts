@@ -1,0 +1,137 @@
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { stringify } from 'yaml';
+import { CliError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { oneLine } from '../../core/render/text.js';
+import { readFolder } from '../config-folder.js';
+import { readAnswers, type Answer } from '../import/answers.js';
+import type { ImportFinding } from '../import/conversion.js';
+import { convertAnswers, type Converted } from '../import/convert.js';
+
+/** Options of `drover tf import`. */
+export interface ImportOptions {
+  to?: string;
+  configurations?: string;
+  serviceAccount?: string;
+  jobImage?: string;
+  output?: OutputFormat;
+}
+
+/** Converts saved answers; ends with 1 where something is missing. */
+export async function importAnswers(
+  context: CommandContext,
+  paths: readonly string[],
+  options: ImportOptions,
+): Promise<number> {
+  const { answers, unreadable } = await readAll(paths);
+  const converted = convertAnswers(answers, {
+    namespace: context.options.namespace ?? 'default',
+    configurations: await readConfigurations(options.configurations),
+    ...(options.serviceAccount !== undefined && { serviceAccount: options.serviceAccount }),
+    ...(options.jobImage !== undefined && { jobImage: options.jobImage }),
+  });
+  const written = options.to === undefined ? [] : await write(options.to, converted);
+  const findings = [...unreadable, ...converted.findings];
+  if (options.output === undefined) tell(context, { ...converted, findings }, written);
+  else {
+    const { objects, states } = converted;
+    const states_ = states.map(({ workspace, version, bytes }) => ({
+      workspace,
+      version,
+      bytes: bytes.length,
+    }));
+    await printValue(context.terminal, { objects, states: states_, findings, written }, options.output);
+  }
+  return findings.some(({ effect }) => effect === 'missing') ? EXIT.invalid : EXIT.ok;
+}
+
+async function readAll(
+  paths: readonly string[],
+): Promise<{ answers: Answer[]; unreadable: ImportFinding[] }> {
+  const answers: Answer[] = [];
+  const unreadable: ImportFinding[] = [];
+  for (const file of (await Promise.all(paths.map(filesOf))).flat()) {
+    const found = readAnswers({ file, bytes: await readFile(file) });
+    if (found === undefined) unreadable.push({ effect: 'missing', about: file, message: 'it is no JSON' });
+    else answers.push(...found);
+  }
+  return { answers, unreadable };
+}
+
+async function filesOf(path: string): Promise<string[]> {
+  try {
+    if (!(await stat(path)).isDirectory()) return [path];
+    const entries = await readdir(path, { recursive: true, withFileTypes: true });
+    return entries
+      .filter((entry) => entry.isFile() && /\.(json|tfstate)$/.test(entry.name))
+      .map((entry) => join(entry.parentPath, entry.name))
+      .sort();
+  } catch (error) {
+    throw new CliError(`${path} cannot be read: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+async function readConfigurations(folder: string | undefined): Promise<Map<string, Record<string, string>>> {
+  if (folder === undefined) return new Map();
+  const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
+    throw new CliError(`--configurations ${folder} cannot be read: ${(error as Error).message}`, {
+      cause: error,
+    });
+  });
+  const folders = entries.filter((entry) => entry.isDirectory());
+  return new Map(
+    await Promise.all(folders.map(async ({ name }) => [name, await readFolder(join(folder, name))] as const)),
+  );
+}
+
+/** One file for each object, and for each version of a state. @returns the files */
+async function write(folder: string, { objects, states }: Converted): Promise<string[]> {
+  const written: string[] = [];
+  const put = async (file: string, content: string | Buffer): Promise<void> => {
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, content, { flag: 'wx', mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EEXIST') throw error;
+      throw new CliError(`${file} is there already; nothing is overwritten`, {
+        hints: ['choose another folder with --to DIR, or remove the file'],
+      });
+    });
+    written.push(file);
+  };
+  for (const object of objects) {
+    const { kind, metadata } = object;
+    await put(
+      join(folder, `${kind.toLowerCase()}-${metadata.name}.yaml`),
+      stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }),
+    );
+  }
+  for (const { workspace, version, bytes } of states)
+    await put(join(folder, 'states', workspace, `${version}.tfstate`), bytes);
+  return written;
+}
+
+function tell(
+  { terminal, say }: CommandContext,
+  { objects, states, findings }: Converted,
+  written: readonly string[],
+): void {
+  const { outStyle: style } = terminal;
+  const tones = { missing: style.bad, left: style.warn, note: style.dim };
+  for (const { effect, about, message } of findings)
+    terminal.out(`${tones[effect](effect.padEnd(7))} ${oneLine(about)}: ${oneLine(message)}`);
+  for (const file of written) terminal.note(`wrote ${file}`);
+  const count = (effect: ImportFinding['effect']): number =>
+    findings.filter((finding) => finding.effect === effect).length;
+  terminal.note(
+    `${objects.length} objects, ${states.length} states: ${count('missing')} to give yet, ${count('left')} left out, ${count('note')} notes`,
+  );
+  if (written.length === 0) return;
+  terminal.note(
+    'next: kubectl apply -f the folder; then, for each workspace, its newest state; look at a plan, and take planOnly off:',
+  );
+  terminal.note(`  ${say('tf state push WORKSPACE --file FOLDER/states/WORKSPACE/N.tfstate')}`);
+  terminal.note(`  ${say('tf plan WORKSPACE')}`);
+}

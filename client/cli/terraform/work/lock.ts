@@ -1,0 +1,95 @@
+import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
+import { CliError } from '../../core/cli-error.js';
+import { confirmIntent } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { oneLine } from '../../core/render/text.js';
+import { getTf, tfKey, tfNameOf } from '../objects.js';
+import { confirmRequest } from '../request.js';
+
+/** Options of `drover tf lock`, `unlock` and `resolve`. */
+export interface LockOptions {
+  reason?: string;
+  yes?: boolean;
+}
+
+/** Locks a workspace, or takes the lock off. */
+export async function setLock(
+  context: CommandContext,
+  locked: boolean,
+  text: string,
+  options: LockOptions,
+): Promise<number> {
+  const { name } = tfNameOf(text, ['Workspace']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
+  if ((workspace.spec.locked === true) === locked)
+    throw new CliError(`workspace "${name}" is ${locked ? 'locked already' : 'not locked'}`, {
+      hints:
+        !locked && workspace.status?.lock?.kind === 'user'
+          ? [`the lock of an engine is taken off by: ${context.say(`tf state unlock ${name}`)}`]
+          : [],
+    });
+  await confirmIntent(
+    context.terminal,
+    {
+      question: `${locked ? 'Lock' : 'Unlock'} workspace ${name}?`,
+      facts: [
+        ['cluster', `${cluster.context} (${kube.server})`],
+        ...factsOf(workspace, namespace),
+        ...(options.reason === undefined ? [] : [['reason', options.reason] as const]),
+      ],
+    },
+    options.yes === true,
+  );
+  await kube.patch(
+    tfKey('Workspace', namespace, name),
+    { spec: { locked, lockReason: locked ? (options.reason ?? null) : null } },
+    { kind: 'merge', fieldManager: FIELD_MANAGER },
+  );
+  context.terminal.note(`workspace ${namespace}/${name} is ${locked ? 'locked' : 'unlocked'}`);
+  return EXIT.ok;
+}
+
+/** Says that what an apply of unknown end has left is settled. */
+export async function resolve(context: CommandContext, text: string, options: LockOptions): Promise<number> {
+  const { name } = tfNameOf(text, ['Workspace']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
+  const doubts = workspace.status?.inDoubt ?? [];
+  await confirmRequest(
+    context,
+    cluster,
+    { kind: 'Workspace', name, verb: 'resolve', text: oneLine(options.reason ?? '') },
+    {
+      intent: {
+        question: `Say that workspace ${name} is settled?`,
+        facts: [
+          ...factsOf(workspace, namespace),
+          ...doubts.map(({ address, action }) => ['in doubt', `${action} ${oneLine(address)}`] as const),
+          ['reason', options.reason ?? ''],
+        ],
+        warnings:
+          doubts.length === 0
+            ? []
+            : ['what is in doubt and not in the state is made again by the next apply, or left behind'],
+      },
+      yes: options.yes === true,
+    },
+  );
+  return EXIT.ok;
+}
+
+function factsOf({ metadata, status }: Workspace, namespace: string): (readonly [string, string])[] {
+  const { state, lock, stateVersion } = status ?? {};
+  return [
+    ['namespace', namespace],
+    ['workspace', `${metadata.name}, ${state ?? 'new'}, ${stateVersion?.resourceCount ?? 0} resources`],
+    ...(lock === undefined
+      ? []
+      : [['held by', `${lock.kind} ${oneLine(lock.holder)} since ${lock.since ?? '?'}`] as const]),
+  ];
+}

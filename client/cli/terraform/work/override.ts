@@ -1,0 +1,60 @@
+import { CliError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { oneLine } from '../../core/render/text.js';
+import { getTf, tfNameOf } from '../objects.js';
+import { hasEnded, phaseOf, planSummaryOf } from '../plan-summary.js';
+import { confirmRequest } from '../request.js';
+
+/** Options of `drover tf override`. */
+export interface OverrideOptions {
+  comment: string;
+  yes?: boolean;
+}
+
+/** Lets a run go on although a task did not pass. */
+export async function override(
+  context: CommandContext,
+  text: string,
+  task: string,
+  options: OverrideOptions,
+): Promise<number> {
+  const { name } = tfNameOf(text, ['TerraformRun']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
+  if (hasEnded(run)) throw new CliError(`run "${name}" has ended already (${phaseOf(run)})`);
+  const results = run.status?.taskResults ?? [];
+  const result = results.find((each) => each.name === task);
+  if (result === undefined) {
+    throw new CliError(`run "${name}" has no result of a task "${task}"`, {
+      hints: [
+        results.length === 0
+          ? 'it has none at all'
+          : `it has: ${results.map((each) => each.name).join(', ')}`,
+      ],
+    });
+  }
+  await confirmRequest(
+    context,
+    cluster,
+    { kind: 'TerraformRun', name, verb: 'override', text: `${task} ${oneLine(options.comment)}` },
+    {
+      intent: {
+        question: `Let run ${name} go on although ${task} did not pass?`,
+        facts: [
+          ['namespace', namespace],
+          ['workspace', run.spec.workspaceRef.name],
+          ['run', `${name}, ${phaseOf(run)}`],
+          ['plan', planSummaryOf(run.status) ?? 'none yet'],
+          ['task', `${task}, ${result.enforcementLevel}, ${result.stage}: ${result.status}`],
+          ['it said', oneLine(result.message ?? 'nothing')],
+          ['comment', options.comment],
+        ],
+      },
+      yes: options.yes === true,
+    },
+  );
+  context.terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+  return EXIT.ok;
+}

@@ -1,0 +1,140 @@
+import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import type { TerraformRun, TerraformRunSpec } from '../../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import { usageError } from '../../core/cli-error.js';
+import type { Cluster } from '../../core/cluster.js';
+import { confirmIntent } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue, withoutManagedFields } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { oneLine } from '../../core/render/text.js';
+import { readFolder } from '../config-folder.js';
+import { getTf, RUN_TYPE, tfNameOf } from '../objects.js';
+import { typeOf } from '../plan-summary.js';
+import { newRunName } from '../run-name.js';
+import { watchRun } from '../watch/watch-run.js';
+
+/** Options of `drover tf run` and `drover tf plan`. */
+export interface RunOptions {
+  name?: string;
+  target?: string[];
+  replace?: string[];
+  var?: string[];
+  destroy?: boolean;
+  description?: string;
+  watch: boolean;
+  reconcile?: boolean;
+  autoApply?: boolean;
+  files?: string;
+  drift?: boolean;
+  yes?: boolean;
+  output?: OutputFormat;
+}
+
+/** Creates a run of a workspace, and follows it. */
+export async function run(
+  context: CommandContext,
+  word: 'run' | 'plan',
+  text: string,
+  options: RunOptions,
+): Promise<number> {
+  const workspaceName = tfNameOf(text, ['Workspace']).name;
+  const spec = await specOf(word, workspaceName, options);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', workspaceName);
+  const name = options.name ?? newRunName(workspaceName);
+  const { terminal } = context;
+  await confirmIntent(terminal, intentOf(cluster, workspace, { name, spec }), options.yes === true);
+  const object = { ...RUN_TYPE, metadata: { name, namespace }, spec };
+  const created = await kube.create<TerraformRun>(object satisfies KubeObject, {
+    fieldManager: FIELD_MANAGER,
+  });
+  terminal.note(`created run ${namespace}/${name}`);
+  if (!options.watch) {
+    if (options.output !== undefined)
+      await printValue(terminal, withoutManagedFields(created), options.output);
+    terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+    return EXIT.ok;
+  }
+  const { uid } = created.metadata;
+  return watchRun(
+    context,
+    kube,
+    { namespace, name, ...(uid !== undefined && { uid }) },
+    { ...(options.output !== undefined && { output: options.output }) },
+  );
+}
+
+/** @throws CliError for a variable without a value, and a folder that is no configuration */
+async function specOf(
+  word: 'run' | 'plan',
+  workspace: string,
+  options: RunOptions,
+): Promise<TerraformRunSpec> {
+  const { target, replace, destroy, description, reconcile, autoApply, files, drift } = options;
+  const variables = (options.var ?? []).map((pair) => {
+    const [, key, value] = /^([^=]+)=([^]*)$/.exec(pair) ?? [];
+    if (key === undefined || value === undefined)
+      throw usageError(`--var ${pair}: a variable is given as KEY=VALUE`);
+    return { key, value };
+  });
+  return {
+    workspaceRef: { name: workspace },
+    type: word === 'run' ? 'plan_and_apply' : drift === true ? 'drift_check' : 'plan_only',
+    ...(target !== undefined && { targets: target }),
+    ...(replace !== undefined && { replace }),
+    ...(destroy === true && { isDestroy: true }),
+    ...(variables.length > 0 && { variables }),
+    ...(description !== undefined && { description }),
+    ...(reconcile === true && { reconcile: true }),
+    ...(autoApply === false && { autoApply: false }),
+    ...(files !== undefined && { configuration: { files: await readFolder(files) } }),
+  };
+}
+
+function intentOf(
+  { kube, context, namespace }: Cluster,
+  workspace: Workspace,
+  { name, spec }: { name: string; spec: TerraformRunSpec },
+): Parameters<typeof confirmIntent>[1] {
+  const { metadata, spec: how, status } = workspace;
+  const applies = spec.type === 'plan_and_apply';
+  const byItself = how.autoApply === true && spec.autoApply !== false && spec.reconcile !== true;
+  const count = status?.stateVersion?.resourceCount;
+  const resources = count === undefined ? 'no state yet' : `${count} resources`;
+  return {
+    question: applies ? `Run workspace ${metadata.name}?` : `Plan workspace ${metadata.name}?`,
+    facts: [
+      ['cluster', `${context} (${kube.server})`],
+      ['namespace', namespace],
+      [
+        'workspace',
+        `${metadata.name}, ${how.engine ?? 'terraform'}, ${status?.state ?? 'new'}, ${resources}`,
+      ],
+      ['run', `${name}, ${typeOf({ spec })}`],
+      ...(spec.targets === undefined ? [] : [['only', spec.targets.join(', ')] as const]),
+      ...(spec.replace === undefined ? [] : [['anew', spec.replace.join(', ')] as const]),
+      ...(spec.configuration === undefined
+        ? []
+        : [['files', Object.keys(spec.configuration.files ?? {}).join(', ')] as const]),
+      ...(applies
+        ? [['then', byItself ? 'the plan is applied by itself' : 'the plan waits for an approval'] as const]
+        : []),
+    ],
+    warnings: [
+      ...(spec.isDestroy === true && applies ? [`all of its resources are taken down`] : []),
+      ...(status?.lock === undefined
+        ? []
+        : [`its state is held by ${status.lock.kind} ${oneLine(status.lock.holder)}: the run waits for it`]),
+      ...(how.locked === true
+        ? [`it is locked (${how.lockReason ?? 'no reason was given'}): the run waits`]
+        : []),
+      ...(status?.state === 'needs_reconcile' && applies && spec.reconcile !== true
+        ? ['an apply of unknown end has to be reconciled first: this run waits for that']
+        : []),
+    ],
+  };
+}

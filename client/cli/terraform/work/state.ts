@@ -1,0 +1,208 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { CliError } from '../../core/cli-error.js';
+import type { Cluster } from '../../core/cluster.js';
+import { confirmIntent } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { table } from '../../core/render/table.js';
+import { oneLine } from '../../core/render/text.js';
+import { age } from '../../core/render/time.js';
+import { getTf, tfNameOf } from '../objects.js';
+import { openServer, type ServerAccess, type ServerOptions } from '../server/access.js';
+import { openDesk } from '../server/ask.js';
+import { createStateDesk, type StateDesk } from '../state/state-desk.js';
+import { diffStates, type StateChange } from '../state/state-diff.js';
+
+/** Options of `drover tf state …`. */
+export interface StateOptions extends ServerOptions {
+  version?: number;
+  file?: string;
+  from?: number;
+  to?: number;
+  id?: string;
+  yes?: boolean;
+  output?: OutputFormat;
+}
+
+/** What a verb works with. */
+interface Work {
+  context: CommandContext;
+  cluster: Cluster;
+  access: ServerAccess;
+  name: string;
+  states: StateDesk;
+  options: StateOptions;
+}
+
+const VERBS = { pull, push, versions, diff, rollback, unlock } as const;
+const MAX_SHOWN = 20;
+
+/** Looks at the states of a workspace, or changes them. */
+export async function state(
+  context: CommandContext,
+  verb: keyof typeof VERBS,
+  text: string,
+  options: StateOptions,
+): Promise<number> {
+  const { name } = tfNameOf(text, ['Workspace']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
+  const access = await openServer(context, cluster, options);
+  const desk = openDesk(access);
+  const states = createStateDesk(desk, workspace.metadata.uid ?? '');
+  try {
+    await VERBS[verb]({ context, cluster, access, name, states, options });
+    return EXIT.ok;
+  } finally {
+    await desk.close();
+  }
+}
+
+async function pull({ context, states, name, options }: Work): Promise<void> {
+  const bytes = await states.read(options.version);
+  if (bytes.length === 0) throw new CliError(`workspace "${name}" has no state`);
+  if (options.file === undefined) {
+    context.terminal.out(bytes.toString('utf8').trimEnd());
+    return;
+  }
+  await writeFile(options.file, bytes, { mode: 0o600 });
+  context.terminal.note(`wrote ${bytes.length} bytes to ${options.file}`);
+}
+
+async function push(work: Work): Promise<void> {
+  const { context, states, options } = work;
+  const file = options.file ?? '';
+  const bytes = await readFile(file).catch((error: unknown) => {
+    throw new CliError(`${file} cannot be read: ${(error as Error).message}`, { cause: error });
+  });
+  const changes = diffStates((await states.read()).toString('utf8'), bytes.toString('utf8'));
+  if (changes === undefined) throw new CliError(`${file} is no state: JSON with "version": 4`);
+  await confirm(work, 'Store this state?', [['file', `${file}, ${bytes.length} bytes`]], changes);
+  await states.locked('push', (lock) => states.store(lock, bytes));
+  context.terminal.note('stored');
+}
+
+async function versions({ context, states, name, options }: Work): Promise<void> {
+  const { terminal } = context;
+  const all = await states.versions();
+  if (options.output !== undefined) {
+    await printValue(terminal, all, options.output);
+    return;
+  }
+  if (all.length === 0) {
+    terminal.note(`workspace ${name} has no state`);
+    return;
+  }
+  const rows = all.map((each) => [
+    String(each.version),
+    each.rollbackOf === undefined ? each.kind : `${each.kind}, version ${each.rollbackOf} again`,
+    String(each.serial),
+    String(each.resourceCount),
+    String(each.sizeBytes),
+    age(each.at, context.now()),
+    oneLine(writerOf(each.by)),
+    each.digest.slice(0, 12),
+  ]);
+  for (const line of table(['VERSION', 'KIND', 'SERIAL', 'RESOURCES', 'BYTES', 'AGE', 'BY', 'DIGEST'], rows))
+    terminal.out(line);
+}
+
+/** Who wrote a version: the server says it in an object with one word for whom, and who. */
+function writerOf(by: unknown): string {
+  if (typeof by === 'string') return by;
+  if (typeof by !== 'object' || by === null) return '';
+  return Object.values(by)
+    .filter((word) => typeof word === 'string' || typeof word === 'number')
+    .join(' ');
+}
+
+async function diff({ context, states, options }: Work): Promise<void> {
+  const { terminal } = context;
+  const finals = (await states.versions()).filter(({ kind }) => kind === 'final');
+  const to = options.to ?? finals[0]?.version;
+  const from = options.from ?? finals.find(({ version }) => version < (to ?? 0))?.version;
+  if (to === undefined) throw new CliError('there is no state');
+  const [before, after] = await Promise.all([
+    from === undefined ? Buffer.alloc(0) : states.read(from),
+    states.read(to),
+  ]);
+  const changes = diffStates(before.toString('utf8'), after.toString('utf8'));
+  if (changes === undefined) throw new CliError('one of the versions is no state that can be read');
+  if (options.output !== undefined) {
+    await printValue(terminal, { from: from ?? null, to, changes }, options.output);
+    return;
+  }
+  terminal.note(`from ${from === undefined ? 'no state' : `version ${from}`} to version ${to}`);
+  for (const change of changes) terminal.out(changeLine(change));
+  if (changes.length === 0) terminal.note('no resource and no output differs');
+}
+
+async function rollback(work: Work): Promise<void> {
+  const { context, states, options } = work;
+  const to = options.to ?? 0;
+  const [present, wanted] = await Promise.all([states.read(), states.read(to)]);
+  const changes = diffStates(present.toString('utf8'), wanted.toString('utf8')) ?? [];
+  await confirm(work, `Go back to version ${to}?`, [['to', `version ${to}`]], changes, [
+    'only the state goes back: what was made since stays, and the next plan may make it again',
+  ]);
+  const made = await states.locked('rollback', (lock) => states.rollBack(lock, to));
+  context.terminal.note(`version ${made.version} has what version ${to} had, serial ${made.serial}`);
+}
+
+async function unlock(work: Work): Promise<void> {
+  const { context, states, options, cluster, name } = work;
+  const workspace = await getTf(
+    { kube: cluster.kube, namespace: cluster.namespace, say: context.say },
+    'Workspace',
+    name,
+  );
+  const { lock } = workspace.status ?? {};
+  const held =
+    lock === undefined ? 'nobody, as far as its status shows' : `${lock.kind} ${oneLine(lock.holder)}`;
+  await confirm(
+    work,
+    'Take the lock off?',
+    [['held by', held]],
+    [],
+    ['if that engine still works, two may write the state: be sure that it does not'],
+  );
+  await states.unlock(options.id);
+  context.terminal.note('unlocked');
+}
+
+/** Shows cluster, workspace and what changes, and asks. */
+async function confirm(
+  { context, cluster, access, name, options }: Work,
+  question: string,
+  facts: readonly (readonly [string, string])[],
+  changes: readonly StateChange[],
+  warnings: readonly string[] = [],
+): Promise<void> {
+  const left = changes.length - MAX_SHOWN;
+  await confirmIntent(
+    context.terminal,
+    {
+      question,
+      facts: [
+        ['cluster', `${cluster.context} (${cluster.kube.server})`],
+        ['namespace', cluster.namespace],
+        ['workspace', name],
+        ['as', access.whose],
+        ...facts,
+        ...changes.slice(0, MAX_SHOWN).map((change) => ['', changeLine(change)] as const),
+        ...(left > 0 ? [['', `and ${left} more`] as const] : []),
+      ],
+      warnings,
+    },
+    options.yes === true,
+  );
+}
+
+const SIGNS = { added: '+', removed: '-', changed: '~' } as const;
+
+function changeLine({ kind, address, attributes }: StateChange): string {
+  return oneLine(`${SIGNS[kind]} ${address}${attributes === undefined ? '' : ` (${attributes.join(', ')})`}`);
+}

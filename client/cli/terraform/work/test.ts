@@ -1,0 +1,54 @@
+import { readClusterUid } from '../../../../kube/cluster-id.js';
+import { taskQueues } from '../../../../workflows/core/contract.js';
+import {
+  PING_WORKFLOW,
+  pingWorkflowId,
+  type PingAnswer,
+  type TfPingInput,
+} from '../../../../workflows/terraform/contract-ping.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { nameSuffix } from '../../core/name-suffix.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { oneLine } from '../../core/render/text.js';
+import { openTemporalOf } from '../../core/temporal.js';
+import { getTf, tfNameOf } from '../objects.js';
+
+/** As long as a worker may be looked for, and a task may take to answer. */
+const TIMEOUT_MS = 120_000;
+
+/** Has a worker ask a run task whether it answers; ends with 1 where it does not. */
+export async function test(
+  context: CommandContext,
+  text: string,
+  format: OutputFormat | undefined,
+): Promise<number> {
+  const { name } = tfNameOf(text, ['RunTask']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const task = await getTf({ kube, namespace, say: context.say }, 'RunTask', name);
+  const { uid = '', generation = 0 } = task.metadata;
+  const short = (await readClusterUid(kube)).slice(0, 8);
+  const temporal = await openTemporalOf(context, cluster, {
+    recordedNamespace: undefined,
+    whose: `run task "${name}"`,
+  });
+  try {
+    const object = { namespace, name, uid };
+    const input: TfPingInput = { cluster: short, object };
+    const answer = (await temporal.client.workflow.execute(PING_WORKFLOW, {
+      taskQueue: taskQueues(short).worker,
+      // The bridge has asked under the id without this.
+      workflowId: `${pingWorkflowId(short, object, generation)}/${nameSuffix()}`,
+      workflowExecutionTimeout: TIMEOUT_MS,
+      args: [input],
+    })) as PingAnswer;
+    if (format !== undefined) await printValue(context.terminal, answer, format);
+    else if (answer.kind === 'answered') context.terminal.out(`run task ${name} answers`);
+    else context.terminal.out(`run task ${name} does not: ${oneLine(`${answer.reason}: ${answer.message}`)}`);
+    return answer.kind === 'answered' ? EXIT.ok : EXIT.invalid;
+  } finally {
+    await temporal.close();
+  }
+}

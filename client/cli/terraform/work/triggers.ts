@@ -1,0 +1,78 @@
+import { CliError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { oneLine } from '../../core/render/text.js';
+import { getTf, tfNameOf } from '../objects.js';
+import { phaseOf } from '../plan-summary.js';
+import { deliveryLines, triggerLines } from '../render/describe-run.js';
+import { confirmRequest } from '../request.js';
+
+/** Options of `drover tf triggers`. */
+export interface TriggersOptions {
+  on?: string;
+  off?: string;
+  yes?: boolean;
+  output?: OutputFormat;
+}
+
+/** Shows the triggers of a run, or switches one of them. */
+export async function triggers(
+  context: CommandContext,
+  text: string,
+  options: TriggersOptions,
+): Promise<number> {
+  const { name } = tfNameOf(text, ['TerraformRun']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
+  const all = run.status?.triggers ?? [];
+  const wanted = options.on ?? options.off;
+  if (wanted === undefined) {
+    if (options.output !== undefined) await printValue(context.terminal, all, options.output);
+    else if (all.length === 0) context.terminal.note(`no trigger follows run ${name}`);
+    else for (const line of triggerLines(run)) context.terminal.out(line);
+    return EXIT.ok;
+  }
+  const trigger = all.find((each) => each.name === wanted);
+  if (trigger === undefined)
+    throw new CliError(`run "${name}" has no trigger "${wanted}"`, {
+      hints: [all.length === 0 ? 'it has none at all' : `it has: ${all.map((each) => each.name).join(', ')}`],
+    });
+  const word = options.on === undefined ? 'off' : 'on';
+  await confirmRequest(
+    context,
+    cluster,
+    { kind: 'TerraformRun', name, verb: 'trigger', text: `${wanted}=${word}` },
+    {
+      intent: {
+        question: `Switch trigger ${wanted} ${word} for run ${name}?`,
+        facts: [
+          ['namespace', namespace],
+          ['workspace', run.spec.workspaceRef.name],
+          ['run', `${name}, ${phaseOf(run)}`],
+          ['trigger', `${wanted}, for ${oneLine(trigger.target)}, ${trigger.status}`],
+        ],
+      },
+      yes: options.yes === true,
+    },
+  );
+  return EXIT.ok;
+}
+
+/** Shows who was told of a run. */
+export async function deliveries(
+  context: CommandContext,
+  text: string,
+  format: OutputFormat | undefined,
+): Promise<number> {
+  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { kube, namespace } = await context.openCluster();
+  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
+  const all = run.status?.notifications ?? [];
+  if (format !== undefined) await printValue(context.terminal, all, format);
+  else if (all.length === 0) context.terminal.note(`nobody was told of run ${name}`);
+  else for (const line of deliveryLines(run, context.now())) context.terminal.out(line);
+  return EXIT.ok;
+}

@@ -1,0 +1,140 @@
+/** What the run of a workspace means for the action that it was made for (T14.1, T14.3). */
+import type { Refusal } from '../../../api/core/refusal.js';
+import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import { isGoodEnd } from '../../../api/terraform/run-ends.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import { RUN_STAGES } from '../../../api/terraform/schema/run.js';
+import type { ActionOutputs } from '../../../api/plan/types.js';
+import { parseJson } from '../../../api/core/json.js';
+import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract-bridge.js';
+import { findCondition } from '../../core/conditions.js';
+
+type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
+
+/** A run as outputs show it. */
+export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
+  return {
+    ...{ apiVersion: TERRAFORM_API, kind: 'TerraformRun', name: metadata.name },
+    ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
+    ...(metadata.uid !== undefined && { uid: metadata.uid }),
+    ...{ workspace: spec.workspaceRef.name, phase: status?.phase ?? 'pending' },
+  };
+}
+
+/** A run that has not ended. */
+export function runWaiting(
+  run: TerraformRun,
+  { workspace, stop }: { workspace?: Workspace | undefined; stop: boolean },
+): NestedState {
+  const { status } = run;
+  const progressing = findCondition(status?.conditions, 'Progressing');
+  const isAsking = status?.phase === 'apply_pending';
+  const isApplying = status?.stage === 'applying' || status?.stage === 'saving_state';
+  const words = [
+    `${runName(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
+    progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
+    isAsking ? `it waits for ${approversOf(run, workspace)}: drover tf approve ${run.metadata.name}` : '',
+    stop && isApplying ? 'a cancel does not stop an apply: its end is waited for' : '',
+  ];
+  return { kind: 'waiting', run: runRef(run), message: words.filter((part) => part !== '').join('; ') };
+}
+
+/** Whom a plan waits for. */
+function approversOf({ status, metadata }: TerraformRun, workspace: Workspace | undefined): string {
+  const { approvers, quorum = 1, excludeRequester } = workspace?.spec.approval ?? {};
+  const { users = [], groups = [] } = approvers ?? {};
+  const named = [...users, ...groups.map((group) => `group ${group}`)].join(', ');
+  const who = named === '' ? 'somebody with the verb approve on the workspace' : named;
+  const given = (status?.answers ?? []).filter(({ answer }) => answer === 'approve').length;
+  const requester = status?.requester ?? '';
+  return [
+    quorum > 1 ? `${quorum} approvals (${given} so far) of ${who}` : `an approval of ${who}`,
+    excludeRequester === true && requester !== '' ? `not ${requester}` : '',
+    metadata.namespace === undefined ? '' : `in namespace ${metadata.namespace}`,
+  ]
+    .filter((part) => part !== '')
+    .join(', ');
+}
+
+/** How a run that has ended counts. */
+export function runEnded(run: TerraformRun): NestedOutcome {
+  const { status } = run;
+  const phase = status?.phase;
+  const outputs = outputsOf(run);
+  if (isGoodEnd(phase)) {
+    return { phase: 'Succeeded', message: `${runName(run)} is ${phase}: ${status?.message ?? ''}`, outputs };
+  }
+  const why = [status?.reason, status?.message]
+    .filter((part) => part !== undefined && part !== '')
+    .join(': ');
+  return {
+    phase: 'Failed',
+    reason: reasonOf(run),
+    message: `${runName(run)} is ${phase ?? ''}: ${why}; see: drover tf describe ${run.metadata.name} -n ${run.metadata.namespace ?? 'default'}`,
+    outputs,
+    effect: effectOf(run),
+  };
+}
+
+function reasonOf({ status }: TerraformRun): string {
+  const own = status?.reason ?? 'RunFailed';
+  // One that never ran gives its own reason, such as WorkspaceDeleted; and what a person decided is no failure of the engine.
+  if (status?.temporal === undefined || own === 'Rejected' || own === 'ApprovalTimeout') return own;
+  if (status.phase === 'apply_unknown') return 'ApplyUnknown';
+  return status.phase === 'cancelled' ? 'RunCancelled' : 'RunFailed';
+}
+
+/** Whether a run that has not ended well has changed something. */
+export function effectOf({ status, spec }: TerraformRun): Failed['effect'] {
+  if (spec.type === 'plan_only' || status?.temporal === undefined) return 'None';
+  if (status.phase === 'apply_unknown') return 'Unknown';
+  if (status.partial === true) return 'Done';
+  // Of a run whose workflow was lost, the stage may be an older one.
+  if (status.reason === 'RunLost' || status.reason === 'RunTerminated') return 'Unknown';
+  const { stage = 'pending' } = status;
+  return RUN_STAGES.indexOf(stage) < RUN_STAGES.indexOf('applying') ? 'None' : 'Unknown';
+}
+
+function outputsOf(run: TerraformRun): ActionOutputs {
+  const { status } = run;
+  const { planDigest, changesAdd, changesChange, changesDestroy } = status ?? {};
+  const tf = Object.entries(status?.outputs ?? {}).map(([name, json]) => [name, plain(json)]);
+  return {
+    run: runRef(run),
+    ...(planDigest !== undefined && { planDigest }),
+    ...(changesAdd !== undefined && {
+      counts: { add: changesAdd, change: changesChange ?? 0, destroy: changesDestroy ?? 0 },
+    }),
+    ...(tf.length > 0 && { tf: Object.fromEntries(tf) as Record<string, string> }),
+  };
+}
+
+/** A text as it is; anything else as JSON. */
+function plain(json: string): string {
+  const value: unknown = parseJson(json);
+  return typeof value === 'string' ? value : json;
+}
+
+/** An outcome without success. */
+export const failedRun = (
+  { reason, message }: Refusal,
+  effect: Failed['effect'] = 'None',
+  run?: NestedRun,
+): NestedState => ({
+  kind: 'ended',
+  outcome: {
+    ...({ phase: 'Failed', reason, message, effect } as const),
+    ...(run !== undefined && { outputs: { run } }),
+  },
+});
+
+/** The refusal to take somebody else's run for one that was made here. */
+export const nameTaken = (name: string): Refusal => ({
+  reason: 'NameTaken',
+  message: `there is a run "${name}" already, which this action has not made; delete it, then try again`,
+});
+
+/** A run, for a person. */
+export const runName = ({ metadata, spec }: TerraformRun): string =>
+  `run "${metadata.name}" of workspace "${spec.workspaceRef.name}"`;

@@ -1,0 +1,94 @@
+/** Runs that the bridge creates by deterministic names, with a stamp of admission that it makes itself. */
+import { createHash } from 'node:crypto';
+import { parseJson } from '../../../api/core/json.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import { IAC_ANNOTATIONS, TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import type { RunOrigin } from '../../../api/terraform/annotations.js';
+import type { TerraformRunSpec } from '../../../api/terraform/schema/run.js';
+import { isAlreadyExists } from '../../../kube/error.js';
+import type { KubeMeta } from '../../../kube/object.js';
+import type { CreatedRun } from '../../../workflows/terraform/contract-bridge.js';
+import type { Subject } from '../../core/access.js';
+import { writeRequester } from '../../core/requester.js';
+import { runStamps } from '../start/run-stamps.js';
+import type { CachedRun, IacDeps } from '../types.js';
+
+/** An object that another one goes with. */
+export type OwnerReference = NonNullable<KubeMeta['ownerReferences']>[number];
+
+/** A run to be created. */
+export interface NewRun {
+  namespace: string;
+  name: string;
+  spec: TerraformRunSpec;
+  origin: RunOrigin;
+  /** For whom; whose rights were asked. */
+  requester: Subject;
+  /** With whom it goes. */
+  owner?: OwnerReference;
+  labels?: Record<string, string>;
+}
+
+/** Who asks for what nobody has asked for. */
+export const DROVER: Subject = { user: 'system:drover' };
+
+const MAX_NAME = 253;
+
+/** A name that fits: of a long one the end, which tells it from others, stays. */
+export const nameWith = (name: string, suffix: string): string =>
+  `${name.slice(0, MAX_NAME - suffix.length)}${suffix}`;
+
+/** Creates a run; one of that name which is for the same is that run. */
+export async function createRun(
+  deps: Pick<IacDeps, 'kube' | 'sealer' | 'now'>,
+  run: NewRun,
+): Promise<CreatedRun> {
+  const { kube, sealer, now } = deps;
+  const { namespace, name, spec, requester, owner, labels } = run;
+  const origin = JSON.stringify(run.origin);
+  const annotations = {
+    [IAC_ANNOTATIONS.requestedBy]: requester.user,
+    [IAC_ANNOTATIONS.requester]: writeRequester(requester),
+    [IAC_ANNOTATIONS.origin]: origin,
+  };
+  const stamp = runStamps(sealer).write(
+    { metadata: { name, annotations }, spec },
+    { namespace, requester: annotations, now: new Date(Math.max(kube.now(), now().getTime())) },
+  );
+  const created = (uid: string): CreatedRun => ({
+    ...({ kind: 'created', name, uid } as const),
+    target: `${namespace}/${spec.workspaceRef.name}`,
+  });
+  try {
+    const object = await kube.create<CachedRun>({
+      ...{ apiVersion: TERRAFORM_API, kind: 'TerraformRun', spec },
+      metadata: {
+        ...{ name, namespace, annotations: { ...annotations, [IAC_ANNOTATIONS.admission]: stamp } },
+        ...(labels !== undefined && { labels }),
+        ...(owner !== undefined && { ownerReferences: [owner] }),
+      },
+    });
+    return created(object.metadata.uid ?? '');
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name };
+    const there = await kube.get<CachedRun>(key);
+    if (there?.metadata.annotations?.[IAC_ANNOTATIONS.origin] === origin)
+      return created(there.metadata.uid ?? '');
+    const message = `run "${namespace}/${name}" is there already, and is another one`;
+    return { kind: 'refused', reason: 'NameTaken', message };
+  }
+}
+
+/** Why a run was created; undefined of one that a person has created. */
+export function originOf({ metadata }: Pick<CachedRun, 'metadata'>): RunOrigin | undefined {
+  const origin = parseJson(metadata.annotations?.[IAC_ANNOTATIONS.origin] ?? '');
+  return (origin ?? undefined) as RunOrigin | undefined;
+}
+
+/** Ten digits that stand for some words. */
+export const digitsOf = (...words: string[]): string =>
+  createHash('sha256').update(words.join('\n')).digest('hex').slice(0, 10);
+
+/** A run that is not created, and why. */
+export const skipped = ({ reason, message }: Refusal): CreatedRun => ({ kind: 'skipped', reason, message });

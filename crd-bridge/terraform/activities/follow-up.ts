@@ -1,0 +1,144 @@
+/** Runs that follow another one: reconciling what it has left, or started by a trigger (T8.8, T12). */
+import type { Refusal } from '../../../api/core/refusal.js';
+import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import type { OperationRecord } from '../../../api/terraform/operation.js';
+import type { PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
+import { judgeApply } from '../../../api/terraform/verdict.js';
+import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
+import type { CreatedRun, CreateRun } from '../../../workflows/terraform/contract-bridge.js';
+import type { IacAuthority } from '../review/authority.js';
+import { liveWorkspace } from '../start/find-workspace.js';
+import { requesterOf } from '../start/requester.js';
+import { circleMessage, circlesOf, MAX_DEPTH } from '../triggers/cycles.js';
+import { NO_SERVER } from '../types.js';
+import type { CachedRun, IacDeps } from '../types.js';
+import { createRun, digitsOf, DROVER, nameWith, originOf, skipped } from './create-run.js';
+import { refused } from './pin.js';
+
+/** Creates a run that follows another one. */
+export async function followUp(
+  deps: IacDeps,
+  authority: IacAuthority,
+  run: CachedRun | undefined,
+  create: CreateRun,
+): Promise<CreatedRun> {
+  if (run === undefined) return refused({ reason: 'RunGone', message: 'the run was deleted' });
+  switch (create.kind) {
+    case 'reconcile':
+      return reconcile(deps, run);
+    case 'trigger':
+      return fire(deps, authority, run, create.trigger);
+    case 'drift':
+      return refused({ reason: 'BadRequest', message: 'a check for drift follows no run' });
+  }
+}
+
+/** Only where the slot is kept for a recovery of this run: the server has judged that. */
+export async function reconcile(deps: IacDeps, run: CachedRun): Promise<CreatedRun> {
+  const { uid = '', namespace = '', name } = run.metadata;
+  const { workspaceRef, isDestroy } = run.spec;
+  if (deps.server === undefined) return refused(NO_SERVER);
+  const workspace = await liveWorkspace(deps, namespace, workspaceRef.name);
+  if (workspace === undefined)
+    return skipped({ reason: 'WorkspaceNotFound', message: 'the workspace is gone' });
+  const { held } = await deps.server.slot(workspace.metadata.uid ?? '');
+  if (held?.kind !== 'recovery' || held.holder !== uid)
+    return skipped({ reason: 'NoRecovery', message: 'the slot is not kept for a recovery of this run' });
+  return createRun(deps, {
+    ...{ namespace, name: nameWith(name, '-reconcile') },
+    spec: {
+      ...{ workspaceRef, type: 'plan_and_apply', reconcile: true },
+      ...(isDestroy === true && { isDestroy }),
+      description: `finds out what run ${name} has left`,
+    },
+    origin: { kind: 'reconcile', run: uid },
+    requester: requesterOf(deps, run) ?? DROVER,
+  });
+}
+
+async function fire(
+  deps: IacDeps,
+  authority: IacAuthority,
+  run: CachedRun,
+  name: string,
+): Promise<CreatedRun> {
+  const { uid = '', namespace = '' } = run.metadata;
+  const pin = await deps.server?.pinOf(uid);
+  const pinned = pin?.specs?.triggers?.find((each) => each.name === name);
+  if (pinned === undefined)
+    return refused({ reason: 'UnknownTrigger', message: `the run has no trigger "${name}"` });
+  // Whoever says so: only what was applied is followed.
+  if (!wasApplied(await deps.server?.applyOf(uid)))
+    return skipped({ reason: 'NotApplied', message: 'the run was not applied' });
+  const { items } = await deps.kube.list<RunTrigger>({ apiVersion: TERRAFORM_API, kind: 'RunTrigger' });
+  const trigger = items.find(({ metadata }) => metadata.uid === pinned.uid);
+  const source = { namespace, name: run.spec.workspaceRef.name };
+  const why =
+    checkTrigger(trigger, pinned, circlesOf(items)) ??
+    (trigger === undefined ? undefined : await checkRights(deps, authority, { run, trigger, source }));
+  if (why !== undefined || trigger === undefined)
+    return skipped(why ?? { reason: 'TriggerGone', message: `trigger "${name}" was deleted` });
+  const target = { namespace: pinned.namespace, name: trigger.spec.target.name };
+  const workspace = await liveWorkspace(deps, target.namespace, target.name);
+  if (workspace === undefined || workspace.metadata.deletionTimestamp !== undefined)
+    return skipped({
+      reason: 'WorkspaceNotFound',
+      message: `there is no workspace "${target.namespace}/${target.name}"`,
+    });
+  const origin = originOf(run);
+  const depth = (origin?.kind === 'trigger' ? origin.depth : 0) + 1;
+  if (depth > MAX_DEPTH)
+    return skipped({
+      reason: 'TooDeep',
+      message: `${MAX_DEPTH} runs have followed each other by triggers; this would be one more`,
+    });
+  return createRun(deps, {
+    namespace: target.namespace,
+    name: nameWith(target.name, `-trg-${digitsOf(uid, pinned.uid)}`),
+    spec: {
+      ...{ workspaceRef: { name: target.name }, type: 'plan_and_apply' },
+      description: `follows run ${namespace}/${run.metadata.name} by trigger ${name}`,
+    },
+    origin: { kind: 'trigger', run: uid, trigger: pinned.uid, depth },
+    requester: requesterOf(deps, run) ?? DROVER,
+  });
+}
+
+/** Whether an apply has ended well. */
+function wasApplied(record: OperationRecord | undefined): boolean {
+  const result =
+    record?.state === 'ended' ? record.result : record?.state === 'lost' ? record.found : undefined;
+  return result !== undefined && judgeApply(result).phase === 'applied';
+}
+
+function checkTrigger(
+  trigger: RunTrigger | undefined,
+  { name, uid }: PinnedTrigger,
+  circles: ReadonlyMap<string, string[]>,
+): Refusal | undefined {
+  if (trigger === undefined) return { reason: 'TriggerGone', message: `trigger "${name}" was deleted` };
+  if (trigger.spec.enabled === false)
+    return { reason: 'TriggerDisabled', message: `trigger "${name}" is switched off` };
+  const circle = circles.get(uid);
+  return circle === undefined ? undefined : { reason: 'Cycle', message: circleMessage(circle) };
+}
+
+/** Who wrote the trigger, and who asked for the run, need the rights now (T12.1). */
+async function checkRights(
+  deps: IacDeps,
+  authority: IacAuthority,
+  of: { run: CachedRun; trigger: RunTrigger; source: { namespace: string; name: string } },
+): Promise<Refusal | undefined> {
+  const { run, trigger, source } = of;
+  const target = { namespace: trigger.metadata.namespace ?? '', name: trigger.spec.target.name };
+  if (authority.mode !== 'Enforce') return undefined;
+  for (const subject of [requesterOf(deps, trigger), requesterOf(deps, run)]) {
+    // Where no admission looks nobody is known, and nobody's rights are asked. What the bridge does is its own.
+    if (subject === undefined || subject.user === DROVER.user) continue;
+    const refusal =
+      (await authority.onWorkspace(subject, ['trigger'], source)) ??
+      (await authority.onWorkspace(subject, ['apply'], target));
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}

@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest';
+import type { RunTask } from '../../../api/terraform/schema/run-task.js';
+import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
+import { targetsOf, tasksOf } from './pinned-tasks.js';
+
+const task = (namespace: string, name: string, spec: Partial<RunTask['spec']> = {}): RunTask => ({
+  metadata: { namespace, name },
+  spec: { endpointUrl: `https://${name}.example.com/`, ...spec },
+});
+const tasks = (...given: Parameters<typeof tasksOf>): string[] => {
+  const found = tasksOf(...given);
+  if ('reason' in found) return [found.reason];
+  return found.map(
+    ({ namespace, name, enforcementLevel, enabled }) =>
+      `${namespace}/${name} ${enforcementLevel}${enabled ? '' : ' off'}`,
+  );
+};
+const entry = (name: string, more: object = {}) => ({ name, stages: ['pre_plan' as const], ...more });
+
+describe('tasks of a run [T1.4]', () => {
+  const own = [task('app', 'cost'), task('app', 'lint', { isGlobal: true })];
+  const platform = [
+    task('base', 'policy', { isGlobal: true, globalEnforcementLevel: 'mandatory' }),
+    task('base', 'hint', { isGlobal: true }),
+    task('base', 'private'),
+  ];
+
+  it('are those of its entries and all global ones', () => {
+    expect(
+      tasks({ runTasks: [entry('cost', { enforcementLevel: 'mandatory' })] }, { own, platform }),
+    ).toEqual(['app/cost mandatory', 'app/lint advisory', 'base/policy mandatory', 'base/hint advisory']);
+  });
+
+  it('an entry stands in the place of a global one of its name, even if it is switched off', () => {
+    const runTasks = [entry('lint', { enabled: false }), entry('hint', { enforcementLevel: 'mandatory' })];
+    expect(tasks({ runTasks }, { own, platform })).toEqual([
+      'app/lint advisory off',
+      'base/hint mandatory',
+      'base/policy mandatory',
+    ]);
+  });
+
+  it('nothing stands in the place of a mandatory one of the platform', () => {
+    const shadow = [...own, task('app', 'policy')];
+    const runTasks = [entry('policy', { enabled: false })];
+    expect(tasks({ runTasks }, { own: shadow, platform })).toContain('base/policy mandatory');
+    expect(tasks({ runTasks }, { own, platform })).toEqual([
+      'app/lint advisory',
+      'base/policy mandatory',
+      'base/hint advisory',
+    ]);
+  });
+
+  it('a mandatory entry that names none is a refusal, an advisory one is left out', () => {
+    expect(tasks({ runTasks: [entry('gone')] }, { own: [], platform: [] })).toEqual([]);
+    expect(
+      tasks({ runTasks: [entry('private', { enforcementLevel: 'mandatory' })] }, { own, platform }),
+    ).toEqual(['RunTaskNotFound']);
+  });
+});
+
+it('targets follow the same rule, with their defaults [T1.4]', () => {
+  const target = (namespace: string, name: string, isGlobal = false): NotificationTarget => ({
+    metadata: { namespace, name },
+    spec: { notificationType: 'webhook', endpointUrl: 'https://chat.example.com/', isGlobal },
+  });
+  const found = targetsOf(
+    { notifications: [{ name: 'chat', enabled: false }, { name: 'gone' }] },
+    {
+      own: [target('app', 'mail', true)],
+      platform: [target('base', 'chat', true), target('base', 'pager', true)],
+    },
+  );
+  expect(found.map(({ name, enabled }) => [name, enabled])).toEqual([
+    ['chat', false],
+    ['mail', true],
+    ['pager', true],
+  ]);
+  expect(found[1]).toMatchObject({
+    events: ['task_completed', 'task_failed'],
+    retryCount: 3,
+    timeoutSeconds: 30,
+  });
+});

@@ -1,0 +1,123 @@
+/** Which tasks and targets count for a workspace (T1.4). Pure. */
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { PinnedRunTask, PinnedTarget } from '../../../api/terraform/run-pin.js';
+import { DEFAULT_EVENTS } from '../../../api/terraform/schema/common.js';
+import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
+import type { RunTask } from '../../../api/terraform/schema/run-task.js';
+import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
+
+/** Objects of a kind in the namespace of a workspace, and in the global one where that is another. */
+export interface Offered<T> {
+  own: readonly T[];
+  platform: readonly T[];
+}
+
+const TASK = { timeoutSeconds: 600, maxRunSeconds: 3600 } as const;
+const TARGET = { retryCount: 3, retryIntervalSeconds: 30, timeoutSeconds: 30 } as const;
+
+/**
+ * Tasks of a run. An entry of the workspace stands in the place of a global task of its name, even if it is switched off;
+ * nothing stands in the place of a mandatory one of the platform.
+ *
+ * @returns a refusal where an entry that is mandatory names no task
+ */
+export function tasksOf(
+  spec: Pick<WorkspaceSpec, 'runTasks'>,
+  { own, platform }: Offered<RunTask>,
+): PinnedRunTask[] | Refusal {
+  const entries = spec.runTasks ?? [];
+  const named: PinnedRunTask[] = [];
+  for (const { name, stages, enforcementLevel = 'advisory', enabled = true } of entries) {
+    const task = namedOf(own, platform, name);
+    if (task !== undefined) {
+      const isOn = enabled && task.spec.enabled !== false;
+      named.push(pinTask(task, { stages, enforcementLevel, enabled: isOn }));
+    } else if (enforcementLevel === 'mandatory' && enabled) {
+      return {
+        reason: 'RunTaskNotFound',
+        message: `spec.runTasks: "${name}" is mandatory, and there is no such RunTask in the namespace of the workspace; create it, or take the entry away`,
+      };
+    }
+  }
+  const names = new Set(entries.map(({ name }) => name));
+  const global = [
+    ...own.filter(({ metadata, spec: task }) => task.isGlobal === true && !names.has(metadata.name)),
+    ...platform.filter(
+      ({ metadata, spec: task }) =>
+        task.isGlobal === true && (!names.has(metadata.name) || task.globalEnforcementLevel === 'mandatory'),
+    ),
+  ].map((task) =>
+    pinTask(task, {
+      stages: task.spec.globalStages ?? ['post_plan'],
+      enforcementLevel: task.spec.globalEnforcementLevel ?? 'advisory',
+      enabled: task.spec.enabled !== false,
+    }),
+  );
+  // A mandatory task of the platform counts as the platform says, whatever an entry says of it.
+  const keys = new Set(global.map(keyOf));
+  return [...named.filter((task) => !keys.has(keyOf(task))), ...global];
+}
+
+const keyOf = ({ namespace, name }: { namespace: string; name: string }): string => `${namespace}/${name}`;
+
+/** What an entry names: of its own namespace first, else a global one of the platform. */
+const namedOf = <T extends { metadata: { name: string }; spec: { isGlobal?: boolean | undefined } }>(
+  own: readonly T[],
+  platform: readonly T[],
+  name: string,
+): T | undefined =>
+  own.find(({ metadata }) => metadata.name === name) ??
+  platform.find(({ metadata, spec }) => metadata.name === name && spec.isGlobal === true);
+
+function pinTask(
+  { metadata, spec }: RunTask,
+  as: Pick<PinnedRunTask, 'stages' | 'enforcementLevel' | 'enabled'>,
+): PinnedRunTask {
+  const { endpointUrl, overridable = false, hmacKeySecretRef, serviceAccountName } = spec;
+  return {
+    ...{ name: metadata.name, namespace: metadata.namespace ?? '', endpointUrl, ...as, overridable },
+    timeoutSeconds: spec.timeoutSeconds ?? TASK.timeoutSeconds,
+    maxRunSeconds: spec.maxRunSeconds ?? TASK.maxRunSeconds,
+    ...(hmacKeySecretRef !== undefined && { hmacKeySecretRef }),
+    ...(serviceAccountName !== undefined && { serviceAccountName }),
+  };
+}
+
+/** Targets of a run, by the same rule. An entry that names none is left out: nothing waits for it. */
+export function targetsOf(
+  spec: Pick<WorkspaceSpec, 'notifications'>,
+  { own, platform }: Offered<NotificationTarget>,
+): PinnedTarget[] {
+  const entries = spec.notifications ?? [];
+  const named = entries.flatMap(({ name, events, enabled = true }) => {
+    const target = namedOf(own, platform, name);
+    return target === undefined ? [] : [pinTarget(target, events, enabled)];
+  });
+  const names = new Set(entries.map(({ name }) => name));
+  const global = [...own, ...platform]
+    .filter(({ metadata, spec: each }) => each.isGlobal === true && !names.has(metadata.name))
+    .map((target) => pinTarget(target, target.spec.globalEvents, true));
+  return [...named, ...global];
+}
+
+function pinTarget(
+  { metadata, spec }: NotificationTarget,
+  events: readonly string[] | undefined,
+  isEnabled: boolean,
+): PinnedTarget {
+  const { notificationType, endpointUrl, endpointUrlFrom, secretRef, serviceAccountName, customHeaders } =
+    spec;
+  return {
+    ...{ name: metadata.name, namespace: metadata.namespace ?? '', notificationType },
+    ...(endpointUrl !== undefined && { endpointUrl }),
+    ...(endpointUrlFrom !== undefined && { endpointUrlFrom }),
+    ...(secretRef !== undefined && { secretRef }),
+    ...(serviceAccountName !== undefined && { serviceAccountName }),
+    ...(customHeaders !== undefined && { customHeaders }),
+    events: [...(events ?? DEFAULT_EVENTS)],
+    enabled: isEnabled && spec.enabled !== false,
+    retryCount: spec.retryCount ?? TARGET.retryCount,
+    retryIntervalSeconds: spec.retryIntervalSeconds ?? TARGET.retryIntervalSeconds,
+    timeoutSeconds: spec.timeoutSeconds ?? TARGET.timeoutSeconds,
+  };
+}

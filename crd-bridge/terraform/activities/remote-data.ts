@@ -1,0 +1,54 @@
+/** Workspaces whose outputs another one reads (T9.4). */
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import { liveWorkspace } from '../start/find-workspace.js';
+import type { IacDeps } from '../types.js';
+
+/** The sources of a workspace; a refusal where one does not share its outputs with it. */
+export async function sourcesOf(
+  deps: Pick<IacDeps, 'kube'>,
+  { metadata, spec }: Workspace,
+): Promise<PinnedRemoteData[] | Refusal> {
+  const { namespace = '', name: reader } = metadata;
+  const found: PinnedRemoteData[] = [];
+  for (const [index, { dataName, sourceWorkspace }] of (spec.remoteData ?? []).entries()) {
+    const place = placeOf(sourceWorkspace, namespace);
+    const source = await liveWorkspace(deps, place.namespace, place.name);
+    const workspace = source?.metadata.uid;
+    if (source === undefined || workspace === undefined || !shares(source, { namespace, name: reader })) {
+      return {
+        reason: 'OutputsNotShared',
+        message: `spec.remoteData[${index}].sourceWorkspace: is "${sourceWorkspace}", which does not share its outputs with "${namespace}/${reader}"; its outputsSharing must be all, or specific with this workspace in outputsAllowed`,
+      };
+    }
+    found.push({ dataName, ...place, workspace });
+  }
+  return found;
+}
+
+interface Place {
+  namespace: string;
+  name: string;
+}
+
+function placeOf(text: string, namespace: string): Place {
+  const [first = '', second] = text.split('/');
+  return second === undefined ? { namespace, name: first } : { namespace: first, name: second };
+}
+
+/** Whether a workspace shares its outputs with another. */
+function shares({ metadata, spec }: Workspace, reader: Place): boolean {
+  switch (spec.outputsSharing) {
+    case 'all':
+      return true;
+    case 'specific':
+      return (spec.outputsAllowed ?? []).some((text) => {
+        const { namespace, name } = placeOf(text, metadata.namespace ?? '');
+        return namespace === reader.namespace && name === reader.name;
+      });
+    case 'none':
+    case undefined:
+      return false;
+  }
+}

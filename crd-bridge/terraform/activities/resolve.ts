@@ -1,0 +1,69 @@
+/** A person's word that a workspace is as its state says (T8.8, T9.5). */
+import { readIacRequest } from '../../../api/terraform/requests.js';
+import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
+import type { RequestOutcome } from '../../../workflows/terraform/contract.js';
+import { refOf } from '../../core/object-ref.js';
+import { readRequests } from '../../core/requests.js';
+import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
+import { wentBack, withSlot } from '../kinds/workspace-look.js';
+import type { IacServer } from '../server.js';
+import { keepUnverified } from './run-requests.js';
+import type { IacDeps } from '../types.js';
+
+/** Frees a slot that is kept for a recovery, and takes a store that went back for what there is. */
+export async function resolveWorkspace(
+  deps: IacDeps,
+  server: IacServer,
+  { workspace, id }: { workspace: Workspace; id: string },
+): Promise<RequestOutcome & { request?: 'resolve' }> {
+  const { uid = '' } = workspace.metadata;
+  const { allowUnverified } = deps.settings;
+  const { requests } = await readRequests(workspace.metadata, {
+    ...{ rules: WORKSPACE_REQUESTS, sealer: deps.sealer, allowUnverified },
+  });
+  const asked = requests.find((each) => each.id === id);
+  if (asked === undefined)
+    return {
+      ...{ kind: 'refused', reason: 'Unverified' },
+      message: `nobody has recorded request "${id}" at the workspace: people ask by an annotation, with admission on`,
+    };
+  const record = await keepUnverified(
+    deps,
+    { cache: deps.caches.workspaces, object: workspace, rules: WORKSPACE_REQUESTS },
+    asked,
+  );
+  const read = readIacRequest(record.verb, record.text);
+  if (read.kind === 'bad' || read.request.verb !== 'resolve')
+    return {
+      kind: 'refused',
+      reason: 'BadRequest',
+      message: read.kind === 'bad' ? read.message : 'allowed is resolve',
+    };
+  const slot = await server.slot(uid);
+  const { held, turn } = slot;
+  // What somebody said before this recovery began is not about it: a request may be sent again.
+  const isOld = held?.kind === 'recovery' && record.at !== '' && record.at < held.since;
+  const isFreed = held?.kind === 'recovery' && !isOld;
+  const now = isFreed ? await server.free(uid, turn) : slot;
+  if (!isOld) {
+    await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) => {
+      const isBack = wentBack(status, now) !== undefined && !isAbout(status, record.at);
+      const { inDoubt: _, ...rest } = withSlot(status, now, { isBack });
+      return rest;
+    });
+  }
+  const message = isFreed
+    ? `the slot was kept for a recovery, and is free: ${read.request.reason}`
+    : read.request.reason;
+  deps.events.record(workspace, {
+    ...{ type: 'Normal', reason: 'Resolved', action: 'Request', key: id },
+    message: `${record.user}: ${message}`,
+  });
+  return { kind: 'done', message, request: 'resolve' };
+}
+
+/** Whether somebody who spoke then had seen that the store went back. */
+function isAbout(status: WorkspaceStatus | undefined, at: string): boolean {
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  return ready?.reason === 'StateWentBack' && (at === '' || at >= ready.lastTransitionTime);
+}

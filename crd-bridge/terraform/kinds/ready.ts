@@ -1,0 +1,35 @@
+/** Whether an object of a kind with a status can be used: its condition `Ready`. */
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { Condition } from '../../../api/core/schema.js';
+import { setCondition } from '../../core/conditions.js';
+
+/** What a look at an object found: why it cannot be used, or undefined. */
+export type Unready = Refusal | undefined;
+
+interface Status {
+  observedGeneration?: number;
+  conditions?: Condition[];
+}
+
+/** The status with the condition; undefined where it shows that already. Pure. */
+export function withReady<S extends Status>(
+  { status, metadata }: { status?: S; metadata: { generation?: number } },
+  unready: Unready,
+  now: string,
+): S | undefined {
+  const { generation } = metadata;
+  const observed = generation === undefined ? {} : { observedGeneration: generation };
+  const { reason, message } = unready ?? { reason: 'Valid', message: 'it can be used' };
+  const known = status?.conditions?.find(({ type }) => type === 'Ready');
+  const value = unready === undefined ? 'True' : 'False';
+  const isSame =
+    known?.status === value &&
+    known.reason === reason &&
+    known.message === message &&
+    known.observedGeneration === generation &&
+    status?.observedGeneration === generation;
+  if (isSame) return undefined;
+  const condition = { type: 'Ready', status: value, reason, message, ...observed } as const;
+  const next = { ...status, ...observed, conditions: setCondition(status?.conditions, condition, now) };
+  return next as S;
+}

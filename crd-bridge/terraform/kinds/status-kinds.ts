@@ -1,0 +1,166 @@
+/** Rows of the kinds that are only looked at: run tasks, triggers, notification targets. */
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { Condition } from '../../../api/core/schema.js';
+import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
+import type { RunTask } from '../../../api/terraform/schema/run-task.js';
+import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
+import type { Informer } from '../../../kube/informer.js';
+import { keyOf, refOf } from '../../core/object-ref.js';
+import { wakeOn } from '../../core/row.js';
+import type { KindReview, Row, Wake } from '../../core/row.js';
+import type { Services } from '../../core/services.js';
+import { statusRow } from '../../core/status-row.js';
+import { taskQueues } from '../../../workflows/core/contract.js';
+import { PING_WORKFLOW, pingWorkflowId } from '../../../workflows/terraform/contract-ping.js';
+import type { PingAnswer, TfPingInput } from '../../../workflows/terraform/contract-ping.js';
+import { findWorkspace } from '../start/find-workspace.js';
+import { circleMessage, circlesOf } from '../triggers/cycles.js';
+import { NO_SERVER } from '../types.js';
+import type { IacDeps } from '../types.js';
+import { withReady } from './ready.js';
+
+/** Why an object cannot be used, or that this is not known yet. */
+type Looked = Refusal | 'pending';
+
+const PENDING_LOOK_MS = 1_000;
+/** Time between two looks at something that the server says. */
+const LOOK_MS = 600_000;
+const RETRY_MS = 30_000;
+
+interface Viewed {
+  metadata: { name: string; namespace?: string; uid?: string; generation?: number };
+  status?: { observedGeneration?: number | undefined; conditions?: Condition[] | undefined } | undefined;
+}
+
+/** Makes them. */
+export function statusRows(services: Services, deps: IacDeps, review: () => KindReview): Row[] {
+  const { tasks, triggers, targets, workspaces } = deps.caches;
+  const row = <T extends Viewed>(
+    cache: Informer<T>,
+    check: (object: T) => Promise<Looked | undefined> | Looked | undefined,
+    wakes: Wake[] = [],
+  ): Row =>
+    statusRow(services, {
+      cache,
+      wakes,
+      review,
+      async reconcile(object) {
+        const unready = await check(object);
+        if (unready === 'pending') return PENDING_LOOK_MS;
+        const now = deps.now().toISOString();
+        await deps.writer.status(cache, refOf(object), (current) =>
+          withReady(
+            current as { status?: { conditions?: Condition[] }; metadata: T['metadata'] },
+            unready,
+            now,
+          ),
+        );
+        return unready?.reason === 'ServerUnavailable' ? RETRY_MS : LOOK_MS;
+      },
+    });
+  const allTriggers = (): string[] => triggers.list().map(keyOf);
+  return [
+    row<RunTask>(tasks, (task) => checkTask(deps, task)),
+    row<RunTrigger>(triggers, (trigger) => checkTrigger(deps, trigger), [
+      // Another trigger may close a circle, or no longer.
+      wakeOn(triggers, (change) =>
+        change.kind === 'set' && change.previous?.metadata.generation === change.object.metadata.generation
+          ? []
+          : allTriggers(),
+      ),
+      wakeOn(workspaces, (change) =>
+        change.kind === 'set' && change.previous !== undefined ? [] : triggersOf(deps, change.object),
+      ),
+    ]),
+    row<NotificationTarget>(targets, (target) => checkTarget(deps, target)),
+  ];
+}
+
+const triggersOf = (
+  { caches }: IacDeps,
+  { metadata }: { metadata: { namespace?: string; name: string } },
+): string[] =>
+  caches.triggers
+    .list()
+    .filter(({ metadata: { namespace }, spec }) => {
+      const isTarget = namespace === metadata.namespace && spec.target.name === metadata.name;
+      const isSource =
+        (spec.source.namespace ?? namespace) === metadata.namespace && spec.source.name === metadata.name;
+      return isTarget || isSource;
+    })
+    .map(keyOf);
+
+/** What is signed, or read from a Secret, is read as an account. */
+const checkKey = (account: string | undefined, field: string): Refusal => ({
+  reason: 'NoServiceAccount',
+  message: `spec.serviceAccountName: is ${account === undefined ? 'missing' : `"${account}"`}; it names the account that reads ${field}`,
+});
+
+async function checkTask(deps: IacDeps, task: RunTask): Promise<Looked | undefined> {
+  const { server } = deps;
+  const { spec } = task;
+  if (spec.hmacKeySecretRef !== undefined && spec.serviceAccountName === undefined)
+    return checkKey(undefined, 'spec.hmacKeySecretRef');
+  if (server === undefined) return NO_SERVER;
+  try {
+    const { publicUrl } = await server.facts();
+    if (publicUrl === undefined) {
+      return {
+        reason: 'NoPublicUrl',
+        message: 'drover-server has no --public-url, so a task could not answer: set it (DROVER_PUBLIC_URL)',
+      };
+    }
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    return { reason: 'ServerUnavailable', message: `drover-server does not answer: ${message}` };
+  }
+  return ping(deps, task);
+}
+
+/** The worker calls it: the bridge has no way out of the cluster, and reads no keys (T10.1). */
+async function ping(
+  { cluster, workflows }: IacDeps,
+  { metadata: { namespace = '', name, uid = '', generation = 1 } }: RunTask,
+): Promise<Looked | undefined> {
+  const object = { namespace, name, uid };
+  const workflowId = pingWorkflowId(cluster, object, generation);
+  const input: TfPingInput = { cluster, object };
+  const taskQueue = taskQueues(cluster).worker;
+  await workflows.start({ type: PING_WORKFLOW, workflowId, taskQueue, input, memo: object });
+  const state = (await workflows.describe(workflowId))?.state;
+  if (state === 'Running') return 'pending';
+  const answer = state === 'Completed' ? ((await workflows.result(workflowId)) as PingAnswer) : undefined;
+  switch (answer?.kind) {
+    case 'answered':
+      return undefined;
+    case 'refused':
+      return { reason: answer.reason, message: answer.message };
+    case undefined:
+      return {
+        reason: 'NotAnswered',
+        message: 'nobody has seen an answer to a ping; change the task to ping it again',
+      };
+  }
+}
+
+async function checkTrigger(deps: IacDeps, trigger: RunTrigger): Promise<Refusal | undefined> {
+  const { namespace = '', uid = '' } = trigger.metadata;
+  const { source, target } = trigger.spec;
+  const circle = circlesOf(deps.caches.triggers.list()).get(uid);
+  if (circle !== undefined) return { reason: 'Cycle', message: circleMessage(circle) };
+  for (const [path, of, name] of [
+    ['spec.source', source.namespace ?? namespace, source.name],
+    ['spec.target', namespace, target.name],
+  ] as const) {
+    if ((await findWorkspace(deps, of, name)) === undefined)
+      return { reason: 'WorkspaceNotFound', message: `${path}.name: there is no workspace "${of}/${name}"` };
+  }
+  return undefined;
+}
+
+function checkTarget({ server }: IacDeps, { spec }: NotificationTarget): Refusal | undefined {
+  const isSecret = spec.secretRef !== undefined || spec.endpointUrlFrom !== undefined;
+  if (isSecret && spec.serviceAccountName === undefined)
+    return checkKey(undefined, spec.secretRef === undefined ? 'spec.endpointUrlFrom' : 'spec.secretRef');
+  return server === undefined ? NO_SERVER : undefined;
+}

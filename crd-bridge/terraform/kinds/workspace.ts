@@ -1,0 +1,166 @@
+/** What the bridge does with workspaces. */
+import { parseDuration } from '../../../api/core/duration.js';
+import {
+  IAC_ANNOTATIONS,
+  IAC_FINALIZERS,
+  WORKSPACE_REQUEST_VERBS,
+} from '../../../api/terraform/annotations.js';
+import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
+import { WORKSPACE_STATES } from '../../../api/terraform/schema/workspace.js';
+import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
+import { taskQueues } from '../../../workflows/core/contract.js';
+import {
+  REQUEST_UPDATE,
+  TF_TIMES,
+  TF_WORKFLOWS,
+  workspaceIdPrefix,
+} from '../../../workflows/terraform/contract.js';
+import type { WorkspaceDesired } from '../../../workflows/terraform/contract.js';
+import type { TfWorkspaceUpdate } from '../../../workflows/terraform/contract-updates.js';
+import { setCondition } from '../../core/conditions.js';
+import type { EntityProjection } from '../../core/entity-mirror.js';
+import type { EntityKind } from '../../core/entity.js';
+import { refOf } from '../../core/object-ref.js';
+import { requestDeliveries, requestIds } from '../../core/requests.js';
+import type { RequestRules } from '../../core/requests.js';
+import type { IacDeps, IacSettings } from '../types.js';
+
+/** What people may ask for at a workspace. */
+export const WORKSPACE_REQUESTS: RequestRules = { group: TERRAFORM_GROUP, verbs: WORKSPACE_REQUEST_VERBS };
+
+const MINUTE_MS = 60_000;
+const NO_SERVER_LOOK_MS = 30_000;
+/** What holds where a workspace does not say when it is checked for drift. */
+const DRIFT = { intervalMinutes: 1440, start: '07:00:00', end: '22:00:00', zone: 'UTC' } as const;
+const MAX_PLANS = 5;
+
+/** What the workflow of a workspace is told of it. */
+export function desiredOf(
+  { spec }: Pick<Workspace, 'spec'>,
+  { killAfterMs }: Pick<IacSettings, 'killAfterMs'>,
+): WorkspaceDesired {
+  const isChecked = spec.driftCheckEnabled !== false && spec.planOnly !== true;
+  return {
+    ...(spec.locked === true && { locked: { reason: lockReason(spec) } }),
+    maxConcurrentPlans: spec.maxConcurrentPlans ?? MAX_PLANS,
+    ...(killAfterMs !== TF_TIMES.kill && { times: { kill: killAfterMs } }),
+    ...(spec.deletionPolicy !== undefined && { deletionPolicy: spec.deletionPolicy }),
+    ...(isChecked && {
+      drift: {
+        intervalMs: (spec.driftCheckInterval ?? DRIFT.intervalMinutes) * MINUTE_MS,
+        startTime: spec.driftCheckStartTime ?? DRIFT.start,
+        endTime: spec.driftCheckEndTime ?? DRIFT.end,
+        timeZone: spec.driftCheckTimeZone ?? DRIFT.zone,
+      },
+    }),
+  };
+}
+
+/** Why a workspace is locked. */
+export const lockReason = ({ lockReason: reason }: Workspace['spec']): string =>
+  reason ?? 'no reason is given';
+
+/** A duration of a spec, in milliseconds. */
+export const msOf = (text: string | undefined, byDefault: string): number =>
+  parseDuration(text ?? byDefault) ?? parseDuration(byDefault) ?? 0;
+
+/**
+ * @param isBlocked whether a workspace that is being deleted has to stay for now (T3.7)
+ */
+export function createWorkspaceKind(
+  deps: IacDeps,
+  isBlocked: (workspace: Workspace) => boolean,
+): EntityKind<Workspace> {
+  const { caches, cluster, writer } = deps;
+  return {
+    words: { one: 'workspace', several: 'workspaces' },
+    workflowType: TF_WORKFLOWS.workspace,
+    taskQueue: taskQueues(cluster).worker,
+    idPrefix: workspaceIdPrefix(cluster),
+    finalizer: IAC_FINALIZERS.workspace,
+    view(workspace) {
+      const { metadata, status } = workspace;
+      const asked = requestIds(metadata, {
+        rules: WORKSPACE_REQUESTS,
+        allowUnverified: deps.settings.allowUnverified,
+      });
+      const isForced = metadata.annotations?.[IAC_ANNOTATIONS.forceDelete] === 'true';
+      const isGoing = metadata.deletionTimestamp !== undefined;
+      return {
+        ...(status?.temporal !== undefined && { recorded: status.temporal }),
+        over: false,
+        // One that has to stay is looked after like any other.
+        deleting: isGoing && (isForced || !isBlocked(workspace)),
+        held: metadata.finalizers?.includes(IAC_FINALIZERS.workspace) ?? false,
+        ...(status?.observedGeneration !== undefined && { observed: status.observedGeneration }),
+        forceRelease: isForced,
+        deliveries: requestDeliveries(deps.workflows, REQUEST_UPDATE, asked),
+      };
+    },
+    desired: (workspace) => ({ spec: desiredOf(workspace, deps.settings) }),
+    prepareStart: () =>
+      Promise.resolve(
+        deps.server === undefined ? { kind: 'wait', ms: NO_SERVER_LOOK_MS } : { kind: 'start' },
+      ),
+    withEpoch: ({ status }, temporal) => ({ ...status, state: status?.state ?? 'created', temporal }),
+    withEnd: () => undefined,
+    async held(workspace, reason, message) {
+      await writer.status(caches.workspaces, refOf(workspace), ({ status, metadata }) =>
+        withProgressing(status, { reason, message, generation: metadata.generation, now: deps.now() }),
+      );
+    },
+  };
+}
+
+/** How the workflow of a workspace gets into its status. */
+export function workspaceProjection(deps: Pick<IacDeps, 'now'>): EntityProjection<Workspace> {
+  return {
+    merge: ({ status, metadata }, update) =>
+      mergeWorkspace(status, update as TfWorkspaceUpdate, {
+        generation: metadata.generation,
+        now: deps.now(),
+      }),
+    mark: ({ status }) => status?.mirrored,
+    withMark: (status, _, mirrored) => ({ ...status, mirrored }),
+    recordable: () => false,
+  };
+}
+
+/** The status with what the workflow says; lock and version of the state are the server's word. Pure. */
+export function mergeWorkspace(
+  status: WorkspaceStatus | undefined,
+  update: TfWorkspaceUpdate,
+  at: { generation: number | undefined; now: Date },
+): WorkspaceStatus {
+  const { state, currentRun, waitingRuns, waiting, observedGeneration } = update;
+  const { currentRun: before, ...rest } = status ?? {};
+  const known = WORKSPACE_STATES.find((each) => each === state);
+  const run = currentRun === undefined ? before : (currentRun ?? undefined);
+  const next: WorkspaceStatus = {
+    ...rest,
+    ...(known !== undefined && { state: known }),
+    ...(run !== undefined && { currentRun: run }),
+    ...(waitingRuns !== undefined && { waitingRuns }),
+    ...(observedGeneration !== undefined && { observedGeneration }),
+  };
+  if (waiting === undefined) return next;
+  if (waiting === null)
+    return withProgressing(next, { ...at, reason: 'Idle', message: '', isGoing: true }) ?? next;
+  const message = `${waiting.message} (since ${waiting.since})`;
+  return withProgressing(next, { ...at, reason: waiting.reason, message }) ?? next;
+}
+
+/** Undefined where the status shows that already. */
+function withProgressing(
+  status: WorkspaceStatus | undefined,
+  of: { reason: string; message: string; generation: number | undefined; now: Date; isGoing?: true },
+): WorkspaceStatus | undefined {
+  const { reason, message, generation, now, isGoing } = of;
+  const known = status?.conditions?.find(({ type }) => type === 'Progressing');
+  if (known?.reason === reason && known.message === message) return undefined;
+  const condition = {
+    ...({ type: 'Progressing', status: isGoing ? 'True' : 'False', reason, message } as const),
+    ...(generation !== undefined && { observedGeneration: generation }),
+  };
+  return { ...status, conditions: setCondition(status?.conditions, condition, now.toISOString()) };
+}

@@ -1,0 +1,84 @@
+/** Requests at runs and workspaces: whether they mean something, and whether this person may make them (T1.5, T1.8). */
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
+import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
+import { readIacRequest } from '../../../api/terraform/requests.js';
+import type { IacRequest } from '../../../api/terraform/requests.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import type { Subject } from '../../core/access.js';
+import type { AskedFor } from '../../core/requests.js';
+import type { ReviewedObject } from '../../core/review.js';
+import { judgeAnswer } from '../activities/approvals.js';
+import { findWorkspace } from '../start/find-workspace.js';
+import { isEnd } from '../../../api/terraform/run-ends.js';
+import type { IacDeps } from '../types.js';
+import type { IacAuthority } from './authority.js';
+
+/** The right that a request needs. */
+const VERBS = {
+  approve: 'approve',
+  reject: 'approve',
+  override: 'override',
+  trigger: 'trigger',
+  kill: 'kill',
+  release: 'kill',
+  resolve: 'unlock',
+} as const satisfies Record<Exclude<IacRequest['verb'], 'cancel'>, WorkspaceVerb>;
+
+/** @param isOwn whether the person has asked for the run */
+function verbOf(request: IacRequest, isOwn: boolean): WorkspaceVerb | undefined {
+  if (request.verb !== 'cancel') return VERBS[request.verb];
+  if (request.interrupt) return 'interrupt';
+  // Whoever asked for a run may also stop it.
+  return isOwn ? undefined : 'cancel';
+}
+
+/** Why a request at a run may not be made, or cannot be meant. */
+export async function checkRunRequest(
+  deps: IacDeps,
+  authority: IacAuthority,
+  of: { run: ReviewedObject; namespace: string; asked: AskedFor; subject: Subject },
+): Promise<Refusal | undefined> {
+  const { run, namespace, asked, subject } = of;
+  const read = readIacRequest(asked.verb, asked.text);
+  if (read.kind === 'bad') return { reason: 'RequestRefused', message: read.message };
+  const { spec, status, metadata } = run as unknown as TerraformRun;
+  const requester = metadata.annotations?.[IAC_ANNOTATIONS.requestedBy] ?? '';
+  const workspace = { namespace, name: spec.workspaceRef.name };
+  const verb = verbOf(read.request, requester === subject.user);
+  const unauthorized =
+    verb === undefined ? undefined : await authority.onWorkspace(subject, [verb], workspace);
+  if (unauthorized !== undefined && authority.mode === 'Enforce') return unauthorized;
+  if (isEnd(status?.phase)) {
+    const message = `the run is ${status.phase}: nothing can be asked of it any more`;
+    return { reason: 'RunOver', message };
+  }
+  const { request } = read;
+  if (request.verb !== 'approve' && request.verb !== 'reject') return undefined;
+  // Told at once what would be refused; the bridge judges again, by what the server has.
+  const found = await findWorkspace(deps, workspace.namespace, workspace.name);
+  const { user, groups = [] } = subject;
+  return judgeAnswer(
+    request,
+    { user, groups },
+    {
+      phase: status?.phase ?? 'pending',
+      planDigest: status?.planDigest ?? '',
+      approval: found?.spec.approval,
+      ...{ requester, acks: [] },
+    },
+  );
+}
+
+/** The same at a workspace. */
+export async function checkWorkspaceRequest(
+  authority: IacAuthority,
+  of: { name: string; namespace: string; asked: AskedFor; subject: Subject },
+): Promise<Refusal | undefined> {
+  const { name, namespace, asked, subject } = of;
+  const read = readIacRequest(asked.verb, asked.text);
+  if (read.kind === 'bad') return { reason: 'RequestRefused', message: read.message };
+  const verb = verbOf(read.request, false);
+  if (verb === undefined || authority.mode !== 'Enforce') return undefined;
+  return authority.onWorkspace(subject, [verb], { namespace, name });
+}

@@ -1,0 +1,166 @@
+/** What admission asks about objects of Terraform runs (T1.5 to T1.8, T3.7, T12). */
+import type { Problem } from '../../../api/core/problem.js';
+import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
+import type { RunTask } from '../../../api/terraform/schema/run-task.js';
+import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import { runProblems, workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
+import { subjectOf } from '../../core/access.js';
+import { allowed, refusedBy, responseTo } from '../../core/review.js';
+import type { ReviewRequest, ReviewResponse } from '../../core/review.js';
+import type { KindReview } from '../../core/row.js';
+import { accountOf } from '../kinds/account.js';
+import { mayNotGo } from '../kinds/workspace-look.js';
+import { checkRequestedAt } from '../start/checks.js';
+import { findWorkspace } from '../start/find-workspace.js';
+import { noWorkspace } from '../start/prepare.js';
+import { circleMessage, circlesOf } from '../triggers/cycles.js';
+import type { IacDeps } from '../types.js';
+import { withAuthority } from './authority.js';
+import type { IacAuthority } from './authority.js';
+import { checkFits, checkRights, checkUse } from './run-rights.js';
+import { stampObject } from './stamps.js';
+
+/** Over the bridge's own caches and checks. */
+export function createIacReview(deps: IacDeps, authority: IacAuthority): KindReview {
+  return {
+    stamp: (request) => stampObject(deps, authority, request),
+    validate(request) {
+      const { kind, operation, object, oldObject } = request;
+      if (operation === 'DELETE')
+        return kind === 'Workspace' && oldObject !== undefined
+          ? reviewDeletion(deps, oldObject as unknown as Workspace)
+          : allowed();
+      if (object === undefined) return allowed();
+      const given: unknown = object;
+      switch (kind) {
+        case 'Workspace':
+          return reviewWorkspace(deps, authority, request, given as Workspace);
+        case 'TerraformRun':
+          return reviewRun(deps, authority, request, given as TerraformRun);
+        case 'RunTask':
+          return reviewCalled(authority, request, (given as RunTask).spec);
+        case 'NotificationTarget':
+          return reviewCalled(authority, request, (given as NotificationTarget).spec);
+        case 'RunTrigger':
+          return reviewTrigger(deps, authority, request, given as RunTrigger);
+        default:
+          return allowed();
+      }
+    },
+  };
+}
+
+async function reviewWorkspace(
+  { settings }: IacDeps,
+  authority: IacAuthority,
+  request: ReviewRequest,
+  { metadata: { name }, spec }: Workspace,
+): Promise<ReviewResponse> {
+  const response = responseTo(workspaceProblems(spec));
+  if (!response.allowed) return response;
+  const { namespace } = request;
+  const subject = subjectOf(request);
+  const before = (request.oldObject as unknown as Workspace | undefined)?.spec;
+  const account = accountOf(spec, settings);
+  const isLocked = spec.locked === true;
+  const lockVerb = isLocked ? ('lock' as const) : ('unlock' as const);
+  const isLockNew = before !== undefined && isLocked !== (before.locked === true);
+  const refusal =
+    (isLockNew ? await authority.onWorkspace(subject, [lockVerb], { namespace, name }) : undefined) ??
+    (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account })) ??
+    (spec.agentPool === undefined
+      ? undefined
+      : await authority.usePool(subject, { namespace, name: spec.agentPool }));
+  return withAuthority(authority, refusal, response);
+}
+
+async function reviewRun(
+  deps: IacDeps,
+  authority: IacAuthority,
+  request: ReviewRequest,
+  run: TerraformRun,
+): Promise<ReviewResponse> {
+  if (request.operation === 'UPDATE') return responseTo([IMMUTABLE]);
+  const response = responseTo(runProblems(run.spec));
+  if (!response.allowed) return response;
+  const { namespace } = request;
+  const { name } = run.spec.workspaceRef;
+  // This comes before anything that reveals something about the workspace.
+  const by = { subject: subjectOf(request), namespace };
+  const refusal = await checkRights(authority, by, run);
+  if (refusal !== undefined && authority.mode === 'Enforce') return refusedBy(refusal);
+  const workspace = await findWorkspace(deps, namespace, name);
+  if (workspace === undefined) return refusedBy(noWorkspace(namespace, name));
+  const late = checkRequestedAt(run, new Date(deps.kube.now()));
+  const unfit = late ?? checkFits(deps.runIndex, workspace, run);
+  if (unfit !== undefined) return refusedBy(unfit);
+  const unused = await checkUse(deps, authority, by, workspace);
+  return withAuthority(authority, refusal ?? unused, response);
+}
+
+const IMMUTABLE: Problem = {
+  severity: 'error',
+  path: 'spec',
+  reason: 'Immutable',
+  message: 'spec of a run cannot be changed; create a new run',
+};
+
+/**
+ * Who is called about all workspaces of a namespace is written by somebody who may change them all; and nobody has keys read as
+ * an account that they may not use (T1.5, T1.7).
+ */
+async function reviewCalled(
+  authority: IacAuthority,
+  request: ReviewRequest,
+  { isGlobal, serviceAccountName: account }: RunTask['spec'] | NotificationTarget['spec'],
+): Promise<ReviewResponse> {
+  const { namespace } = request;
+  const subject = subjectOf(request);
+  const refusal =
+    (isGlobal === true ? await authority.updateAll(subject, namespace) : undefined) ??
+    (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account }));
+  return withAuthority(authority, refusal, allowed());
+}
+
+async function reviewTrigger(
+  { caches }: IacDeps,
+  authority: IacAuthority,
+  request: ReviewRequest,
+  trigger: RunTrigger,
+): Promise<ReviewResponse> {
+  const { namespace } = request;
+  const { source, target } = trigger.spec;
+  const subject = subjectOf(request);
+  const refusal =
+    (await authority.onWorkspace(subject, ['trigger'], {
+      namespace: source.namespace ?? namespace,
+      name: source.name,
+    })) ?? (await authority.onWorkspace(subject, ['apply'], { namespace, name: target.name }));
+  if (refusal !== undefined && authority.mode === 'Enforce') return refusedBy(refusal);
+  const uid = trigger.metadata.uid ?? '';
+  const others = caches.triggers.list().filter(({ metadata }) => metadata.uid !== uid);
+  const own = { ...trigger, metadata: { ...trigger.metadata, namespace } };
+  const circle = circlesOf([...others, own]).get(uid);
+  if (circle !== undefined) return refusedBy({ reason: 'Cycle', message: circleMessage(circle) });
+  return withAuthority(authority, refusal, allowed());
+}
+
+/** What somebody still needs is not deleted (T3.7). */
+async function reviewDeletion(deps: IacDeps, workspace: Workspace): Promise<ReviewResponse> {
+  const { uid = '' } = workspace.metadata;
+  // One that was never looked after has nothing.
+  if (deps.server === undefined || workspace.status?.temporal === undefined) return allowed();
+  const found = await deps.server.slot(uid).then(
+    (slot) => ({ slot }),
+    (error: unknown) => ({
+      unready: {
+        reason: 'StateUnavailable',
+        message: error instanceof Error ? error.message : String(error),
+      },
+    }),
+  );
+  const refusal = mayNotGo(deps, workspace, found);
+  return refusal === undefined ? allowed() : refusedBy(refusal);
+}

@@ -1,0 +1,90 @@
+/** Who may create a run, and where one fits: asked at admission, and before the bridge makes one for somebody (T1.5, T1.7, T14.2). */
+import type { Refusal } from '../../../api/core/refusal.js';
+import { verbsForRun } from '../../../api/terraform/authority.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import type { Subject } from '../../core/access.js';
+import { checkPlanOnly } from '../activities/pin.js';
+import { accountOf } from '../kinds/account.js';
+import { liveRuns } from '../kinds/workspace-look.js';
+import { isWaiting } from '../status/terms.js';
+import type { IacDeps, RunIndex } from '../types.js';
+import type { IacAuthority } from './authority.js';
+
+/** Runs of a workspace that may wait at once (T1.6). */
+const MAX_WAITING = 100;
+
+/** Whoever wants to create a run, and where. */
+export interface RunCreator {
+  subject: Subject;
+  namespace: string;
+}
+
+/** Verbs for the run; what widens what it may see needs more (T1.7). */
+export async function checkRights(
+  authority: IacAuthority,
+  { subject, namespace }: RunCreator,
+  { spec }: Pick<TerraformRun, 'spec'>,
+): Promise<Refusal | undefined> {
+  const workspace = { namespace, name: spec.workspaceRef.name };
+  const refusal = await authority.onWorkspace(subject, verbsForRun(spec), workspace);
+  if (refusal !== undefined) return refusal;
+  const isWider =
+    spec.configuration !== undefined ||
+    (spec.variables ?? []).some(
+      ({ variableType, valueFrom }) =>
+        variableType === 'environment' || valueFrom?.secretKeyRef !== undefined,
+    );
+  if (!isWider) return undefined;
+  const wider = await authority.onWorkspace(subject, ['update'], workspace);
+  return wider === undefined
+    ? undefined
+    : {
+        ...wider,
+        message: `a run's own configuration, environment variables or variables from Secrets can read the secrets of its workspace: ${wider.message}`,
+      };
+}
+
+/** Whoever creates a run acts as the account of the workspace. */
+export async function checkUse(
+  { settings }: Pick<IacDeps, 'settings'>,
+  authority: IacAuthority,
+  { subject, namespace }: RunCreator,
+  { spec }: Pick<Workspace, 'spec'>,
+): Promise<Refusal | undefined> {
+  const account = accountOf(spec, settings);
+  return (
+    (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account })) ??
+    (spec.agentPool === undefined
+      ? undefined
+      : await authority.usePool(subject, { namespace, name: spec.agentPool }))
+  );
+}
+
+/** Why a workspace cannot have such a run now. */
+export const checkFits = (
+  runIndex: RunIndex,
+  workspace: Workspace,
+  run: Pick<TerraformRun, 'spec'>,
+): Refusal | undefined =>
+  checkPlanOnly(workspace.spec, run, workspace.metadata.name) ??
+  checkDeleted(workspace, run) ??
+  checkQueue(runIndex, workspace);
+
+function checkDeleted({ metadata }: Workspace, { spec }: Pick<TerraformRun, 'spec'>): Refusal | undefined {
+  if (metadata.deletionTimestamp === undefined || spec.isDestroy === true) return undefined;
+  return {
+    reason: 'WorkspaceDeleted',
+    message: `workspace "${metadata.name}" is being deleted; only a run with isDestroy: true may begin there`,
+  };
+}
+
+function checkQueue(runIndex: RunIndex, workspace: Workspace): Refusal | undefined {
+  const waiting = liveRuns(runIndex, workspace).filter(({ status }) => isWaiting(status)).length;
+  return waiting < MAX_WAITING
+    ? undefined
+    : {
+        reason: 'QueueFull',
+        message: `${waiting} runs of workspace "${workspace.metadata.name}" wait for their turn; allowed are ${MAX_WAITING}: cancel some, or wait`,
+      };
+}

@@ -1,0 +1,102 @@
+/** What admission writes on objects of Terraform runs: who asked for them, and what people ask for at them. */
+import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
+import { subjectOf } from '../../core/access.js';
+import { writeRequester } from '../../core/requester.js';
+import { stampRequests } from '../../core/requests.js';
+import { allowed } from '../../core/review.js';
+import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { RUN_REQUESTS } from './run-requests.js';
+import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
+import { runStamps } from '../start/run-stamps.js';
+import type { IacDeps } from '../types.js';
+import type { IacAuthority } from './authority.js';
+import { checkRunRequest, checkWorkspaceRequest } from './requests.js';
+
+type Annotations = Record<string, string | undefined>;
+
+/** Records who asked, and what for. Whatever an object claims about this itself is replaced. */
+export async function stampObject(
+  deps: IacDeps,
+  authority: IacAuthority,
+  request: ReviewRequest,
+): Promise<ReviewResponse> {
+  const { object, kind, namespace } = request;
+  if (object === undefined) return allowed();
+  switch (kind) {
+    case 'TerraformRun': {
+      // Judged by what is stored: what comes with a request may claim to be the requester's.
+      const run = request.oldObject ?? object;
+      const asked = await stampRequests(request, object, {
+        ...{ rules: RUN_REQUESTS, sealer: deps.sealer },
+        check: (one, subject) => checkRunRequest(deps, authority, { run, namespace, asked: one, subject }),
+      });
+      if (asked.kind === 'refused') return asked.response;
+      return {
+        allowed: true,
+        warnings: [],
+        patch: patchOf(object, { ...asked.stamps, ...runStampsOf(deps, request, object) }),
+      };
+    }
+    case 'Workspace': {
+      const { name } = object.metadata;
+      const asked = await stampRequests(request, object, {
+        ...{ rules: WORKSPACE_REQUESTS, sealer: deps.sealer },
+        check: (one, subject) => checkWorkspaceRequest(authority, { name, namespace, asked: one, subject }),
+      });
+      if (asked.kind === 'refused') return asked.response;
+      return { allowed: true, warnings: [], patch: patchOf(object, asked.stamps) };
+    }
+    case 'RunTrigger':
+      return { allowed: true, warnings: [], patch: patchOf(object, authorOf(request)) };
+    default:
+      return allowed();
+  }
+}
+
+/** On a create by the user of the request, on an update as it was recorded before. */
+function runStampsOf(deps: IacDeps, request: ReviewRequest, object: ReviewedObject): Annotations {
+  const before = request.oldObject?.metadata.annotations;
+  const keys = [
+    IAC_ANNOTATIONS.requestedBy,
+    IAC_ANNOTATIONS.requester,
+    IAC_ANNOTATIONS.admission,
+    IAC_ANNOTATIONS.origin,
+  ];
+  if (request.operation !== 'CREATE') return Object.fromEntries(keys.map((key) => [key, before?.[key]]));
+  const { namespace, user } = request;
+  const requester = {
+    [IAC_ANNOTATIONS.requestedBy]: user,
+    [IAC_ANNOTATIONS.requester]: writeRequester(subjectOf(request)),
+  };
+  const stamp = runStamps(deps.sealer).write(object, { namespace, requester, now: deps.now() });
+  return { ...requester, [IAC_ANNOTATIONS.admission]: stamp, [IAC_ANNOTATIONS.origin]: undefined };
+}
+
+/** Who wrote a trigger last: it fires with their rights too (T12.1). */
+function authorOf(request: ReviewRequest): Annotations {
+  const { object, oldObject, user } = request;
+  const before = oldObject?.metadata.annotations;
+  const isSame =
+    request.operation !== 'CREATE' && oldObject?.metadata.generation === object?.metadata.generation;
+  return isSame
+    ? {
+        [IAC_ANNOTATIONS.requestedBy]: before?.[IAC_ANNOTATIONS.requestedBy],
+        [IAC_ANNOTATIONS.requester]: before?.[IAC_ANNOTATIONS.requester],
+      }
+    : {
+        [IAC_ANNOTATIONS.requestedBy]: user,
+        [IAC_ANNOTATIONS.requester]: writeRequester(subjectOf(request)),
+      };
+}
+
+function patchOf({ metadata: { annotations } }: ReviewedObject, wanted: Annotations): JsonPatch {
+  const patch: JsonPatch = [];
+  for (const [key, value] of Object.entries(wanted)) {
+    if (annotations?.[key] === value) continue;
+    const path = `/metadata/annotations/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
+    patch.push(value === undefined ? { op: 'remove', path } : { op: 'add', path, value });
+  }
+  if (annotations === undefined && patch.length > 0)
+    patch.unshift({ op: 'add', path: '/metadata/annotations', value: {} });
+  return patch;
+}

@@ -1,0 +1,18 @@
+import type { BridgeConfig } from '../config.js';
+import type { IacSettings } from './types.js';
+
+/** What the flags of the bridge say about Terraform runs. */
+export function iacSettings(config: BridgeConfig): IacSettings {
+  const account = config['default-service-account'];
+  const globalNamespace = config['iac-global-namespace'];
+  return {
+    ...(globalNamespace !== undefined && { globalNamespace }),
+    ...(account !== undefined && { defaultServiceAccount: account }),
+    controllerIdentity: config['controller-identity'],
+    authorization: config.authorization,
+    isVerified: config['webhook-port'] !== undefined,
+    allowUnverified: config['unverified-approvals'],
+    killAfterMs: config['iac-kill-after'],
+    mirror: { debounceMs: config['mirror-debounce'], intervalMs: config['mirror-interval'] },
+  };
+}

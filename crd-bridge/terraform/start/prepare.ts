@@ -1,0 +1,168 @@
+/** Everything between a new run and the start of its workflow. */
+import { canonicalJson } from '../../../api/core/json.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import { IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import { taskQueues } from '../../../workflows/core/contract.js';
+import { runWorkflowId, TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
+import type { TfRunInput } from '../../../workflows/terraform/contract.js';
+import type { PreparedRun, StartDecision } from '../../core/kind.js';
+import { refOf } from '../../core/object-ref.js';
+import { endRun, holdRun } from '../status/write-run.js';
+import { isEnd } from '../../../api/terraform/run-ends.js';
+import { typeOf } from '../status/terms.js';
+import { NO_SERVER } from '../types.js';
+import type { CachedRun, IacDeps } from '../types.js';
+import { checkStart } from './checks.js';
+import { findWorkspace } from './find-workspace.js';
+import { requesterOf } from './requester.js';
+import { runStamps } from './run-stamps.js';
+
+/** Time between two looks at what a start waits for. */
+const LOOK_MS = 5_000;
+const ADMISSION_LOOK_MS = 1_000;
+
+/** Does everything that comes before the start. May be repeated. */
+export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
+  if (deps.server === undefined) return wait(deps, run, NO_SERVER, LOOK_MS);
+  const admission = await awaitAdmission(deps, run);
+  if (admission !== undefined) return admission;
+  const refusal = checkStart(run, new Date(deps.kube.now()));
+  if (refusal !== undefined) return refuse(deps, run, refusal);
+  const { namespace = '' } = run.metadata;
+  const { name } = run.spec.workspaceRef;
+  const workspace = await findWorkspace(deps, namespace, name);
+  if (workspace === undefined) return refuse(deps, run, noWorkspace(namespace, name));
+  if (workspace.metadata.deletionTimestamp !== undefined && run.spec.isDestroy !== true) {
+    return refuse(deps, run, {
+      reason: 'WorkspaceDeleted',
+      message: `not started: workspace "${namespace}/${name}" is being deleted; only a run with isDestroy may begin there`,
+    });
+  }
+  if (!(await hold(deps, run))) return { kind: 'refused' };
+  return { kind: 'start', prepared: prepared(deps, run, workspace) };
+}
+
+/** There is no such workspace. */
+export const noWorkspace = (namespace: string, name: string): Refusal => ({
+  reason: 'WorkspaceNotFound',
+  message: `spec.workspaceRef.name: there is no workspace "${namespace}/${name}"`,
+});
+
+async function wait(deps: IacDeps, run: CachedRun, why: Refusal, ms: number): Promise<StartDecision> {
+  await holdRun(deps, run, why);
+  return { kind: 'wait', ms };
+}
+
+async function refuse(deps: IacDeps, run: CachedRun, refusal: Refusal): Promise<StartDecision> {
+  await endRun(deps, refOf(run), { phase: 'failed', ...refusal }, { unstarted: true });
+  return { kind: 'refused' };
+}
+
+/** Where webhooks review runs, what they have not let in does not start, and nothing starts before they are ready. */
+async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecision | undefined> {
+  const isAsked = deps.settings.isVerified && deps.isAdmitted(run.metadata.namespace ?? '');
+  if (!isAsked) return undefined;
+  const missing = deps.admissionMissing();
+  if (missing !== undefined) {
+    const why = {
+      reason: 'AdmissionNotReady',
+      message: `nothing starts before admission is there: ${missing}`,
+    };
+    return wait(deps, run, why, ADMISSION_LOOK_MS);
+  }
+  const found = await runStamps(deps.sealer).judge(run);
+  switch (found.kind) {
+    case 'admitted':
+      return undefined;
+    case 'unknownKey': {
+      const why = {
+        reason: 'NotSealed',
+        message: `its stamp of admission was made under key "${found.keyId}", which the ring of seals lacks; check Secret drover-seal`,
+      };
+      return wait(deps, run, why, ADMISSION_LOOK_MS);
+    }
+    case 'copy':
+    case 'refused':
+      return refuse(deps, run, found.refusal);
+  }
+}
+
+/** Puts the finalizer on. @returns false where the run is gone or going */
+async function hold({ caches, writer }: IacDeps, run: CachedRun): Promise<boolean> {
+  const written = await writer.metadata(caches.runs, refOf(run), ({ metadata }) => {
+    const finalizers = metadata.finalizers ?? [];
+    const isHeld = finalizers.includes(IAC_FINALIZERS.run) || metadata.deletionTimestamp !== undefined;
+    return isHeld ? undefined : { finalizers: [...finalizers, IAC_FINALIZERS.run] };
+  });
+  return written.kind !== 'gone' && written.object.metadata.deletionTimestamp === undefined;
+}
+
+function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): PreparedRun {
+  const { cluster, temporal, workflows, writer, caches, runs } = deps;
+  const { namespace = '', name, uid = '', creationTimestamp = '' } = run.metadata;
+  const object = { namespace, name, uid };
+  const workflowId = runWorkflowId(cluster, object);
+  const input: TfRunInput = {
+    ...{ cluster, object, type: typeOf(run.spec), isReconcile: run.spec.reconcile === true },
+    workspace: { name: workspace.metadata.name, uid: workspace.metadata.uid ?? '' },
+    ...{ createdAt: creationTimestamp, mirror: deps.settings.mirror },
+    times: { kill: deps.settings.killAfterMs },
+  };
+  const taskQueue = taskQueues(cluster).worker;
+  const requester = requesterOf(deps, run)?.user;
+  return {
+    start: () =>
+      workflows.start({
+        type: TF_WORKFLOWS.run,
+        ...{ workflowId, taskQueue, input, memo: object },
+        summary: `run ${namespace}/${name} of ${workspace.metadata.name}`.slice(0, 200),
+      }),
+    async adopt({ firstRunId }) {
+      const found = await workflows.describe(workflowId, firstRunId);
+      const given = (await workflows.input(workflowId, firstRunId)) as Partial<TfRunInput> | undefined;
+      // Whoever has started it: with this input it does what the bridge wants. How often it tells, and how long it waits
+      // before it has a plan killed, may have been another bridge's settings.
+      const isOwn =
+        found?.type === TF_WORKFLOWS.run &&
+        found.taskQueue === taskQueue &&
+        isOnlyKill(given?.times) &&
+        canonicalJson({ ...given, mirror: null, times: null }) ===
+          canonicalJson({ ...input, mirror: null, times: null });
+      if (isOwn) return true;
+      await endRun(
+        deps,
+        object,
+        {
+          phase: 'failed',
+          reason: 'WorkflowIdTaken',
+          message: `workflow "${workflowId}" is there already, and no bridge has started it; look who may start workflows in this namespace of Temporal, then create a new run`,
+        },
+        { unstarted: true },
+      );
+      return false;
+    },
+    async record({ runId }) {
+      const written = await writer.status(caches.runs, object, ({ status }) =>
+        status?.temporal !== undefined || isEnd(status?.phase)
+          ? undefined
+          : {
+              ...status,
+              ...{ phase: status?.phase ?? 'pending', stage: status?.stage ?? 'pending' },
+              ...(requester !== undefined && { requester }),
+              temporal: {
+                ...{ workflowId, runId, namespaceId: temporal.namespaceId },
+                ...(temporal.clusterId !== undefined && { clusterId: temporal.clusterId }),
+              },
+            },
+      );
+      // It was cancelled meanwhile, or is gone: what was started has nothing to do.
+      const isWanted = written.kind !== 'gone' && !isEnd(written.object.status?.phase);
+      if (!isWanted) await runs.signalCancel(workflowId, { reason: 'its run is over' });
+    },
+  };
+}
+
+/** Whether nothing but the wait before a kill is set; a bridge of an earlier build set none. */
+const isOnlyKill = (times: TfRunInput['times']): boolean =>
+  Object.keys(times ?? {}).every((name) => name === 'kill');

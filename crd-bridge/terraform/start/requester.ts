@@ -1,0 +1,20 @@
+import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
+import type { Subject } from '../../core/access.js';
+import { readRequester } from '../../core/requester.js';
+import type { IacDeps } from '../types.js';
+
+interface Annotated {
+  metadata: { namespace?: string; annotations?: Record<string, string> };
+}
+
+/** Who asked for an object; undefined where no admission has looked, as then it may be anybody's claim. */
+export function requesterOf(
+  deps: Pick<IacDeps, 'isAdmitted' | 'settings'>,
+  { metadata }: Annotated,
+): Subject | undefined {
+  const { annotations = {}, namespace = '' } = metadata;
+  if (!deps.settings.isVerified || !deps.isAdmitted(namespace)) return undefined;
+  const whole = readRequester(annotations[IAC_ANNOTATIONS.requester]);
+  const user = annotations[IAC_ANNOTATIONS.requestedBy];
+  return whole ?? (user === undefined ? undefined : { user });
+}

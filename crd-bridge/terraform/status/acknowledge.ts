@@ -1,0 +1,59 @@
+/** Shows with a plan that waits what an approval of it has to acknowledge (T6.5): a hint; the answer is judged anew. */
+import { canonicalJson } from '../../../api/core/json.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import { refOf } from '../../core/object-ref.js';
+import { keyOf } from '../../core/object-ref.js';
+import type { Wake } from '../../core/row.js';
+import { pendingPlan } from '../activities/confirm.js';
+import type { CachedRun, IacDeps } from '../types.js';
+
+const MAX_WHY = 1000;
+
+type Deps = Pick<IacDeps, 'caches' | 'kube' | 'log' | 'runIndex' | 'server' | 'writer'>;
+
+/** Looks when a plan begins to wait, and when its workspace changes meanwhile. */
+export function acknowledging(deps: Deps): Wake {
+  const { caches, log, runIndex } = deps;
+  const look = (run: CachedRun): void => {
+    if (run.status?.phase !== 'apply_pending') return;
+    show(deps, run).catch((error: unknown) => {
+      log.debug({ run: keyOf(run), err: error }, 'could not see what an approval has to acknowledge');
+    });
+  };
+  /** What of a workspace decides about it. */
+  const decides = ({ metadata, status }: Workspace): string =>
+    JSON.stringify([metadata.uid, metadata.generation, status?.inDoubt?.map(({ address }) => address)]);
+  return {
+    connect() {
+      caches.runs.onChange((change) => {
+        if (change.kind === 'gone') return;
+        const { object, previous } = change;
+        const before = previous?.status;
+        if (before?.phase !== object.status?.phase || before?.planDigest !== object.status?.planDigest)
+          look(object);
+      });
+      caches.workspaces.onChange((change) => {
+        if (change.kind === 'gone' || change.previous === undefined) return;
+        const { object, previous } = change;
+        if (decides(object) === decides(previous)) return;
+        for (const run of runIndex.of(object.metadata.namespace, object.metadata.name)) look(run);
+      });
+    },
+  };
+}
+
+async function show(deps: Deps, run: CachedRun): Promise<void> {
+  const { server, writer, caches } = deps;
+  const { uid = '' } = run.metadata;
+  const [pin, made] = await Promise.all([server?.pinOf(uid), server?.planOf(uid)]);
+  if (made === undefined) return;
+  const { acks } = await pendingPlan(deps, pin, { made, phase: 'apply_pending', inDoubt: [] });
+  const acknowledge = acks.map(({ word, why }) => ({ word, why: why.slice(0, MAX_WHY) }));
+  await writer.status(caches.runs, refOf(run), ({ status }) => {
+    const isSame = canonicalJson(status?.acknowledge ?? []) === canonicalJson(acknowledge);
+    if (isSame || status?.phase !== 'apply_pending' || status.planDigest !== made.planDigest)
+      return undefined;
+    const { acknowledge: _, ...rest } = status;
+    return { ...rest, ...(acknowledge.length > 0 && { acknowledge }) };
+  });
+}

@@ -1,0 +1,92 @@
+import { describe, expect, it } from 'vitest';
+import type { StoredPlan } from '../../../api/terraform/run-pin.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import type { WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
+import { afterEnd } from './after-run.js';
+import { beyond } from './retention.js';
+
+const at = '2026-11-02T00:00:00Z';
+const run = (
+  spec: Partial<TerraformRun['spec']>,
+  status: TerraformRun['status'],
+  name = 'r',
+): TerraformRun => ({
+  metadata: { name, namespace: 'ns', uid: name },
+  spec: { workspaceRef: { name: 'app' }, ...spec },
+  ...(status !== undefined && { status }),
+});
+const check = (status: TerraformRun['status']) =>
+  run({ type: 'drift_check' }, { completionTime: at, ...status });
+const plan = (drifted: string[]): StoredPlan => ({
+  planDigest: 'd',
+  plan: {
+    ...{ hasChanges: drifted.length > 0, add: 0, change: 0, destroy: 0, resources: [], resourceCount: 0 },
+    ...{ outputs: [], drifted, driftedCount: drifted.length },
+  },
+});
+const driftedOf = (status: WorkspaceStatus | undefined) =>
+  status?.conditions?.find(({ type }) => type === 'Drifted')?.status;
+
+it('what is in doubt stays so when the run that was to find out leaves more of it [T8.9]', () => {
+  const doubt = (address: string) => ({ address, action: 'create' });
+  const reconcile = run(
+    { type: 'plan_and_apply', reconcile: true },
+    { phase: 'apply_unknown', inDoubt: [doubt('a.new'), doubt('a.known')] },
+  );
+  const after = afterEnd({ inDoubt: [doubt('a.known'), doubt('a.old')] }, reconcile, { at });
+  expect(after?.inDoubt?.map(({ address }) => address)).toEqual(['a.new', 'a.known', 'a.old']);
+});
+
+describe('drift of a workspace [T13.3]', () => {
+  it('is what a check has found, with a digest that does not depend on the order', () => {
+    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b', 'a.c']) });
+    expect(found?.drift).toMatchObject({
+      hasDrift: true,
+      driftCount: 2,
+      checkStatus: 'success',
+      resources: ['a.b', 'a.c'],
+    });
+    expect(driftedOf(found)).toBe('True');
+    const other = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.c', 'a.b']) });
+    expect(other?.drift?.digest).toBe(found?.drift?.digest);
+    expect(driftedOf(afterEnd(found, check({ phase: 'success' }), { at, plan: plan([]) }))).toBe('False');
+  });
+
+  it('a failed check is no finding, and a late one says nothing new', () => {
+    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
+    const failed = afterEnd(found, check({ phase: 'failed', message: 'boom' }), { at });
+    expect(failed?.drift).toMatchObject({ hasDrift: true, checkStatus: 'failed', errorMessage: 'boom' });
+    expect(driftedOf(failed)).toBe('Unknown');
+    const early = check({ phase: 'success', completionTime: '2026-11-01T00:00:00Z' });
+    expect(afterEnd(found, early, { at, plan: plan([]) })).toBeUndefined();
+  });
+
+  it('is cleared by a run without targets that has ended well, and by no other', () => {
+    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
+    expect(afterEnd(found, run({ targets: ['a.b'] }, { phase: 'applied' }), { at })).toBeUndefined();
+    expect(afterEnd(found, run({}, { phase: 'failed' }), { at })).toBeUndefined();
+    const cleared = afterEnd(found, run({}, { phase: 'applied' }), { at });
+    expect([cleared?.drift?.hasDrift, driftedOf(cleared)]).toEqual([false, 'False']);
+  });
+});
+
+it('what is in doubt stays until a run has reconciled it [T8.9]', () => {
+  const inDoubt = [{ address: 'a.b', action: 'create' }];
+  const unknown = afterEnd(undefined, run({}, { phase: 'apply_unknown', inDoubt }), { at });
+  expect(unknown?.inDoubt).toEqual(inDoubt);
+  expect(afterEnd(unknown, run({}, { phase: 'applied' }), { at })?.inDoubt).toEqual(inDoubt);
+  expect(afterEnd(unknown, run({ reconcile: true }, { phase: 'applied' }), { at })?.inDoubt).toBeUndefined();
+});
+
+it('ended runs beyond the limit go, oldest first; what is unknown stays', () => {
+  const ended = (name: string, phase: 'applied' | 'apply_unknown') =>
+    run({}, { phase, completionTime: `2026-11-0${name}T00:00:00Z` }, name);
+  const runs = [
+    ended('3', 'applied'),
+    ended('1', 'apply_unknown'),
+    ended('2', 'applied'),
+    run({}, { phase: 'running' }, '4'),
+  ];
+  expect(beyond(runs, 1).map(({ metadata }) => metadata.name)).toEqual(['2']);
+  expect(beyond(runs, 2)).toEqual([]);
+});

@@ -1,0 +1,143 @@
+/** What follows the end of a run, beside its own status: the server, drift and doubt of its workspace. May be repeated. */
+import { canonicalJson } from '../../../api/core/json.js';
+import { sha256 } from '../../../api/core/sha256.js';
+import type { StoredPlan } from '../../../api/terraform/run-pin.js';
+import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
+import { setCondition } from '../../core/conditions.js';
+import { refOf } from '../../core/object-ref.js';
+import type { ObjectRef } from '../../../workflows/core/contract.js';
+import { findWorkspace } from '../start/find-workspace.js';
+import type { CachedRun, IacDeps } from '../types.js';
+import { isEnd } from '../../../api/terraform/run-ends.js';
+import { typeOf } from './terms.js';
+
+/** Most addresses of what differs. */
+const MAX_DRIFTED = 50;
+const MAX_MESSAGE = 4096;
+/** Most of what is in doubt. */
+const MAX_DOUBTS = 200;
+
+/** Does what follows the end of a run. */
+export async function afterRun(deps: IacDeps, run: CachedRun): Promise<void> {
+  const { uid = '', namespace = '' } = run.metadata;
+  if (!isEnd(run.status?.phase) || deps.server === undefined) return;
+  const plan = typeOf(run.spec) === 'drift_check' ? await deps.server.planOf(uid) : undefined;
+  const workspace = await findWorkspace(deps, namespace, run.spec.workspaceRef.name);
+  if (workspace !== undefined) await tellStatus(deps, workspace, run, plan);
+  await deps.server.finish(uid);
+}
+
+/** The same of a run whose object is gone: what the server has of it goes in time (T5.1). */
+export async function afterGone(
+  { server }: Pick<IacDeps, 'server'>,
+  { namespace, name, uid }: ObjectRef,
+): Promise<void> {
+  const pin = await server?.pinOf(uid);
+  // Whoever speaks of a run by another name than its own speaks of one that may go on.
+  if (pin !== undefined && pin.namespace === namespace && pin.runName === name) await server?.finish(uid);
+}
+
+async function tellStatus(
+  deps: IacDeps,
+  workspace: Workspace,
+  run: CachedRun,
+  plan: StoredPlan | undefined,
+): Promise<void> {
+  const at = deps.now().toISOString();
+  await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) =>
+    afterEnd(status, run, { at, ...(plan !== undefined && { plan }) }),
+  );
+}
+
+/** A run that has ended. */
+type Ended = Pick<CachedRun, 'metadata' | 'spec' | 'status'>;
+/** When, and what a check for drift has planned. */
+interface EndFacts {
+  at: string;
+  plan?: StoredPlan;
+}
+
+/** The status of a workspace after the end of one of its runs; undefined where nothing changes. Pure. */
+export function afterEnd(
+  status: WorkspaceStatus | undefined,
+  run: Ended,
+  facts: EndFacts,
+): WorkspaceStatus | undefined {
+  const type = typeOf(run.spec);
+  if (type === 'drift_check') return withDrift(status, run, facts);
+  const { phase, inDoubt = [] } = run.status ?? {};
+  if (phase === 'apply_unknown') return { ...status, inDoubt: allDoubts(status?.inDoubt ?? [], inDoubt) };
+  const isWhole = (run.spec.targets ?? []).length === 0 && type === 'plan_and_apply';
+  if (!isWhole || (phase !== 'applied' && phase !== 'planned_and_finished')) return undefined;
+  const { inDoubt: doubted, drift, ...rest } = status ?? {};
+  const keepsDoubt = doubted !== undefined && run.spec.reconcile !== true;
+  const next: WorkspaceStatus = { ...rest, ...(keepsDoubt && { inDoubt: doubted }) };
+  if (drift === undefined) return next;
+  // What was found before this run began is no more.
+  const { checkStatus, lastCheckAt } = drift;
+  const cleared = { checkStatus, hasDrift: false, ...(lastCheckAt !== undefined && { lastCheckAt }) };
+  return drifted({ ...next, drift: cleared }, 'False', {
+    ...{ reason: 'NoDrift', message: 'a run without targets has ended since' },
+    at: facts.at,
+  });
+}
+
+type Doubt = NonNullable<WorkspaceStatus['inDoubt']>[number];
+
+/** What is in doubt stays so, whatever the run that was to find out has left in doubt besides. */
+function allDoubts(known: readonly Doubt[], more: readonly Doubt[]): Doubt[] {
+  const all = new Map([...more, ...known].map((doubt) => [`${doubt.action} ${doubt.address}`, doubt]));
+  return [...all.values()].slice(0, MAX_DOUBTS);
+}
+
+function withDrift(
+  status: WorkspaceStatus | undefined,
+  { status: ended }: Ended,
+  { at, plan }: EndFacts,
+): WorkspaceStatus | undefined {
+  const lastCheckAt = ended?.completionTime ?? at;
+  // A check that ends after a later one says nothing new.
+  if ((status?.drift?.lastCheckAt ?? '') > lastCheckAt) return undefined;
+  const found = ended?.phase === 'success' ? plan?.plan : undefined;
+  if (found === undefined) {
+    const message = (ended?.message ?? 'the check has not ended well').slice(0, MAX_MESSAGE);
+    const { hasDrift = false } = status?.drift ?? {};
+    const drift = {
+      ...status?.drift,
+      hasDrift,
+      checkStatus: 'failed',
+      errorMessage: message,
+      lastCheckAt,
+    } as const;
+    return drifted({ ...status, drift }, 'Unknown', { reason: 'CheckFailed', message, at });
+  }
+  const { driftedCount, drifted: addresses, hasChanges, outputs } = found;
+  // As the workflow tells one drift from another.
+  const digest = sha256(
+    canonicalJson({ drifted: addresses.toSorted(), driftedCount, outputs: outputs.toSorted() }),
+  );
+  const total = status?.stateVersion?.resourceCount;
+  const drift = {
+    ...({ hasDrift: hasChanges, driftCount: driftedCount, checkStatus: 'success', lastCheckAt } as const),
+    ...(total !== undefined && { totalResources: total }),
+    ...(hasChanges && { digest, resources: addresses.slice(0, MAX_DRIFTED) }),
+  };
+  return hasChanges
+    ? drifted({ ...status, drift }, 'True', {
+        ...{ reason: 'Drift', message: `${driftedCount} resources differ from the state` },
+        at,
+      })
+    : drifted({ ...status, drift }, 'False', {
+        ...{ reason: 'NoDrift', message: 'what exists is what the state says' },
+        at,
+      });
+}
+
+const drifted = (
+  status: WorkspaceStatus,
+  value: 'True' | 'False' | 'Unknown',
+  { reason, message, at }: { reason: string; message: string; at: string },
+): WorkspaceStatus => ({
+  ...status,
+  conditions: setCondition(status.conditions, { type: 'Drifted', status: value, reason, message }, at),
+});

@@ -1,0 +1,202 @@
+/** Updates of a run, laid into its status (T4.1, T4.2). Pure. */
+import type { Condition } from '../../../api/core/schema.js';
+import type { RunPhase, RunStage, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
+import { MAX_OUTPUT_BYTES, RUN_PHASES, RUN_STAGES } from '../../../api/terraform/schema/run.js';
+import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
+import { setCondition } from '../../core/conditions.js';
+import { isEnd, isGoodEnd } from '../../../api/terraform/run-ends.js';
+
+/** What a run's status shows at most. */
+const MAX = {
+  resources: 200,
+  tasks: 50,
+  triggers: 100,
+  notifications: 10,
+  answers: 50,
+  inDoubt: 200,
+} as const;
+const MAX_MESSAGE = 4096;
+const MAX_TEXT = 1000;
+
+/** A moment and the generation that a status speaks of. */
+export interface At {
+  now: string;
+  generation?: number;
+}
+
+/** The status with an update laid into it: each section replaces what was there. */
+export function mergeRun(
+  status: TerraformRunStatus | undefined,
+  update: TfRunUpdate,
+  at: At,
+): TerraformRunStatus {
+  const next: TerraformRunStatus = {
+    ...status,
+    ...placeOf(update),
+    ...(update.plan !== undefined && update.plan),
+    ...listsOf(update),
+    ...(update.outputs !== undefined && { outputs: fitting(update.outputs) }),
+    ...(at.generation !== undefined && { observedGeneration: at.generation }),
+  };
+  return { ...next, conditions: conditionsOf(next, update, at) };
+}
+
+function placeOf({ progress }: TfRunUpdate): Partial<TerraformRunStatus> {
+  if (progress === undefined) return {};
+  const { phase, stage, reason, message, startTime, completionTime, partial, host, engineVersion } = progress;
+  return {
+    ...(isPhase(phase) && { phase }),
+    ...(isStage(stage) && { stage }),
+    ...(reason !== undefined && { reason }),
+    ...(message !== undefined && { message: cut(message, MAX_MESSAGE) }),
+    ...(startTime !== undefined && { startTime }),
+    ...(completionTime !== undefined && { completionTime }),
+    ...(partial !== undefined && { partial }),
+    ...(host !== undefined && { host }),
+    ...(engineVersion !== undefined && { engineVersion }),
+  };
+}
+
+const isPhase = (text: string): text is RunPhase => RUN_PHASES.some((phase) => phase === text);
+const isStage = (text: string): text is RunStage => RUN_STAGES.some((stage) => stage === text);
+const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
+
+function listsOf(update: TfRunUpdate): Partial<TerraformRunStatus> {
+  const { resources, answers, tasks, triggers, notifications, inDoubt } = update;
+  return {
+    ...(answers !== undefined && {
+      answers: answers.slice(0, MAX.answers).map(({ comment, ...answer }) => ({
+        ...answer,
+        ...(comment !== undefined && { comment: cut(comment, MAX_TEXT) }),
+      })),
+    }),
+    ...(resources !== undefined && {
+      resources: resources.rows.slice(0, MAX.resources),
+      resourcesLeftOut: resources.leftOut + Math.max(0, resources.rows.length - MAX.resources),
+    }),
+    ...(tasks !== undefined && {
+      taskResults: tasks.slice(0, MAX.tasks).map(({ message, ...task }) => ({
+        ...task,
+        ...(message !== undefined && { message: cut(message, MAX_TEXT) }),
+      })),
+    }),
+    ...(triggers !== undefined && {
+      triggers: triggers.slice(0, MAX.triggers).map(({ errorMessage, ...trigger }) => ({
+        ...trigger,
+        ...(errorMessage !== undefined && { errorMessage: cut(errorMessage, MAX_TEXT) }),
+      })),
+    }),
+    ...(notifications !== undefined && {
+      notifications: notifications.slice(-MAX.notifications).map(({ errorMessage, ...delivery }) => ({
+        ...delivery,
+        ...(errorMessage !== undefined && { errorMessage: cut(errorMessage, MAX_TEXT) }),
+      })),
+    }),
+    ...(inDoubt !== undefined && {
+      inDoubt: inDoubt.slice(0, MAX.inDoubt).map(({ id, ...doubt }) => ({
+        ...doubt,
+        ...(id !== undefined && { id: cut(id, MAX_TEXT) }),
+      })),
+    }),
+  };
+}
+
+/** Outputs in their order, as many as fit. */
+function fitting(outputs: Record<string, string>): Record<string, string> {
+  let left = MAX_OUTPUT_BYTES;
+  return Object.fromEntries(
+    Object.entries(outputs).filter(([name, value]) => {
+      left -= Buffer.byteLength(name) + Buffer.byteLength(value);
+      return left >= 0;
+    }),
+  );
+}
+
+/** Reasons of a plan that nobody let go on. */
+const NOT_APPROVED = new Set(['Rejected', 'ApprovalTimeout']);
+/** Stages that a plan goes through only with its permit. */
+const PERMITTED_STAGES: ReadonlySet<RunStage> = new Set([
+  'pre_apply_run_tasks',
+  'restoring_plan',
+  'applying',
+  'saving_state',
+  'post_apply_run_tasks',
+]);
+
+function conditionsOf(status: TerraformRunStatus, update: TfRunUpdate, { now, generation }: At): Condition[] {
+  let conditions = [...(status.conditions ?? [])];
+  const set = (type: string, value: 'True' | 'False', reason: string, message: string): void => {
+    const observed = generation === undefined ? {} : { observedGeneration: generation };
+    conditions = setCondition(conditions, { type, status: value, reason, message, ...observed }, now);
+  };
+  const { phase = 'pending', stage = 'pending', reason = phase, message = '' } = status;
+  const over = isEnd(phase);
+  if (update.progress !== undefined) {
+    const { waiting } = update.progress;
+    set('Finished', over ? 'True' : 'False', over ? wordOf(reason) : wordOf(stage), message);
+    if (over) {
+      set('Succeeded', isGoodEnd(phase) ? 'True' : 'False', wordOf(reason), message);
+      set('Progressing', 'False', 'Finished', `the run is ${phase}`);
+    } else if (waiting === undefined) {
+      set('Progressing', 'True', wordOf(stage), message);
+    } else {
+      set('Progressing', 'False', waiting.reason, `${waiting.message} (since ${waiting.since})`);
+    }
+    approval({ phase, stage, reason, status, set });
+  }
+  if (update.stateSaved !== undefined) {
+    if (update.stateSaved)
+      set('StateSaved', 'True', 'Saved', 'the state of the apply is the newest of the workspace');
+    else
+      set(
+        'StateSaved',
+        'False',
+        'Saving',
+        'the state of the apply is being made the newest of the workspace',
+      );
+  }
+  return conditions;
+}
+
+function approval(of: {
+  phase: RunPhase;
+  stage: RunStage;
+  reason: string;
+  status: TerraformRunStatus;
+  set: (type: string, value: 'True' | 'False', reason: string, message: string) => void;
+}): void {
+  const { phase, stage, reason, status, set } = of;
+  const { planDigest = '', approveBy } = status;
+  const digest = planDigest.slice(0, 12);
+  if (phase === 'apply_pending') {
+    const until = approveBy === undefined ? '' : `, until ${approveBy}`;
+    set('Approved', 'False', 'ApprovalPending', `plan ${digest} waits for an approval${until}`);
+  } else if (NOT_APPROVED.has(reason)) {
+    set('Approved', 'False', reason, `plan ${digest} was not approved`);
+  } else if (PERMITTED_STAGES.has(stage) && !isEnd(phase)) {
+    const users = (status.answers ?? []).filter(({ answer }) => answer === 'approve').map(({ user }) => user);
+    const by = users.length === 0 ? 'the workspace applies by itself' : `approved by ${users.join(', ')}`;
+    set('Approved', 'True', users.length === 0 ? 'AutoApply' : 'Approved', `plan ${digest}: ${by}`);
+  }
+}
+
+/** A word of a phase or stage as conditions write reasons: `apply_pending` is `ApplyPending`. */
+const wordOf = (text: string): string =>
+  text.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
+
+/** A status that is sure to be stored: without what is long. */
+export function smallerRun(status: TerraformRunStatus): TerraformRunStatus {
+  const { resources = [], resourcesLeftOut = 0, outputs: _, taskResults, triggers, ...rest } = status;
+  const bare = <T extends { message?: string; errorMessage?: string; url?: string }>(row: T): T => ({
+    ...row,
+    message: undefined,
+    errorMessage: undefined,
+    url: undefined,
+  });
+  return {
+    ...rest,
+    ...(taskResults !== undefined && { taskResults: taskResults.map(bare) }),
+    ...(triggers !== undefined && { triggers: triggers.map(bare) }),
+    ...(resources.length > 0 && { resourcesLeftOut: resourcesLeftOut + resources.length }),
+  };
+}

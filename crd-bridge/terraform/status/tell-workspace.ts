@@ -1,0 +1,26 @@
+import { TF_SIGNALS } from '../../../workflows/terraform/contract.js';
+import { liveWorkspace } from '../start/find-workspace.js';
+import type { CachedRun, IacDeps } from '../types.js';
+
+/** Whether somebody was there to be told: `away`, there will be; `gone`, the workspace is no more. */
+export type Told = 'told' | 'away' | 'gone';
+
+/** Signals the workflow that looks after the workspace of a run now. */
+export async function tellWorkspace(
+  deps: Pick<IacDeps, 'caches' | 'kube' | 'workflows'>,
+  run: Pick<CachedRun, 'metadata' | 'spec'>,
+  signal: 'enqueue' | 'leave' | 'released' | 'runClosed',
+  argument: unknown,
+): Promise<Told> {
+  const { namespace = '' } = run.metadata;
+  const { name } = run.spec.workspaceRef;
+  const send = async (workflowId: string): Promise<boolean> =>
+    (await deps.workflows.signal(workflowId, TF_SIGNALS[signal], argument)) === 'accepted';
+  const cached = deps.caches.workspaces.get(namespace, name)?.status?.temporal;
+  if (cached !== undefined && (await send(cached.workflowId))) return 'told';
+  const live = await liveWorkspace(deps, namespace, name);
+  if (live === undefined) return 'gone';
+  const recorded = live.status?.temporal;
+  if (recorded === undefined || recorded.workflowId === cached?.workflowId) return 'away';
+  return (await send(recorded.workflowId)) ? 'told' : 'away';
+}

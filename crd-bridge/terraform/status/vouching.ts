@@ -1,0 +1,62 @@
+/** Whether the workflow that asks is the one that the bridge has started for a run (T2.6). */
+import { ApplicationFailure } from '@temporalio/common';
+import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import type { ObjectRef } from '../../../workflows/core/contract.js';
+import { runWorkflowId } from '../../../workflows/terraform/contract.js';
+import type { CachedRun, IacDeps } from '../types.js';
+import { isEnd } from '../../../api/terraform/run-ends.js';
+import { createFirstRuns } from '../../core/first-runs.js';
+
+/** Vouches for workflows of runs. */
+export interface RunVouching {
+  /**
+   * @returns the run, as it is stored now; undefined where it is gone
+   * @throws ApplicationFailure `NotSealed` for a stranger; one that is tried again while the run is not recorded yet
+   */
+  vouch(object: ObjectRef): Promise<CachedRun | undefined>;
+}
+
+/**
+ * @param options.caller the workflow that asks, as Temporal states it; undefined where none does
+ */
+export function createRunVouching(
+  deps: Pick<IacDeps, 'caches' | 'cluster' | 'kube' | 'workflows'> & {
+    caller: () => { workflowId: string; runId: string } | undefined;
+  },
+): RunVouching {
+  const { caches, cluster, kube, workflows } = deps;
+  const firstRunOf = createFirstRuns(workflows);
+
+  async function find({ namespace, name, uid }: ObjectRef): Promise<CachedRun | undefined> {
+    const cached = caches.runs.get(namespace, name);
+    if (cached?.metadata.uid === uid && cached.status?.temporal !== undefined && cached.stub === undefined)
+      return cached;
+    const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name };
+    const live = await kube.get<CachedRun>(key);
+    return live?.metadata.uid === uid ? live : undefined;
+  }
+
+  return {
+    async vouch(object) {
+      const refuse = (why: string): never => {
+        throw ApplicationFailure.nonRetryable(`run ${object.namespace}/${object.name}: ${why}`, 'NotSealed');
+      };
+      const asking = deps.caller();
+      if (asking?.workflowId !== runWorkflowId(cluster, object))
+        return refuse(`"${asking?.workflowId ?? ''}" is another workflow`);
+      const run = await find(object);
+      if (run === undefined) return undefined;
+      const recorded = run.status?.temporal;
+      if (recorded === undefined) {
+        if (isEnd(run.status?.phase)) return refuse('it has ended without a workflow');
+        throw ApplicationFailure.retryable(
+          `the start of run ${object.namespace}/${object.name} is not recorded yet`,
+          'NotRecorded',
+        );
+      }
+      if ((await firstRunOf(asking)) !== recorded.runId)
+        return refuse(`${asking.runId} does not descend from the run that the bridge has started`);
+      return run;
+    },
+  };
+}

@@ -1,0 +1,74 @@
+/** What the bridge itself writes about a run: why it waits, and the end of one that cannot write it. */
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { TerraformRunStatus } from '../../../api/terraform/schema/run.js';
+import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
+import { findCondition, setCondition } from '../../core/conditions.js';
+import { refOf } from '../../core/object-ref.js';
+import type { ObjectRef } from '../../core/object-ref.js';
+import type { CachedRun, IacDeps } from '../types.js';
+import { mergeRun } from './merge-run.js';
+import { isEnd } from '../../../api/terraform/run-ends.js';
+import type { EndPhase } from '../../../api/terraform/run-ends.js';
+
+type WriteDeps = Pick<IacDeps, 'caches' | 'events' | 'now' | 'writer'>;
+
+/** How a run ends. */
+export interface RunEnd extends Refusal {
+  phase: EndPhase;
+  /** Of `apply_unknown`: what may or may not exist. */
+  inDoubt?: TfRunUpdate['inDoubt'];
+}
+
+/** Shows what a run waits for: `Progressing=False`. Written only where it is news. */
+export async function holdRun(deps: WriteDeps, run: CachedRun, { reason, message }: Refusal): Promise<void> {
+  await deps.writer.status(deps.caches.runs, refOf(run), ({ status, metadata }) => {
+    if (isEnd(status?.phase)) return undefined;
+    const known = findCondition(status?.conditions, 'Progressing');
+    if (known?.reason === reason && known.message === message) return undefined;
+    const condition = {
+      ...({ type: 'Progressing', status: 'False', reason, message } as const),
+      ...(metadata.generation !== undefined && { observedGeneration: metadata.generation }),
+    };
+    return {
+      ...status,
+      ...{ phase: status?.phase ?? 'pending', stage: status?.stage ?? 'pending' },
+      conditions: setCondition(status?.conditions, condition, deps.now().toISOString()),
+    } satisfies TerraformRunStatus;
+  });
+}
+
+/**
+ * Ends a run that cannot end itself. The first end counts.
+ *
+ * @param options.unstarted only where no start is recorded
+ * @returns the run as it is stored now; undefined where it is gone
+ */
+export async function endRun(
+  deps: WriteDeps,
+  ref: ObjectRef,
+  { phase, reason, message, inDoubt }: RunEnd,
+  options: { unstarted?: boolean } = {},
+): Promise<CachedRun | undefined> {
+  const now = deps.now().toISOString();
+  const written = await deps.writer.status(
+    deps.caches.runs,
+    ref,
+    ({ status, metadata }) => {
+      if (isEnd(status?.phase) || (options.unstarted === true && status?.temporal !== undefined))
+        return undefined;
+      const { generation } = metadata;
+      const progress = { phase, stage: status?.stage ?? 'pending', reason, message, completionTime: now };
+      const update = { progress, ...(inDoubt !== undefined && { inDoubt }) };
+      return mergeRun(status, update, { now, ...(generation !== undefined && { generation }) });
+    },
+    { confirm: true },
+  );
+  if (written.kind === 'gone') return undefined;
+  if (written.kind === 'written') {
+    deps.events.record(written.object, {
+      type: phase === 'cancelled' ? 'Normal' : 'Warning',
+      ...{ reason, action: 'Run', message: `${phase}: ${message}`, key: phase },
+    });
+  }
+  return written.object;
+}

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { circlesOf } from './cycles.js';
+import type { TriggerEdge } from './cycles.js';
+
+let minute = 0;
+const edge = (uid: string, source: string, target: string, more: Partial<TriggerEdge['metadata']> = {}) => {
+  minute += 1;
+  return {
+    metadata: {
+      ...{ name: uid, namespace: 'ns', uid },
+      creationTimestamp: `2026-11-01T00:${String(minute).padStart(2, '0')}:00Z`,
+      ...more,
+    },
+    spec: { source: { name: source }, target: { name: target } },
+  } satisfies TriggerEdge;
+};
+
+it('a trigger that closes a circle names it; the older ones stay [T12.2]', () => {
+  const all = [edge('1', 'a', 'b'), edge('2', 'b', 'c'), edge('3', 'c', 'a'), edge('4', 'c', 'd')];
+  expect([...circlesOf(all.toReversed())]).toEqual([['3', ['ns/c', 'ns/a', 'ns/b', 'ns/c']]]);
+});
+
+it('of two made at once that close one together the uid decides [T12.2]', () => {
+  const creationTimestamp = '2026-11-01T00:00:00Z';
+  const all = [edge('y', 'b', 'a', { creationTimestamp }), edge('x', 'a', 'b', { creationTimestamp })];
+  expect([...circlesOf(all).keys()]).toEqual(['y']);
+});
+
+it('a workspace does not follow itself; one of another namespace is another one [T12.2]', () => {
+  expect([...circlesOf([edge('1', 'a', 'a')]).values()]).toEqual([['ns/a', 'ns/a']]);
+  const foreign = edge('2', 'a', 'a');
+  const other = { ...foreign, spec: { ...foreign.spec, source: { name: 'a', namespace: 'base' } } };
+  expect(circlesOf([other]).size).toBe(0);
+});
+
+it('one that closes a circle itself leads nowhere [T12.2]', () => {
+  const all = [edge('1', 'a', 'b'), edge('2', 'b', 'a'), edge('3', 'c', 'b'), edge('4', 'a', 'c')];
+  expect([...circlesOf(all).keys()]).toEqual(['2']);
+});

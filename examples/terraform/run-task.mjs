@@ -1,0 +1,60 @@
+// A run task: refuses plans that destroy more than they may. Needs Node 20 alone. Set by HOST, PORT, HMAC_KEY, MAX_DESTROYED.
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createServer } from 'node:http';
+
+const { HOST = '0.0.0.0', PORT = '8080', HMAC_KEY = '', MAX_DESTROYED = '0' } = process.env;
+const MAX_BODY_BYTES = 1024 * 1024;
+
+/** Whether the body was signed with our key: the signature is over the very bytes that came. */
+function isSigned(body, signature = '') {
+  if (HMAC_KEY === '') return true;
+  const right = Buffer.from(createHmac('sha512', HMAC_KEY).update(body).digest('hex'));
+  const said = Buffer.from(signature);
+  return said.length === right.length && timingSafeEqual(said, right);
+}
+
+async function readBody(request) {
+  const chunks = [];
+  let bytes = 0;
+  for await (const chunk of request) {
+    if ((bytes += chunk.length) > MAX_BODY_BYTES) throw new Error('too large');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Looks at the plan. A pre_plan request has none. */
+async function judge({ plan_json_api_url: url, access_token: token }) {
+  if (url === undefined) return { status: 'passed', message: 'there is no plan yet' };
+  const plan = await fetch(url, { headers: { authorization: `Bearer ${token}` } });
+  if (!plan.ok) throw new Error(`the plan cannot be read: ${plan.status}`);
+  const { resource_changes: changes = [] } = await plan.json();
+  const destroyed = changes.filter(({ change }) => change.actions.includes('delete'));
+  const message = `${destroyed.length} of ${changes.length} resources are destroyed; ${MAX_DESTROYED} may be`;
+  return { status: destroyed.length <= Number(MAX_DESTROYED) ? 'passed' : 'failed', message };
+}
+
+/** Says the result, five times: one that does not arrive holds the run until its time is over. */
+async function answer({ task_result_callback_url: url, access_token: token }, attributes) {
+  const body = JSON.stringify({ data: { type: 'task-results', attributes } });
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/vnd.api+json' };
+  for (let attempt = 1; attempt <= 5; attempt += 1) {
+    const said = await fetch(url, { method: 'PATCH', headers, body }).catch((error) => error);
+    if (said.status < 500) return;
+    await new Promise((resolve) => setTimeout(resolve, attempt * 1000));
+  }
+}
+
+async function handle(request, response) {
+  const body = await readBody(request);
+  if (!isSigned(body, request.headers['x-tfc-task-signature'])) return response.writeHead(401).end();
+  const task = JSON.parse(body);
+  response.writeHead(200).end();
+  // The token of a ping: the RunTask has been made or changed.
+  if (task.access_token === 'test-token') return;
+  await answer(task, await judge(task).catch(({ message }) => ({ status: 'failed', message })));
+}
+const server = createServer((request, response) => {
+  handle(request, response).catch(() => response.headersSent || response.writeHead(400).end());
+});
+server.listen(Number(PORT), HOST, () => process.stdout.write(`listens on ${server.address().port}\n`));

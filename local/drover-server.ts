@@ -1,0 +1,104 @@
+import { chmod, mkdir, readFile, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { newSealKey } from '../api/core/seal.js';
+import { keyFolder } from '../runtime/encryption/key-folder.js';
+import { openKeyRing, type KeyRing } from '../runtime/encryption/key-ring.js';
+import { mintToken, readToken } from '../runtime/server-tokens.js';
+import { answersOk } from './answers-ok.js';
+import type { ChildCommand } from './options.js';
+import type { DataPaths } from './paths.js';
+import type { ProcessSpec } from './processes.js';
+import { serverUrl } from './server-url.js';
+import { writeWhole, type PortName } from './state.js';
+
+/** Who gets a token of the server. */
+const BEARERS = ['bridge', 'worker'] as const;
+
+/**
+ * Makes sure that there are keys of the store, and tokens of bridge and worker under them, readable by their owner only.
+ * Keys that are there stay: with them goes what the store has.
+ */
+export async function ensureServerFiles(paths: DataPaths): Promise<void> {
+  const { keys, tokens, work } = paths.server;
+  for (const folder of [paths.server.root, keys, work]) await mkdir(folder, { recursive: true, mode: 0o700 });
+  await chmod(keys, 0o700);
+  const open = (): Promise<KeyRing> =>
+    // A ring that cannot be read again while this program ends is of no interest.
+    openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
+  if (Object.keys(await keyFolder(keys)()).length === 0) {
+    const { id, value } = newSealKey(new Date());
+    // Everything in the folder is taken for a key: it gets there whole, or not at all.
+    const draft = join(paths.server.root, id);
+    await writeWhole(draft, `${value}\n`);
+    await rename(draft, join(keys, id));
+  }
+  const ring = await open();
+  for (const purpose of BEARERS) {
+    const file = tokens[purpose];
+    const known = await readFile(file, 'utf8').catch(() => '');
+    const bearer = await readToken(ring, known.trim());
+    if (bearer?.purpose === purpose) await chmod(file, 0o600);
+    else await writeWhole(file, `${await mintToken(ring, { purpose, id: '' })}\n`);
+  }
+}
+
+/** How to start the server; ready when its `/readyz` answers 200. */
+export function serverSpec(
+  child: ChildCommand,
+  context: { kubeconfig: string; paths: DataPaths; ports: Record<PortName, number>; ephemeral: boolean },
+): ProcessSpec {
+  const { kubeconfig, paths, ports, ephemeral } = context;
+  const { keys, store, storeEphemeral } = paths.server;
+  // Somebody's own database, by the server's own variable, takes the place of the folder.
+  const ownDatabase = child.env?.DROVER_STORE_URL ?? process.env.DROVER_STORE_URL;
+  return {
+    name: 'server',
+    command: child.command,
+    args: child.args,
+    env: {
+      KUBECONFIG: undefined,
+      DROVER_KUBECONFIG: kubeconfig,
+      DROVER_STORE_DIR: ownDatabase ? undefined : ephemeral ? storeEphemeral : store,
+      DROVER_STORE_KEYS: keys,
+      DROVER_HOST: '127.0.0.1',
+      DROVER_PORT: String(ports.server),
+      DROVER_TLS_CERT: undefined,
+      DROVER_TLS_KEY: undefined,
+      // Where run tasks answer, as far as they are on this machine.
+      DROVER_PUBLIC_URL: process.env.DROVER_PUBLIC_URL || `http://127.0.0.1:${ports.serverPublic}`,
+      DROVER_PUBLIC_HOST: '127.0.0.1',
+      DROVER_PUBLIC_PORT: String(ports.serverPublic),
+      DROVER_METRICS_PORT: String(ports.serverMetrics),
+      DROVER_HEALTH_PORT: String(ports.serverHealth),
+      ...child.env,
+    },
+    log: join(paths.logs, 'server.log'),
+    ready: () => answersOk(`http://127.0.0.1:${ports.serverHealth}/readyz`),
+    readyTimeoutMs: 60_000,
+  };
+}
+
+/**
+ * What bridge and worker are told of the server beside them. Where everything is the user's own machine, configurations
+ * may run as the worker.
+ */
+export function iacEnvironment(
+  name: (typeof BEARERS)[number],
+  context: {
+    paths: DataPaths;
+    ports: Record<PortName, number>;
+    embedded: boolean;
+    engines: string | undefined;
+  },
+): Record<string, string> {
+  const { paths, ports, embedded, engines } = context;
+  return {
+    DROVER_IAC_SERVER_URL: serverUrl(ports),
+    DROVER_IAC_SERVER_TOKEN: paths.server.tokens[name],
+    ...(name === 'worker' && {
+      DROVER_IAC_WORK_DIR: paths.server.work,
+      ...(embedded && { DROVER_IAC_LOCAL_EXECUTION: 'true' }),
+      ...(engines !== undefined && { DROVER_ENGINES: engines }),
+    }),
+  };
+}

@@ -1,0 +1,105 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { KubeClient } from '../../kube/client.js';
+import { KubeError } from '../../kube/error.js';
+import type { KubeObject } from '../../kube/object.js';
+
+/** A copy of the objects of a kind. */
+export interface Cache<T extends KubeObject = KubeObject> {
+  get(namespace: string | undefined, name: string): T | undefined;
+  list(): T[];
+  /** Lists and watches until the signal aborts. */
+  run(signal: AbortSignal): Promise<void>;
+}
+
+/** What a cache is of. */
+export interface CacheOptions {
+  kube: KubeClient;
+  apiVersion: string;
+  kind: string;
+  namespace?: string;
+  labelSelector?: string;
+  /** Called with `namespace/name` for each object of a list and each event. */
+  onKey: (key: string) => void;
+  log: (line: string) => void;
+  /** A link that may be cut: while `cut` nothing is heard. */
+  link?: Link;
+}
+
+/** What lies between an agent and the hub. */
+export interface Link {
+  readonly cut: boolean;
+  /** Called when it is cut. */
+  onCut(listener: () => void): () => void;
+}
+
+const RETRY_MS = 500;
+
+/** Makes a cache. Like every client of its kind it learns late of what happens while it is not connected. */
+export function createCache<T extends KubeObject = KubeObject>(options: CacheOptions): Cache<T> {
+  const { apiVersion, kind, log, link } = options;
+  const objects = new Map<string, T>();
+  return {
+    get: (namespace, name) => objects.get(keyOf({ name, ...(namespace !== undefined && { namespace }) })),
+    list: () => [...objects.values()],
+    async run(signal) {
+      while (!signal.aborted) {
+        if (link?.cut !== true) {
+          const ended = new AbortController();
+          const stop = (): void => ended.abort();
+          signal.addEventListener('abort', stop, { once: true });
+          const unlisten = link?.onCut(stop);
+          try {
+            await follow(options, objects, ended.signal);
+          } catch (error) {
+            const isOver = ended.signal.aborted || (error instanceof KubeError && error.code === 410);
+            if (!isOver) log(`${kind} (${apiVersion}): ${(error as Error).message}; looking again`);
+          } finally {
+            signal.removeEventListener('abort', stop);
+            unlisten?.();
+          }
+        }
+        await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
+      }
+    },
+  };
+}
+
+async function follow<T extends KubeObject>(
+  { kube, apiVersion, kind, namespace, labelSelector, onKey }: CacheOptions,
+  objects: Map<string, T>,
+  signal: AbortSignal,
+): Promise<void> {
+  const selection = {
+    ...(namespace !== undefined && { namespace }),
+    ...(labelSelector !== undefined && { labelSelector }),
+    signal,
+  };
+  const list = await kube.list<T>({ apiVersion, kind }, selection);
+  const before = new Set(objects.keys());
+  objects.clear();
+  for (const item of list.items) {
+    const key = keyOf(item.metadata);
+    // Items of a list come without their kind.
+    objects.set(key, { ...item, apiVersion, kind });
+    before.add(key);
+  }
+  for (const key of before) onKey(key);
+  const watch = { ...selection, resourceVersion: list.metadata.resourceVersion, timeoutSeconds: 3600 };
+  for await (const event of kube.watch<T>({ apiVersion, kind }, watch)) {
+    if (event.type === 'BOOKMARK') continue;
+    const key = keyOf(event.object.metadata);
+    if (event.type === 'DELETED') objects.delete(key);
+    else objects.set(key, event.object);
+    onKey(key);
+  }
+}
+
+const keyOf = ({ namespace, name }: { namespace?: string; name: string }): string =>
+  namespace === undefined ? `/${name}` : `${namespace}/${name}`;
+
+/** The parts of a key of a cache. */
+export function partsOf(key: string): { namespace?: string; name: string } {
+  const at = key.indexOf('/');
+  const name = key.slice(at + 1);
+  return at === 0 ? { name } : { namespace: key.slice(0, at), name };
+}

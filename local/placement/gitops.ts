@@ -1,0 +1,135 @@
+/**
+ * Deploys applications where a PlacementDecision says so, a retained one too, and removes them where none does. An
+ * application is a ConfigMap beside its Placement, labelled with the Placement's name: what Git would hold.
+ */
+import { parseAllDocuments } from 'yaml';
+import { KubeError } from '../../kube/error.js';
+import type { KubeObject, ObjectKey, TypedObject } from '../../kube/object.js';
+import type { Agent, Surroundings } from './agent.js';
+import { createCache, partsOf } from './cache.js';
+import { KINDS, type Decision } from './kinds.js';
+import { createQueue } from './queue.js';
+
+/** Label of a ConfigMap that holds an application: the name of its Placement. Its data: `namespace`, `manifests`. */
+export const APPLICATION_LABEL = 'simulator.drover.dev/placement';
+const PLACEMENT_LABEL = 'cluster.open-cluster-management.io/placement';
+const OWNER_LABEL = 'simulator.drover.dev/application';
+/** Annotation on an object that is not removed with its application, as the claims of a StatefulSet are not. */
+const KEEP = 'simulator.drover.dev/keep';
+const LOOK_MS = 200;
+/** Drift is repaired this often. */
+const HEAL_MS = 2000;
+
+interface Application extends KubeObject {
+  data?: { namespace?: string; manifests?: string };
+}
+
+/** Makes the agent. */
+export function createGitopsAgent(at: Surroundings): Agent {
+  const { hub, link, log } = at;
+  const common = { kube: hub, link, log };
+  const queue = createQueue({ name: 'application', log, handle: (key) => look(key) });
+  const applications = createCache<Application>({
+    ...common,
+    ...KINDS.configMap,
+    labelSelector: APPLICATION_LABEL,
+    onKey: (key) => queue.add(key),
+  });
+  const decisions = createCache<Decision>({
+    ...common,
+    ...KINDS.decision,
+    onKey: (key) => {
+      const { namespace } = partsOf(key);
+      for (const { metadata } of applications.list())
+        if (metadata.namespace === namespace) queue.add(`${metadata.namespace}/${metadata.name}`);
+    },
+  });
+  const synced = { decisions: false };
+  async function look(key: string): Promise<number | undefined> {
+    if (link.cut) return LOOK_MS * 5;
+    const { namespace = '', name } = partsOf(key);
+    const application = applications.get(namespace, name);
+    // An application that is not in Git any more stays where it is.
+    if (application === undefined) return undefined;
+    const placement = application.metadata.labels?.[APPLICATION_LABEL];
+    if (!synced.decisions) {
+      // Nothing is removed before the decisions were listed once.
+      await hub.list(KINDS.decision, { limit: 1 });
+      synced.decisions = true;
+      return LOOK_MS;
+    }
+    const isHere = decisions
+      .list()
+      .filter(
+        ({ metadata }) =>
+          metadata.namespace === namespace && metadata.labels?.[PLACEMENT_LABEL] === placement,
+      )
+      .some(
+        ({ status }) => status?.decisions?.some(({ clusterName }) => clusterName === at.cluster) === true,
+      );
+    return isHere ? deploy(at, application) : undeploy(at, application);
+  }
+  return {
+    run: (signal) => Promise.all([applications.run(signal), decisions.run(signal), queue.run(signal)]),
+  };
+}
+
+const objectsOf = ({ data, metadata }: Application): { key: ObjectKey; object: TypedObject }[] =>
+  parseAllDocuments(data?.manifests ?? '').flatMap((document) => {
+    const object = document.toJSON() as TypedObject | null;
+    if (object === null) return [];
+    const namespace = data?.namespace ?? metadata.namespace ?? 'default';
+    object.metadata.namespace = namespace;
+    object.metadata.labels = { ...object.metadata.labels, [OWNER_LABEL]: metadata.name };
+    return [
+      {
+        object,
+        key: { apiVersion: object.apiVersion, kind: object.kind, namespace, name: object.metadata.name },
+      },
+    ];
+  });
+
+/** In the cluster: the application is deployed there. Without it nothing is removed, as what was restored there already. */
+const markOf = ({ metadata }: Application): ObjectKey => ({
+  ...KINDS.configMap,
+  namespace: 'kube-system',
+  name: `application.${metadata.namespace}.${metadata.name}`,
+});
+
+async function deploy({ own }: Surroundings, application: Application): Promise<number> {
+  const { apiVersion, kind, ...place } = markOf(application);
+  if ((await own.get({ apiVersion, kind, ...place })) === undefined)
+    await own.create({ apiVersion, kind, metadata: place }).catch(unlessThere);
+  const objects = objectsOf(application);
+  const namespaces = new Set(objects.map(({ object }) => object.metadata.namespace ?? 'default'));
+  for (const name of namespaces)
+    if ((await own.get({ ...KINDS.namespace, name })) === undefined)
+      await own.create({ ...KINDS.namespace, metadata: { name } }).catch(unlessThere);
+  for (const { key, object } of objects) {
+    const present = await own.get(key);
+    if (present === undefined) await own.create(object, { fieldManager: 'gitops' }).catch(unlessThere);
+    else if (present.metadata.labels?.[OWNER_LABEL] !== object.metadata.labels?.[OWNER_LABEL])
+      await own.patch(key, { metadata: { labels: object.metadata.labels } }, { kind: 'merge' });
+  }
+  return HEAL_MS;
+}
+
+function unlessThere(error: unknown): void {
+  if (!(error instanceof KubeError && error.reason === 'AlreadyExists')) throw error;
+}
+
+async function undeploy({ own, knobs }: Surroundings, application: Application): Promise<number | undefined> {
+  const mark = markOf(application);
+  if ((await own.get(mark)) === undefined) return undefined;
+  let left = 0;
+  for (const { key } of objectsOf(application)) {
+    const present = await own.get(key);
+    if (present === undefined || present.metadata.annotations?.[KEEP] !== undefined) continue;
+    if (key.kind === KINDS.claim.kind && knobs.now.keepPvcs) continue;
+    left += 1;
+    if (present.metadata.deletionTimestamp === undefined) await own.delete(key);
+  }
+  if (left > 0) return LOOK_MS;
+  await own.delete(mark);
+  return undefined;
+}

@@ -1,0 +1,187 @@
+import type { KubeObject } from '../../kube/object.js';
+
+/** Kinds that agents look at, by the names of their own upstream. */
+export const KINDS = {
+  work: { apiVersion: 'work.open-cluster-management.io/v1', kind: 'ManifestWork' },
+  appliedWork: { apiVersion: 'work.open-cluster-management.io/v1', kind: 'AppliedManifestWork' },
+  view: { apiVersion: 'view.open-cluster-management.io/v1beta1', kind: 'ManagedClusterView' },
+  managedCluster: { apiVersion: 'cluster.open-cluster-management.io/v1', kind: 'ManagedCluster' },
+  placement: { apiVersion: 'cluster.open-cluster-management.io/v1beta1', kind: 'Placement' },
+  decision: { apiVersion: 'cluster.open-cluster-management.io/v1beta1', kind: 'PlacementDecision' },
+  lease: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' },
+  vrg: { apiVersion: 'ramendr.openshift.io/v1alpha1', kind: 'VolumeReplicationGroup' },
+  mode: { apiVersion: 'ramendr.openshift.io/v1alpha1', kind: 'MaintenanceMode' },
+  fence: { apiVersion: 'csiaddons.openshift.io/v1alpha1', kind: 'NetworkFence' },
+  claim: { apiVersion: 'v1', kind: 'PersistentVolumeClaim' },
+  volume: { apiVersion: 'v1', kind: 'PersistentVolume' },
+  deployment: { apiVersion: 'apps/v1', kind: 'Deployment' },
+  configMap: { apiVersion: 'v1', kind: 'ConfigMap' },
+  namespace: { apiVersion: 'v1', kind: 'Namespace' },
+} as const;
+
+/** A condition. */
+export interface Condition {
+  type: string;
+  status: 'True' | 'False' | 'Unknown';
+  reason: string;
+  message: string;
+  observedGeneration?: number;
+  lastTransitionTime: string;
+}
+
+/** Sets a condition as Kubernetes' own helper does: the time changes with the status alone. */
+export function setCondition(
+  conditions: Condition[],
+  next: Omit<Condition, 'lastTransitionTime'>,
+): Condition[] {
+  const before = conditions.find(({ type }) => type === next.type);
+  const lastTransitionTime =
+    before?.status === next.status
+      ? before.lastTransitionTime
+      : new Date().toISOString().replace(/\.\d+Z/, 'Z');
+  const set = { ...next, lastTransitionTime };
+  return before === undefined
+    ? [...conditions, set]
+    : conditions.map((condition) => (condition === before ? set : condition));
+}
+
+/** Finds a condition. */
+export const conditionOf = (conditions: Condition[] | undefined, type: string): Condition | undefined =>
+  conditions?.find((condition) => condition.type === type);
+
+/** A ManifestWork, as far as agents read it. */
+export interface ManifestWork extends KubeObject {
+  spec?: {
+    workload?: { manifests?: (KubeObject | null)[] };
+    deleteOption?: { propagationPolicy?: string };
+  };
+  status?: { conditions?: Condition[]; resourceStatus?: unknown };
+}
+
+/** A ManagedClusterView. */
+export interface View extends KubeObject {
+  spec?: {
+    scope?: {
+      apiGroup?: string;
+      version?: string;
+      kind?: string;
+      resource?: string;
+      name?: string;
+      namespace?: string;
+      updateIntervalSeconds?: number;
+    };
+  };
+  status?: { conditions?: Condition[]; result?: unknown };
+}
+
+/** A PlacementDecision. */
+export interface Decision extends KubeObject {
+  status?: { decisions?: { clusterName: string; reason?: string }[] };
+}
+
+/** Identifiers of a volume's storage in a VRG's status. */
+export interface ProtectedPvc {
+  name: string;
+  namespace: string;
+  protectedByVolSync: boolean;
+  csiProvisioner: string;
+  storageID: { id: string; modes?: string[] };
+  replicationID: { id: string; modes?: string[] };
+  storageClassName?: string;
+  conditions: Condition[];
+  lastSyncTime?: string;
+}
+
+/** A VolumeReplicationGroup. */
+export interface Vrg extends KubeObject {
+  spec: {
+    replicationState: 'primary' | 'secondary';
+    pvcSelector?: Selector;
+    s3Profiles?: string[];
+    action?: string;
+    dryRun?: boolean;
+    prepareForFinalSync?: boolean;
+    runFinalSync?: boolean;
+    protectedNamespaces?: string[];
+    async?: { schedulingInterval?: string };
+    sync?: object;
+  };
+  status?: VrgStatus;
+}
+
+/** Status of a VolumeReplicationGroup. */
+export interface VrgStatus {
+  state?: string;
+  observedGeneration?: number;
+  conditions?: Condition[];
+  protectedPVCs?: ProtectedPvc[];
+  prepareForFinalSyncComplete?: boolean;
+  finalSyncComplete?: boolean;
+  lastUpdateTime?: string;
+  lastGroupSyncTime?: string;
+  lastGroupSyncDuration?: string;
+  lastGroupSyncBytes?: number;
+  kubeObjectProtection?: object;
+}
+
+/** A label selector. */
+export interface Selector {
+  matchLabels?: Record<string, string>;
+  matchExpressions?: { key: string; operator: string; values?: string[] }[];
+}
+
+/** Whether labels are selected. */
+export function selects(selector: Selector | undefined, labels: Record<string, string> = {}): boolean {
+  const equal = Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
+  return (
+    equal &&
+    (selector?.matchExpressions ?? []).every(({ key, operator, values = [] }) => {
+      const value = labels[key];
+      switch (operator) {
+        case 'In':
+          return value !== undefined && values.includes(value);
+        case 'NotIn':
+          return value === undefined || !values.includes(value);
+        case 'Exists':
+          return value !== undefined;
+        case 'DoesNotExist':
+          return value === undefined;
+        default:
+          return false;
+      }
+    })
+  );
+}
+
+/** A PersistentVolumeClaim. */
+export interface Claim extends KubeObject {
+  spec: { volumeName?: string; storageClassName?: string; [field: string]: unknown };
+  status?: { phase?: string };
+}
+
+/** A PersistentVolume. */
+export interface Volume extends KubeObject {
+  spec: {
+    persistentVolumeReclaimPolicy?: string;
+    csi?: { driver: string; volumeHandle: string };
+    claimRef?: { namespace: string; name: string; uid?: string };
+    [field: string]: unknown;
+  };
+  status?: { phase?: string };
+}
+
+/** A Deployment. */
+export interface Deployment extends KubeObject {
+  spec: {
+    replicas?: number;
+    template?: {
+      spec?: { volumes?: { persistentVolumeClaim?: { claimName: string } }[] };
+    };
+  };
+}
+
+/** Names of the claims that a workload uses. */
+export const claimsOf = ({ spec }: Deployment): string[] =>
+  (spec.template?.spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
+    claim === undefined ? [] : [claim.claimName],
+  );

@@ -1,0 +1,90 @@
+/** The lease of a managed cluster on the hub, and what the hub makes of it. */
+import type { KubeClient } from '../../kube/client.js';
+import { KubeError } from '../../kube/error.js';
+import type { KubeObject } from '../../kube/object.js';
+import type { Agent, Surroundings } from './agent.js';
+import { createCache, partsOf } from './cache.js';
+import { conditionOf, KINDS, setCondition, type Condition } from './kinds.js';
+import { createQueue } from './queue.js';
+
+const NAME = 'managed-cluster-lease';
+const TYPE = 'ManagedClusterConditionAvailable';
+
+/** As leases want their times: with microseconds. */
+const microTime = (): string => new Date().toISOString().replace('Z', '000Z');
+
+/** Renews the lease. */
+export function createLeaseAgent(at: Surroundings): Agent {
+  const { cluster, hub, own, link, knobs, log, config } = at;
+  const key = { ...KINDS.lease, namespace: cluster, name: NAME };
+  const queue = createQueue({
+    name: 'lease',
+    log,
+    handle: async () => {
+      if (link.cut || knobs.now.leaseDead) return config.leaseMs;
+      // An agent whose own cluster is gone is gone with it.
+      await own.text({ method: 'GET', path: '/readyz', timeoutMs: 2000 }, 100);
+      const spec = { holderIdentity: cluster, renewTime: microTime() };
+      await hub.patch(key, { spec }, { kind: 'merge' }).catch(async (error: unknown) => {
+        if (!(error instanceof KubeError) || error.code !== 404) throw error;
+        await hub.create({ ...KINDS.lease, metadata: { name: NAME, namespace: cluster }, spec });
+      });
+      return config.leaseMs;
+    },
+  });
+  return {
+    run: (signal) => {
+      queue.add('');
+      return queue.run(signal);
+    },
+  };
+}
+
+interface ManagedCluster extends KubeObject {
+  status?: { conditions?: Condition[] };
+}
+
+interface Lease extends KubeObject {
+  spec?: { renewTime?: string };
+}
+
+/** The hub's own part: whether a cluster is available follows its lease. */
+export function createLeaseController(options: {
+  hub: KubeClient;
+  log: (line: string) => void;
+  leaseMs: number;
+}): Agent {
+  const { hub, log, leaseMs } = options;
+  const queue = createQueue({
+    name: 'managed cluster',
+    log,
+    handle: async (key) => {
+      const { name } = partsOf(key);
+      const cluster = clusters.get(undefined, name);
+      if (cluster === undefined) return undefined;
+      const lease = await hub.get<Lease>({ ...KINDS.lease, namespace: name, name: NAME });
+      const age = Date.now() - Date.parse(lease?.spec?.renewTime ?? '1970-01-01T00:00:00Z');
+      const isAlive = age < leaseMs;
+      const conditions = setCondition(cluster.status?.conditions ?? [], {
+        type: TYPE,
+        status: isAlive ? 'True' : 'Unknown',
+        reason: isAlive ? 'ManagedClusterAvailable' : 'ManagedClusterLeaseUpdateStopped',
+        message: isAlive ? 'Managed cluster is available' : 'Registration agent stopped updating its lease.',
+      });
+      if (conditionOf(cluster.status?.conditions, TYPE)?.status !== conditionOf(conditions, TYPE)?.status)
+        await hub.patch(
+          { ...KINDS.managedCluster, name },
+          { status: { conditions } },
+          { kind: 'merge', subresource: 'status' },
+        );
+      return Math.min(500, leaseMs / 4);
+    },
+  });
+  const clusters = createCache<ManagedCluster>({
+    ...KINDS.managedCluster,
+    kube: hub,
+    log,
+    onKey: (key) => queue.add(key),
+  });
+  return { run: (signal) => Promise.all([clusters.run(signal), queue.run(signal)]) };
+}

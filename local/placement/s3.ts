@@ -1,0 +1,107 @@
+import { createHash, createHmac } from 'node:crypto';
+
+/** A store of objects, as agents know it. */
+export interface StoreProfile {
+  endpoint: string;
+  bucket: string;
+  region: string;
+  accessKey: string;
+  secretKey: string;
+}
+
+/** An answer of a store. */
+export interface StoreAnswer {
+  status: number;
+  body: Buffer;
+}
+
+const sha256 = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex');
+const hmac = (key: string | Buffer, data: string): Buffer => createHmac('sha256', key).update(data).digest();
+/** As Signature Version 4 wants it: all but the unreserved characters. */
+const encode = (text: string): string =>
+  encodeURIComponent(text).replace(/[!'()*]/g, (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`);
+
+/**
+ * Sends one request, path style, signed by Signature Version 4. Written here once more, so that the agents share nothing with
+ * what reads the same store on the hub.
+ *
+ * @param key of the object; empty for the bucket itself
+ */
+export async function askStore(
+  profile: StoreProfile,
+  request: {
+    method: 'GET' | 'PUT' | 'HEAD' | 'DELETE';
+    key?: string;
+    query?: Record<string, string>;
+    body?: Buffer;
+  },
+  timeoutMs = 5000,
+): Promise<StoreAnswer> {
+  const { method, key = '', query = {}, body } = request;
+  const { host } = new URL(profile.endpoint);
+  const path = ['', profile.bucket, ...(key === '' ? [] : key.split('/'))].map(encode).join('/');
+  const search = Object.entries(query)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, value]) => `${encode(name)}=${encode(value)}`)
+    .join('&');
+  const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
+  const digest = sha256(body ?? '');
+  const signed = { host, 'x-amz-content-sha256': digest, 'x-amz-date': time };
+  const names = Object.keys(signed).join(';');
+  const headers = Object.entries(signed).map(([name, value]) => `${name}:${value}`);
+  const canonical = [method, path, search, ...headers, '', names, digest].join('\n');
+  const scope = `${time.slice(0, 8)}/${profile.region}/s3/aws4_request`;
+  const signingKey = scope
+    .split('/')
+    .reduce<string | Buffer>((before, part) => hmac(before, part), `AWS4${profile.secretKey}`);
+  const signature = hmac(signingKey, ['AWS4-HMAC-SHA256', time, scope, sha256(canonical)].join('\n'));
+  const response = await fetch(`${profile.endpoint}${path}${search === '' ? '' : `?${search}`}`, {
+    method,
+    headers: {
+      'x-amz-content-sha256': digest,
+      'x-amz-date': time,
+      authorization: `AWS4-HMAC-SHA256 Credential=${profile.accessKey}/${scope}, SignedHeaders=${names}, Signature=${signature.toString('hex')}`,
+    },
+    ...(body !== undefined && { body: new Uint8Array(body) }),
+    signal: AbortSignal.timeout(timeoutMs),
+  });
+  return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
+}
+
+/** A store that answered something else than was hoped for. */
+export class StoreError extends Error {
+  override readonly name = 'StoreError';
+}
+
+const refuse = (what: string, { status, body }: StoreAnswer): never => {
+  const code = /<Code>([^<]*)<\/Code>/.exec(body.toString('utf8'))?.[1];
+  throw new StoreError(`${what}: the store answered ${status}${code === undefined ? '' : ` ${code}`}`);
+};
+
+/** Writes an object. */
+export async function putObject(profile: StoreProfile, key: string, body: Buffer): Promise<void> {
+  const answer = await askStore(profile, { method: 'PUT', key, body });
+  if (answer.status !== 200) refuse(`writing ${key}`, answer);
+}
+
+/** Reads an object; undefined where there is none. */
+export async function getObject(profile: StoreProfile, key: string): Promise<Buffer | undefined> {
+  const answer = await askStore(profile, { method: 'GET', key });
+  if (answer.status === 404 && answer.body.includes('NoSuchKey')) return undefined;
+  return answer.status === 200 ? answer.body : refuse(`reading ${key}`, answer);
+}
+
+/** Keys that begin with a prefix. Enough for a test: a page holds a thousand. */
+export async function listKeys(profile: StoreProfile, prefix: string): Promise<string[]> {
+  const answer = await askStore(profile, { method: 'GET', query: { 'list-type': '2', prefix } });
+  if (answer.status !== 200) refuse(`listing ${prefix}`, answer);
+  return [...answer.body.toString('utf8').matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key]) => key ?? '');
+}
+
+/** Deletes all objects whose keys begin with a prefix. */
+export async function deleteAll(profile: StoreProfile, prefix: string): Promise<void> {
+  for (const key of await listKeys(profile, prefix)) {
+    const answer = await askStore(profile, { method: 'DELETE', key });
+    if (answer.status >= 300 && answer.status !== 404) refuse(`deleting ${key}`, answer);
+  }
+}

@@ -1,0 +1,63 @@
+/** What a process of agents serves: its knobs, for tests, and its storage, for the peer. */
+import { createServer, type IncomingMessage, type Server } from 'node:http';
+import type { KnobBoard } from './knobs.js';
+import type { Storage } from './volumes.js';
+
+/** An answer. */
+interface Reply {
+  status: number;
+  body?: unknown;
+}
+
+/** Serves on loopback. */
+export async function serve(port: number, knobs: KnobBoard, storage?: Storage): Promise<Server> {
+  const server = createServer((request, response) => {
+    void handle(request, knobs, storage)
+      .catch((error: unknown): Reply => ({ status: 400, body: { error: (error as Error).message } }))
+      .then(({ status, body }) => {
+        response.writeHead(status);
+        response.end(Buffer.isBuffer(body) ? body : JSON.stringify(body ?? {}));
+      });
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(port, '127.0.0.1', resolve);
+  });
+  return server;
+}
+
+async function handle(request: IncomingMessage, knobs: KnobBoard, storage?: Storage): Promise<Reply> {
+  const { pathname, searchParams } = new URL(request.url ?? '/', 'http://127.0.0.1');
+  const [, area = '', id = '', part] = pathname.split('/');
+  if (area === 'healthz') return { status: 200 };
+  if (area === 'knobs') {
+    if (request.method === 'GET') return { status: 200, body: knobs.now };
+    const text = (await bodyOf(request)).toString('utf8');
+    return { status: 200, body: knobs.change(JSON.parse(text) as Record<string, unknown>) };
+  }
+  if (area !== 'storage' || storage === undefined) return { status: 404 };
+  if (knobs.now.storagePartition) return { status: 503 };
+  return ofStorage(storage, request, { id, part, from: Number(searchParams.get('from')) });
+}
+
+async function ofStorage(
+  storage: Storage,
+  request: IncomingMessage,
+  { id, part, from }: { id: string; part: string | undefined; from: number },
+): Promise<Reply> {
+  if (request.method === 'POST')
+    return { status: (await storage.receive(id, from, await bodyOf(request))) ? 200 : 409 };
+  if (request.method === 'DELETE') {
+    await storage.forget(id);
+    return { status: 200 };
+  }
+  const state = await storage.answerPeer(id);
+  if (state === undefined) return { status: 404 };
+  return { status: 200, body: part === 'content' ? await storage.content(id) : state };
+}
+
+async function bodyOf(request: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of request) chunks.push(chunk as Buffer);
+  return Buffer.concat(chunks);
+}

@@ -1,0 +1,81 @@
+import { join } from 'node:path';
+import type { KubeClient } from '../../kube/client.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import { answersOk } from '../answers-ok.js';
+import { applyDefinitions, applyObject, readObjects } from '../apply.js';
+import type { DataPaths } from '../paths.js';
+import type { ProcessSpec } from '../processes.js';
+import { allOf, type Progress } from '../progress.js';
+import type { Runner } from '../runner.js';
+import { writeWhole } from '../state.js';
+import type { AgentsConfig, HubConfig } from './config.js';
+import { hubObjects, profileOf } from './hub-objects.js';
+import { SITES } from './records.js';
+import { layOutSite, simulator, startSite, type SiteStart } from './site.js';
+
+/** How a stand differs from what it is by itself. */
+export interface PlacementOptions {
+  /** What the agents of every cluster begin with. */
+  knobs?: AgentsConfig['knobs'];
+  /** Between two renewals of a cluster's lease, in milliseconds (default 10 s); after five of them it is not available. */
+  leaseMs?: number;
+}
+
+const LEASE_MS = 10_000;
+
+/**
+ * Brings up two managed clusters beside a hub that is up, each a control plane, a store and simulated agents, and puts into
+ * the hub what they need. What runs is left alone.
+ */
+export async function startStand(options: {
+  admin: KubeClient;
+  runner: Runner;
+  paths: DataPaths;
+  programs: SiteStart['programs'];
+  ocmHubPort: number;
+  progress: Progress;
+  signal: AbortSignal | undefined;
+  placement: PlacementOptions;
+  /** Resolves when the hub's API server serves. */
+  hubReady: Promise<unknown>;
+}): Promise<void> {
+  const { admin, runner, paths, programs, progress, signal, placement } = options;
+  const { ephemeral } = runner.state.mode;
+  const { leaseMs = LEASE_MS, knobs = {} } = placement;
+  // One after the other: ports that are chosen are not taken yet.
+  const east = await layOutSite('east', { hub: paths, ephemeral, progress, signal });
+  const west = await layOutSite('west', { hub: paths, ephemeral, progress, signal });
+  const sites = [east, west];
+  const stores = Object.fromEntries(sites.map(({ name, store }) => [profileOf(name), store]));
+  const shared = join(paths.root, 'clusters', 'shared');
+  const common = { programs, ephemeral, hubKubeconfig: paths.kubeconfig, stores, knobs, leaseMs, shared };
+  await allOf([
+    startSite(east, { ...common, peer: west }),
+    startSite(west, { ...common, peer: east }),
+    options.hubReady.then(async () => {
+      await putIntoHub(admin, stores);
+      await runner.ensure(await hubSpec(paths, options.ocmHubPort, leaseMs));
+    }),
+  ]);
+}
+
+async function putIntoHub(admin: KubeClient, stores: Parameters<typeof hubObjects>[1]): Promise<void> {
+  const root = join(packageRoot(), 'local', 'placement', 'crds', 'hub');
+  await applyDefinitions(admin, await readObjects(root));
+  for (const object of hubObjects(SITES, stores)) await applyObject(admin, object);
+}
+
+async function hubSpec(paths: DataPaths, port: number, leaseMs: number): Promise<ProcessSpec> {
+  const file = join(paths.data, 'ocm-hub.json');
+  const config: HubConfig = { hub: paths.kubeconfig, port, leaseMs: leaseMs * 5 };
+  await writeWhole(file, JSON.stringify(config, null, 2));
+  return {
+    name: 'ocmHub',
+    command: process.execPath,
+    args: ['--max-old-space-size=96', simulator(), 'hub', file],
+    env: { KUBECONFIG: undefined, MALLOC_ARENA_MAX: '2' },
+    log: join(paths.logs, 'ocm-hub.log'),
+    ready: () => answersOk(`http://127.0.0.1:${port}/healthz`),
+    readyTimeoutMs: 30_000,
+  };
+}

@@ -1,0 +1,225 @@
+/** Requests to `drover-server`: a bearer token, JSON or bytes with their digest, refusals told from outages. Plain `node:http`, as a runner is to be small. */
+import { createHash } from 'node:crypto';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { Agent as HttpAgent, request as httpRequest } from 'node:http';
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { pipeline } from 'node:stream/promises';
+import { PRIVATE_FILE } from './durable-files.js';
+
+/** The server has answered, and refuses. Asking again gives the same answer. */
+export class ServerRefused extends Error {
+  override readonly name = 'ServerRefused';
+  readonly status: number;
+  /** A stable word, such as `NotHolder`; or `Unknown`. */
+  readonly reason: string;
+
+  constructor(status: number, reason: string, message: string) {
+    super(message);
+    this.status = status;
+    this.reason = reason;
+  }
+}
+
+/** The server was not reached, or has an error of its own: what was asked may have been done, and is asked again. */
+export class ServerUnavailable extends Error {
+  override readonly name = 'ServerUnavailable';
+}
+
+/** Where the server is. */
+export interface ServerAddress {
+  /** Such as `https://drover-server:8443`. `http` only on loopback. */
+  url: string;
+  /** File of certificates to trust; default those of the system. */
+  caFile?: string;
+}
+
+/** A token, or a file that holds one that is renewed from time to time. */
+export type ServerToken = { kind: 'text'; text: string } | { kind: 'file'; path: string };
+
+/** Requests below one path; ids in it are to be encoded. Each method throws {@link ServerRefused} or {@link ServerUnavailable}. */
+export interface ServerRequests {
+  /** @param body absent: none is sent */
+  json<T>(method: string, path: string, body?: unknown): Promise<T>;
+  /** Sends bytes. */
+  sendBytes<T>(path: string, bytes: Buffer): Promise<T>;
+  /** Sends a file, whose digest is known. */
+  sendFile<T>(path: string, file: string, digest: string): Promise<T>;
+  /** Writes the body of an answer into a file. @returns its digest; undefined where the answer has none (204) */
+  fetchFile(path: string, file: string): Promise<string | undefined>;
+  /** The digest of a body, worked out from its bytes. */
+  digestOf(path: string): Promise<string>;
+  /** The bytes of a body, up to a bound. */
+  bytes(path: string, maxBytes: number): Promise<Buffer>;
+  close(): void;
+}
+
+/** Longest silence of a connection, in milliseconds. */
+const IDLE_MS = 10_000;
+/** Of JSON: a pin, or an operation with its result. */
+const MAX_ANSWER = 8 << 20;
+/** A part of a path that stands for where it is, or for what is above it. */
+const CLIMBS = /(^|[/\\])(\.|%2e){1,2}([/\\?#]|$)/i;
+const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
+
+/**
+ * Opens a connection.
+ *
+ * @param options.path that all requests begin with; ends with `/`
+ * @param options.digestHeader carries the digest of bytes that are sent
+ * @param options.idleMs longest silence of a connection (default 10 s); longer where answers are waited for
+ * @throws Error where the address is of no use, or would show the token to the network
+ */
+export async function openServerRequests(options: {
+  server: ServerAddress;
+  token: ServerToken;
+  path: string;
+  digestHeader: string;
+  idleMs?: number;
+}): Promise<ServerRequests> {
+  const { server, token, digestHeader, idleMs = IDLE_MS } = options;
+  const base = new URL(options.path, server.url);
+  const isTls = base.protocol === 'https:';
+  if (!isTls && !(base.protocol === 'http:' && LOOPBACK.test(base.hostname))) {
+    throw new Error(`${server.url} is no address of a server: https, or http on loopback`);
+  }
+  const ca = server.caFile === undefined ? undefined : await readFile(server.caFile);
+  const agent = isTls ? new HttpsAgent({ keepAlive: true, ca }) : new HttpAgent({ keepAlive: true });
+  const start = isTls ? httpsRequest : httpRequest;
+
+  async function open(
+    { method, path, headers = {} }: Request,
+    send: (request: ClientRequest) => Promise<void> | void,
+  ): Promise<IncomingMessage> {
+    const text = token.kind === 'text' ? token.text : (await readFile(token.path, 'utf8')).trim();
+    const settings: RequestOptions = {
+      method,
+      agent,
+      timeout: idleMs,
+      headers: { ...headers, authorization: `Bearer ${text}` },
+    };
+    return new Promise((resolve, reject) => {
+      const request = start(new URL(path, base), settings);
+      request.once('response', resolve);
+      request.once('error', reject);
+      request.once('timeout', () => request.destroy(new Error(`no byte came for ${idleMs / 1000} s`)));
+      Promise.resolve(send(request)).catch((error: unknown) => request.destroy(error as Error));
+    });
+  }
+
+  /** One request, its answer checked for a refusal. */
+  async function ask<T>(
+    what: Request,
+    send: (request: ClientRequest) => Promise<void> | void,
+    read: (answer: IncomingMessage) => Promise<T>,
+  ): Promise<T> {
+    // An id that somebody has made up must not lead to another place, with a token that it may be read by.
+    if (CLIMBS.test(what.path)) throw new ServerRefused(400, 'BadRequest', `${what.path} is no path`);
+    try {
+      const answer = await open(what, send);
+      const status = answer.statusCode ?? 0;
+      if (status >= 200 && status < 300) return await read(answer);
+      const error = await errorOf(answer);
+      if (status >= 500 || status === 429 || status === 408) throw new ServerUnavailable(error.message);
+      throw new ServerRefused(status, error.reason, error.message);
+    } catch (error) {
+      if (error instanceof ServerRefused || error instanceof ServerUnavailable) throw error;
+      const message = error instanceof Error ? error.message : String(error);
+      throw new ServerUnavailable(`${what.method} ${what.path}: ${message}`, { cause: error });
+    }
+  }
+
+  const get = <T>(path: string, read: (answer: IncomingMessage) => Promise<T>): Promise<T> =>
+    ask({ method: 'GET', path }, (request) => void request.end(), read);
+
+  return {
+    json<T>(method: string, path: string, body?: unknown) {
+      if (body === undefined) return ask({ method, path }, (request) => void request.end(), readJson<T>);
+      const text = JSON.stringify(body);
+      const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) };
+      return ask({ method, path, headers }, (request) => void request.end(text), readJson<T>);
+    },
+    sendBytes<T>(path: string, bytes: Buffer) {
+      const digest = createHash('sha256').update(bytes).digest('hex');
+      const headers = {
+        'content-type': 'application/octet-stream',
+        'content-length': bytes.length,
+        [digestHeader]: digest,
+      };
+      return ask({ method: 'PUT', path, headers }, (request) => void request.end(bytes), readJson<T>);
+    },
+    sendFile<T>(path: string, file: string, digest: string) {
+      const headers = { 'content-type': 'application/octet-stream', [digestHeader]: digest };
+      const send = (request: ClientRequest): Promise<void> => pipeline(createReadStream(file), request);
+      return ask({ method: 'PUT', path, headers }, send, readJson<T>);
+    },
+    fetchFile: (path, file) =>
+      get(path, async (answer) => {
+        if (answer.statusCode !== 204) return readInto(answer, file);
+        answer.resume();
+        return undefined;
+      }),
+    digestOf: (path) => get(path, (answer) => readInto(answer, undefined)),
+    bytes: (path, maxBytes) => get(path, (answer) => readBytes(answer, maxBytes)),
+    close: () => agent.destroy(),
+  };
+}
+
+interface Request {
+  method: string;
+  path: string;
+  headers?: Record<string, string | number>;
+}
+
+/** Writes a body into a file, and works out its digest on the way. */
+async function readInto(answer: IncomingMessage, path: string | undefined): Promise<string> {
+  const hash = createHash('sha256');
+  const counted = async function* (source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+    for await (const chunk of source) {
+      hash.update(chunk);
+      yield chunk;
+    }
+  };
+  if (path === undefined) for await (const _ of counted(answer)) void _;
+  else await pipeline(answer, counted, createWriteStream(path, { mode: PRIVATE_FILE }));
+  return hash.digest('hex');
+}
+
+async function readJson<T>(answer: IncomingMessage): Promise<T> {
+  const value = parse((await readBytes(answer, MAX_ANSWER)).toString('utf8'));
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new ServerUnavailable('the answer is no object of JSON');
+  return value as T;
+}
+
+async function errorOf(answer: IncomingMessage): Promise<{ reason: string; message: string }> {
+  const value = parse((await readBytes(answer, MAX_ANSWER)).toString('utf8')) as
+    | { error?: { reason?: unknown; message?: unknown } | null }
+    | null
+    | undefined;
+  const { reason, message } = value?.error ?? {};
+  return {
+    reason: typeof reason === 'string' ? reason : 'Unknown',
+    message: typeof message === 'string' ? message : `it answered ${answer.statusCode}`,
+  };
+}
+
+async function readBytes(answer: IncomingMessage, maxBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of answer as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > maxBytes) throw new ServerUnavailable(`the answer is longer than ${maxBytes} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

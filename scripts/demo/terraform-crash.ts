@@ -1,0 +1,44 @@
+/** What strikes runs in the demo: always SIGKILL, so that nothing says goodbye. */
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readEndpoints } from '../../local/endpoints.js';
+import type { DataPaths } from '../../local/paths.js';
+import { processesOfSession } from '../../runtime/session.js';
+
+/** Kills the worker of a data dir. */
+export async function killWorker(paths: DataPaths): Promise<number> {
+  const pid = (await readEndpoints(paths.endpoints))?.pids.worker;
+  if (typeof pid !== 'number') throw new Error('no worker runs');
+  process.kill(pid, 'SIGKILL');
+  return pid;
+}
+
+/**
+ * Kills the runner of an apply, and its engine with all that it has started.
+ *
+ * @returns the pids
+ */
+export async function killApply(paths: DataPaths, run: string): Promise<number[]> {
+  const folder = join(paths.server.work, 'ops', `${run}-apply`);
+  const lock = JSON.parse(await readFile(join(folder, 'runner.lock'), 'utf8')) as { pid: number };
+  const pids = [lock.pid, ...(await processesOfSession(lock.pid))];
+  for (const pid of new Set(pids)) {
+    try {
+      process.kill(pid, 'SIGKILL');
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+  }
+  return [...new Set(pids)];
+}
+
+/** Waits until an apply is in its folder; for what a demo wants to strike. */
+export async function applyFolder(paths: DataPaths, run: string): Promise<void> {
+  for (let tries = 0; tries < 300; tries += 1) {
+    const names: string[] = await readdir(join(paths.server.work, 'ops')).catch(() => []);
+    if (names.includes(`${run}-apply`)) return;
+    await sleep(100);
+  }
+  throw new Error(`no apply of run ${run} was begun on this machine`);
+}

@@ -1,0 +1,265 @@
+/**
+ * The life of Terraform runs: a plan, a gate that fails and is overridden, an approval, an apply, a run that follows, drift, a
+ * worker that is killed in the middle of an apply, an apply of unknown end and how it is settled. Each step is read back.
+ */
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import { keyOf, type KubeClient } from '../../kube/client.js';
+import type { KubeObject } from '../../kube/object.js';
+import type { DataPaths } from '../../local/paths.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import type { Check } from './checks.js';
+import { applyFolder, killApply, killWorker } from './terraform-crash.js';
+import { check, NAMESPACE, readRun, readWorkspace, setVariables, until } from './terraform-objects.js';
+import { startDemoServices, type DemoService } from './terraform-services.js';
+
+/** What the demo is told and told with. */
+export interface DemoTools {
+  kube: KubeClient;
+  paths: DataPaths;
+  out: (line: string) => void;
+  heading: (text: string) => void;
+  report: (checks: Check[]) => void;
+  /** Runs the command line. @throws Error unless it ends with the code */
+  mustEnd: (code: number, ...args: string[]) => Promise<void>;
+}
+
+/** Seconds that an apply is held up, to be struck. */
+const PAUSE = 12;
+const FILES = ['00-setup.yaml', '10-workspaces.yaml', '20-around.yaml'];
+
+/** Carries the demo out on what is up. */
+export async function demoTerraform(tools: DemoTools): Promise<void> {
+  const services = await startDemoServices();
+  try {
+    await setUp(tools, services);
+    await applyFirst(tools, services.hook);
+    await passGate(tools);
+    await findDrift(tools);
+    await loseWorker(tools);
+    await loseEngine(tools);
+  } finally {
+    services.stop();
+  }
+}
+
+const tf = ({ mustEnd }: DemoTools, code: number, ...args: string[]): Promise<void> =>
+  mustEnd(code, 'tf', ...args, '-n', NAMESPACE);
+
+async function setUp(
+  { kube, out, heading }: DemoTools,
+  { gate, hook }: { gate: DemoService; hook: DemoService },
+): Promise<void> {
+  heading('2. Two workspaces, a gate, somebody who is told, a trigger');
+  for (const file of FILES) {
+    const text = (await readFile(join(packageRoot(), 'examples', 'terraform', file), 'utf8'))
+      .replace('http://127.0.0.1:8480/', gate.url)
+      .replace('http://127.0.0.1:8490/', hook.url);
+    for (const document of parseAllDocuments(text)) {
+      const object = document.toJS() as KubeObject;
+      await kube.patch(keyOf(object), object, { kind: 'apply', force: true, fieldManager: 'demo' });
+    }
+    out(`  applied examples/terraform/${file}`);
+  }
+  for (const name of ['network', 'app'])
+    await until(
+      `workspace ${name} to be ready`,
+      () => readWorkspace(kube, name),
+      ({ status }) =>
+        status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true,
+    );
+}
+
+async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
+  const { kube, heading, report } = tools;
+  heading('3. Plan, look, approve, apply; the run of app follows by itself');
+  await tf(tools, 5, 'run', 'network', '--name', 'first', '--yes');
+  await tf(tools, 0, 'describe', 'first');
+  await tf(tools, 0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
+  await tf(tools, 0, 'logs', 'first', '--operation', 'apply');
+  const next = await followRun(tools, 'first');
+  const [first, app, network] = await Promise.all([
+    readRun(kube, 'first'),
+    readRun(kube, next),
+    readWorkspace(kube, 'network'),
+  ]);
+  report([
+    check(
+      '4 resources were made, under one approval',
+      first.status?.changesAdd === 4 && first.status.answers?.length === 1,
+      first.status,
+    ),
+    check(
+      'the gate has passed',
+      first.status?.taskResults?.[0]?.status === 'passed',
+      first.status?.taskResults,
+    ),
+    check('app was applied by itself', app.status?.phase === 'applied', app.status),
+    check('app has the subnets of network', app.status?.resources?.length === 3, app.status?.resources),
+    check(
+      'the state is free again, and has 4 resources',
+      network.status?.lock === undefined && network.status?.stateVersion?.resourceCount === 4,
+      network.status,
+    ),
+  ]);
+  await until(
+    'the hook to be told',
+    () => Promise.resolve(hook.lines),
+    (lines) => lines.some((line) => line.startsWith('task_completed')),
+  );
+  report([check('the hook was told, signed', true, hook.lines)]);
+  await tf(tools, 0, 'deliveries', 'first');
+}
+
+/** Waits until the run of app has ended that follows a run of network. @returns its name */
+async function followRun(tools: DemoTools, name: string): Promise<string> {
+  const followed = await until(
+    'the run of app that follows',
+    () => readRun(tools.kube, name),
+    ({ status }) => status?.triggers?.[0]?.targetRun !== undefined,
+  );
+  const next = followed.status?.triggers?.[0]?.targetRun ?? '';
+  await tf(tools, 0, 'watch', next, '--until-end');
+  return next;
+}
+
+async function passGate(tools: DemoTools): Promise<void> {
+  const { kube, heading, report } = tools;
+  heading('4. A plan that destroys: the gate fails, somebody else lets it go on');
+  const run: KubeObject = {
+    apiVersion: 'iac.drover.dev/v1alpha1',
+    kind: 'TerraformRun',
+    metadata: { name: 'south', namespace: NAMESPACE },
+    spec: { workspaceRef: { name: 'network' } },
+  };
+  await setVariables(kube, 'network', { site: 'south' });
+  // Who asks for a run may not override its gates.
+  await kube.as({ user: 'alice', groups: ['system:masters'] }).create(run);
+  await tf(tools, 5, 'watch', 'south');
+  const stopped = await readRun(kube, 'south');
+  report([
+    check('the gate has failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status),
+  ]);
+  await tf(tools, 0, 'override', 'south', 'few-destroyed', '--comment', 'the move is agreed', '--yes');
+  await tf(tools, 5, 'watch', 'south');
+  await tf(tools, 0, 'approve', 'south', '--watch', '--yes');
+  // A workspace that is changed while its plan waits is not applied by itself.
+  await followRun(tools, 'south');
+  const { status } = await readRun(kube, 'south');
+  report([
+    check(
+      'it was let through by somebody, who is named',
+      status?.taskResults?.[0]?.overrideBy !== undefined,
+      status?.taskResults,
+    ),
+    check('it was applied', status?.phase === 'applied', status),
+  ]);
+}
+
+async function findDrift(tools: DemoTools): Promise<void> {
+  const { kube, paths, heading, report } = tools;
+  heading('5. Drift: something outside is not as it was');
+  const flag = join(paths.root, 'flag');
+  await writeFile(flag, 'up');
+  await setVariables(kube, 'app', { flag });
+  await tf(tools, 0, 'run', 'app', '--name', 'flagged', '--yes');
+  await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'looked', '--yes');
+  const before = await readRun(kube, 'looked');
+  await writeFile(flag, 'down');
+  await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'looked-again', '--yes');
+  const after = await readRun(kube, 'looked-again');
+  const app = await until(
+    'the drift to be shown at the workspace',
+    () => readWorkspace(kube, 'app'),
+    ({ status }) => status?.drift?.hasDrift === true,
+  );
+  report([
+    check('there was none before', before.status?.reason === 'NoDrift', before.status),
+    check('there is now', after.status?.reason === 'Drifted', after.status),
+    check('the workspace shows it', app.status?.drift?.hasDrift === true, app.status?.drift),
+  ]);
+}
+
+/** An apply that is held up for some seconds, approved, up to the moment in which its link is made. */
+async function beginSlowApply(tools: DemoTools, name: string, links: number): Promise<string> {
+  const { kube, paths } = tools;
+  await setVariables(kube, 'network', { site: 'south', links: String(links), pause: String(PAUSE) });
+  await tf(tools, 5, 'run', 'network', '--name', name, '--yes');
+  await tf(tools, 0, 'approve', name, '--yes');
+  const run = await until(
+    'the link to be made',
+    () => readRun(kube, name),
+    ({ status }) => status?.resources?.some(({ applyStatus }) => applyStatus === 'applying') === true,
+  );
+  const uid = run.metadata.uid ?? '';
+  await applyFolder(paths, uid);
+  return uid;
+}
+
+async function loseWorker(tools: DemoTools): Promise<void> {
+  const { kube, paths, out, heading, report, mustEnd } = tools;
+  heading('6. The worker is killed in the middle of an apply: the engine goes on, the next worker adopts it');
+  await beginSlowApply(tools, 'adopted', 1);
+  out(`  killed the worker, process ${await killWorker(paths)}`);
+  await mustEnd(0, 'up', '--ephemeral');
+  await tf(tools, 0, 'watch', 'adopted');
+  const { status } = await readRun(kube, 'adopted');
+  report([
+    check('it was applied, by the engine that was there', status?.phase === 'applied', status),
+    check(
+      'its state was saved',
+      status?.conditions?.some(({ type, status: is }) => type === 'StateSaved' && is === 'True') === true,
+      status?.conditions,
+    ),
+  ]);
+}
+
+async function loseEngine(tools: DemoTools): Promise<void> {
+  const { kube, paths, out, heading, report } = tools;
+  heading('7. Runner and engine are killed: nobody knows what was done, and a run finds out');
+  const uid = await beginSlowApply(tools, 'lost', 2);
+  out(`  killed processes ${(await killApply(paths, uid)).join(', ')}`);
+  await tf(tools, 1, 'watch', 'lost');
+  const lost = await readRun(kube, 'lost');
+  await tf(tools, 0, 'describe', 'workspace/network');
+  report([
+    check('its end is not known', lost.status?.phase === 'apply_unknown', lost.status),
+    check('what is in doubt is named', (lost.status?.inDoubt?.length ?? 0) > 0, lost.status?.inDoubt),
+  ]);
+  await until(
+    'the run that finds out',
+    () => readRun(kube, 'lost-reconcile').catch(() => undefined),
+    (run) => run !== undefined,
+  );
+  await tf(tools, 5, 'watch', 'lost-reconcile');
+  await tf(
+    tools,
+    0,
+    'approve',
+    'lost-reconcile',
+    '--ack',
+    'InDoubt',
+    '--comment',
+    'looked: nothing is there',
+    '--watch',
+    '--yes',
+  );
+  const [reconciled, network] = await Promise.all([
+    readRun(kube, 'lost-reconcile'),
+    until(
+      'the slot to be free, and the workspace to go on',
+      () => readWorkspace(kube, 'network'),
+      ({ status }) => status?.lock === undefined && status?.state !== 'needs_reconcile',
+    ),
+  ]);
+  report([
+    check(
+      'the run has found out, and done the rest',
+      reconciled.status?.phase === 'applied',
+      reconciled.status,
+    ),
+    check('the workspace goes on', network.status?.state !== 'needs_reconcile', network.status),
+  ]);
+  await tf(tools, 0, 'state', 'versions', 'network');
+}

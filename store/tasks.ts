@@ -1,0 +1,288 @@
+/**
+ * Results of tasks (T10.3 to T10.6): each has its row before it is called, which becomes final once. What is over time
+ * ends when it is next looked at, as of the moment at which its time was over.
+ */
+import type { Backend } from './backend.js';
+import type { Contents } from './contents.js';
+import type { Documents, Transact } from './documents.js';
+import { StoreRefused } from './refused.js';
+import type { Content, TaskEnd, TaskRow } from './rows.js';
+
+/** A task of a run. */
+export interface TaskKey {
+  run: string;
+  id: string;
+}
+
+/** A task that something else waits for. */
+export interface Gate extends TaskKey {
+  stage: string;
+  task: string;
+}
+
+/** A task that is to be called. */
+export interface NewTask extends Gate {
+  timeoutMs: number;
+  maxRunMs: number;
+}
+
+/** What a task says. */
+export interface Callback {
+  status: 'running' | 'passed' | 'failed';
+  message?: string;
+  url?: string;
+  outcomes?: Content;
+}
+
+/** What is done with tasks. Each may be asked again. All throw StoreRefused `UnknownRun` where the run is not known. */
+export interface Tasks {
+  /** The row of a task, where there is one. */
+  task(key: TaskKey): Promise<TaskRow | undefined>;
+  /** All of a run. */
+  ofRun(run: string): Promise<TaskRow[]>;
+  /**
+   * A request is about to leave: the row is there before it. What has answered already gets none, nor what was called
+   * often enough: that has ended then.
+   *
+   * @returns `mayLeave`: whether it may
+   */
+  call(task: NewTask): Promise<{ row: TaskRow; mayLeave: boolean }>;
+  /** The request was acknowledged: a sign of life, and nothing where the task has said more since. */
+  acknowledge(key: TaskKey): Promise<TaskRow>;
+  /** The request was not acknowledged; `error`: nor will another one be. Nothing where the task has answered all the same. */
+  notReached(key: TaskKey, how: { kind: 'again' | 'error'; message: string }): Promise<TaskRow>;
+  /** What the task says. @throws StoreRefused `NotStored`, `OtherResult`, `StageOver` */
+  callback(key: TaskKey, said: Callback): Promise<TaskRow>;
+  /** Ends tasks that have no result yet, those too that were not called. */
+  cancel(run: string, tasks: readonly NewTask[], message: string): Promise<TaskRow[]>;
+  /** Somebody answers for a result. @throws StoreRefused `NotStored`, `BadRequest` where there is none to answer for */
+  override(key: TaskKey, override: { by: string; comment: string }): Promise<TaskRow>;
+}
+
+/** Requests that leave for one task, and how long after the first. */
+const MAX_SENDS = 5;
+const SEND_MS = 2 * 60_000;
+/** Who sends may die: after this long without an answer to any request it is over, whatever its own time is. */
+const MIN_SILENCE_MS = SEND_MS + 30_000;
+
+/** Tasks of a store. */
+export function createTasks(options: {
+  backend: Pick<Backend, 'workspaceOf'>;
+  transact: Transact;
+  contents: Contents;
+  now: () => Date;
+  /** Called after the tasks of a run may have changed. */
+  onChange: (run: string) => void;
+}): Tasks {
+  const { backend, transact, contents, now, onChange } = options;
+  const at = (): string => now().toISOString();
+
+  async function within<T>(run: string, work: (documents: Documents) => Promise<T>): Promise<T> {
+    const workspace = await backend.workspaceOf(run);
+    if (workspace === undefined) throw new StoreRefused('UnknownRun', `no run ${run} is pinned`);
+    return transact(workspace, work);
+  }
+
+  /** The same, of what writes. */
+  async function writing<T>(run: string, work: (documents: Documents) => Promise<T>): Promise<T> {
+    const done = await within(run, work);
+    onChange(run);
+    return done;
+  }
+
+  /** A step of one row, which is there. */
+  const change = (key: TaskKey, next: (row: TaskRow) => TaskRow): Promise<TaskRow> =>
+    writing(key.run, async (documents) => {
+      const row = await currentRow(documents, key, now());
+      if (row === undefined) throw new StoreRefused('NotStored', `there is no task result ${key.id}`);
+      const after = next(row);
+      if (after !== row) await documents.put(keyOf(key), after);
+      return after;
+    });
+
+  return {
+    task: (key) => within(key.run, (documents) => currentRow(documents, key, now())),
+    ofRun: (run) => within(run, (documents) => currentRows(documents, run, now())),
+    call: (task) =>
+      writing(task.run, async (documents) => {
+        const before = (await currentRow(documents, task, now())) ?? newRow(task, at());
+        const next = called(before, now());
+        await documents.put(keyOf(task), next);
+        return { row: next, mayLeave: next.sends > before.sends };
+      }),
+    acknowledge: (key) =>
+      change(key, (row) => (row.status === 'pending' ? { ...row, status: 'running', heardAt: at() } : row)),
+    notReached: (key, { kind, message }) =>
+      change(key, (row) => {
+        if (row.status !== 'pending') return row;
+        if (kind === 'error') return ended(row, 'error', message, at());
+        const failed = { ...row, message };
+        return mayCallAgain(failed, now()) ? failed : unreachable(failed, at());
+      }),
+    async callback(key, said) {
+      try {
+        return await writing(key.run, async (documents) => {
+          const row = await currentRow(documents, key, now());
+          if (row === undefined) throw new StoreRefused('NotStored', `there is no task result ${key.id}`);
+          const after = answered(row, said, at());
+          if (after === row) return row;
+          // Their heartbeats may bring outcomes too: the newest count.
+          if (row.outcomes !== undefined) documents.drop(row.outcomes.blob);
+          await documents.put(keyOf(key), after);
+          return after;
+        });
+      } finally {
+        await discardUnnamed(key, said.outcomes);
+      }
+    },
+    cancel: (run, tasks, message) =>
+      writing(run, async (documents) => {
+        const rows: TaskRow[] = [];
+        for (const task of tasks) {
+          const row = (await currentRow(documents, task, now())) ?? newRow(task, at());
+          const after = isFinal(row) ? row : ended(row, 'cancelled', message, at());
+          if (after !== row) await documents.put(keyOf(task), after);
+          rows.push(after);
+        }
+        return rows;
+      }),
+    override: (key, { by, comment }) =>
+      change(key, (row) => {
+        if (row.override !== undefined) return row;
+        if (!isFinal(row) || row.status === 'passed' || row.status === 'cancelled')
+          throw new StoreRefused(
+            'BadRequest',
+            `task ${row.task} is ${row.status}: there is nothing to override`,
+          );
+        return { ...row, override: { by, at: at(), comment } };
+      }),
+  };
+
+  /** Outcomes that no row names, as theirs was not taken or came again. */
+  async function discardUnnamed(key: TaskKey, outcomes: Content | undefined): Promise<void> {
+    if (outcomes === undefined) return;
+    const workspace = await backend.workspaceOf(key.run);
+    if (workspace === undefined) return;
+    const row = await transact(workspace, (documents) => documents.get<TaskRow>(keyOf(key)));
+    if (row?.outcomes?.blob !== outcomes.blob) await contents.discard(workspace, outcomes);
+  }
+}
+
+const keyOf = ({ run, id }: TaskKey): string => `task/${run}/${id}`;
+
+/** Whether nothing changes a result any more, but for an override. */
+const isFinal = ({ status }: Pick<TaskRow, 'status'>): boolean =>
+  status !== 'pending' && status !== 'running';
+
+const newRow = ({ id, run, stage, task, timeoutMs, maxRunMs }: NewTask, at: string): TaskRow => ({
+  ...{ id, run, stage, task, at, timeoutMs, maxRunMs },
+  ...{ sends: 0, status: 'pending' },
+});
+
+async function currentRow(documents: Documents, key: TaskKey, now: Date): Promise<TaskRow | undefined> {
+  const row = await documents.get<TaskRow>(keyOf(key));
+  return row === undefined ? undefined : keepTime(documents, row, now);
+}
+
+async function currentRows(documents: Documents, run: string, now: Date): Promise<TaskRow[]> {
+  const rows: TaskRow[] = [];
+  for (const { row } of await documents.list<TaskRow>(`task/${run}`))
+    rows.push(await keepTime(documents, row, now));
+  return rows;
+}
+
+/** The row, ended where its time is over. */
+async function keepTime(documents: Documents, row: TaskRow, now: Date): Promise<TaskRow> {
+  const after = timedOut(row, now.getTime());
+  if (after !== row) await documents.put(keyOf(row), after);
+  return after;
+}
+
+function timedOut(row: TaskRow, now: number): TaskRow {
+  if (isFinal(row)) return row;
+  const { at, heardAt, timeoutMs, maxRunMs, status, message } = row;
+  const whole = Date.parse(at) + maxRunMs;
+  const silent =
+    status === 'pending'
+      ? Date.parse(at) + Math.max(timeoutMs, MIN_SILENCE_MS)
+      : Date.parse(heardAt ?? at) + timeoutMs;
+  const over = Math.min(whole, silent);
+  if (now < over) return row;
+  const said = message === undefined ? '' : `; last: ${message}`;
+  const why =
+    whole <= silent
+      ? `${row.task} has not come to a result in ${seconds(maxRunMs)}`
+      : `${row.task} gave no sign of life for ${seconds(over - Date.parse(heardAt ?? at))}, since ${heardAt ?? at}`;
+  return ended(row, 'timeout', `${why}${said}`, new Date(over).toISOString());
+}
+
+const seconds = (ms: number): string => `${Math.round(ms / 1000)} s`;
+
+function mayCallAgain({ at, sends }: TaskRow, now: Date): boolean {
+  return sends < MAX_SENDS && now.getTime() < Date.parse(at) + SEND_MS;
+}
+
+/** One more request, where one may leave. */
+function called(row: TaskRow, now: Date): TaskRow {
+  if (row.status !== 'pending') return row;
+  return mayCallAgain(row, now) ? { ...row, sends: row.sends + 1 } : unreachable(row, now.toISOString());
+}
+
+const unreachable = (row: TaskRow, at: string): TaskRow =>
+  ended(
+    row,
+    'unreachable',
+    `${row.task} did not acknowledge ${row.sends} requests since ${row.at}${row.message === undefined ? '' : `; last: ${row.message}`}`,
+    at,
+  );
+
+const ended = (row: TaskRow, status: TaskEnd, message: string, endedAt: string): TaskRow => ({
+  ...row,
+  ...{ status, message, endedAt },
+});
+
+/** What comes of a callback; the same row where it says nothing new. */
+function answered(row: TaskRow, said: Callback, at: string): TaskRow {
+  if (row.isVerdict === true) {
+    if (isSame(row, said)) return row;
+    throw new StoreRefused('OtherResult', `task result ${row.id} is ${row.status} already, and stays so`);
+  }
+  if (isFinal(row))
+    throw new StoreRefused('StageOver', `task result ${row.id} is over: ${row.message ?? row.status}`);
+  const { message: _before, url: _url, outcomes: _outcomes, ...kept } = row;
+  const heard: TaskRow = { ...kept, ...said, heardAt: at };
+  return said.status === 'running' ? heard : { ...heard, endedAt: at, isVerdict: true };
+}
+
+const isSame = (row: TaskRow, said: Callback): boolean =>
+  row.status === said.status &&
+  row.message === said.message &&
+  row.url === said.url &&
+  row.outcomes?.digest === said.outcomes?.digest;
+
+/** All of these must have passed, or somebody must have answered for them. @throws StoreRefused `TasksNotPassed` */
+export async function refuseOpenTasks(documents: Documents, gates: readonly Gate[]): Promise<void> {
+  for (const { task, stage, ...key } of gates) {
+    const row = await documents.get<TaskRow>(keyOf(key));
+    if (row?.status === 'passed' || row?.override !== undefined) continue;
+    throw new StoreRefused(
+      'TasksNotPassed',
+      `mandatory task ${task} of ${stage} has not passed: it is ${row?.status ?? 'not called'}`,
+    );
+  }
+}
+
+/** A run that is over waits for no task. */
+export async function endTasks(documents: Documents, run: string, now: Date): Promise<void> {
+  for (const row of await currentRows(documents, run, now))
+    if (!isFinal(row))
+      await documents.put(keyOf(row), ended(row, 'cancelled', 'the run is over', now.toISOString()));
+}
+
+/** Removes the tasks of a run with what they have brought. */
+export async function dropTasks(documents: Documents, run: string): Promise<void> {
+  for (const { key, row } of await documents.list<TaskRow>(`task/${run}`)) {
+    await documents.delete(key);
+    if (row.outcomes !== undefined) documents.drop(row.outcomes.blob);
+  }
+}

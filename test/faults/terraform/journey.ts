@@ -1,0 +1,119 @@
+/** The way of one workspace: run after run, each of which makes all its resources anew. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { CONFIGURATION } from './ledger.js';
+
+const { group, version } = TERRAFORM_KIND_NAMES.Workspace;
+/** `apiVersion` of the kinds. */
+export const IAC_API = `${group}/${version}`;
+/** Where all of it happens. */
+export const NAMESPACE = 'faults-iac';
+
+const OVER = ['success', 'planned_and_finished', 'applied', 'failed', 'cancelled', 'apply_unknown'];
+/** Nothing may take longer, faults and their mending included. */
+const RUN_MS = 240_000;
+
+/** One workspace. */
+export interface Journey {
+  workspace: string;
+  ledger: string;
+  /** Whether a person approves its plans. */
+  isApproved: boolean;
+  /** Names of its runs that have ended, with their phase and reason. */
+  ended: { name: string; phase: string; reason: string }[];
+}
+
+/** Whether a run is over. */
+export const isOver = (run: TerraformRun | undefined): boolean => OVER.includes(run?.status?.phase ?? '');
+
+/** Asks again while the API server is away: it is killed too. */
+export async function insist<T>(work: () => Promise<T>): Promise<T> {
+  const deadline = Date.now() + 60_000;
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      const code = (error as { code?: number }).code ?? 0;
+      const isPassing = code === 0 || code === 409 || code >= 429;
+      if (!isPassing || Date.now() > deadline) throw error;
+      await sleep(200);
+    }
+  }
+}
+
+/** Creates an object unless it is there already: the answer to an earlier attempt may be lost. */
+async function ensure(kube: KubeClient, object: Parameters<KubeClient['create']>[0]): Promise<void> {
+  await insist(async () => {
+    const { apiVersion = '', kind = '', metadata } = object;
+    if ((await kube.get({ apiVersion, kind, namespace: NAMESPACE, name: metadata.name })) === undefined)
+      await kube.create(object);
+  });
+}
+
+/** Makes the workspace. */
+export async function begin(kube: KubeClient, journey: Journey): Promise<void> {
+  await ensure(kube, {
+    apiVersion: IAC_API,
+    kind: 'Workspace',
+    metadata: { namespace: NAMESPACE, name: journey.workspace },
+    spec: {
+      configuration: { files: { 'main.tf': CONFIGURATION } },
+      serviceAccountName: 'default',
+      autoApply: !journey.isApproved,
+      driftCheckEnabled: false,
+      variables: [
+        { key: 'revision', value: 'none' },
+        { key: 'LEDGER', value: journey.ledger, variableType: 'environment' },
+      ],
+    },
+  });
+}
+
+/** Makes the next revision, and waits until its run is over, and the one that reconciles after an unknown end. */
+export async function takeRun(kube: KubeClient, journey: Journey, revision: string): Promise<string> {
+  const key = { apiVersion: IAC_API, kind: 'Workspace', namespace: NAMESPACE, name: journey.workspace };
+  const change = [{ op: 'replace', path: '/spec/variables/0/value', value: revision }];
+  await insist(() => kube.patch(key, change, { kind: 'json' }));
+  const name = `${journey.workspace}-${revision}`;
+  await ensure(kube, {
+    apiVersion: IAC_API,
+    kind: 'TerraformRun',
+    metadata: { namespace: NAMESPACE, name },
+    spec: { workspaceRef: { name: journey.workspace } },
+  });
+  let phase = await follow(kube, journey, name);
+  for (let reconcile = `${name}-reconcile`; phase === 'apply_unknown'; reconcile = `${reconcile}-reconcile`)
+    phase = await follow(kube, journey, reconcile);
+  return phase;
+}
+
+async function follow(kube: KubeClient, journey: Journey, name: string): Promise<string> {
+  const key = { apiVersion: IAC_API, kind: 'TerraformRun', namespace: NAMESPACE, name };
+  const deadline = Date.now() + RUN_MS;
+  let approved = '';
+  for (;;) {
+    const run = await insist(() => kube.get<TerraformRun>(key));
+    const { phase = '', planDigest = '', reason = '' } = run?.status ?? {};
+    if (isOver(run)) {
+      journey.ended.push({ name, phase, reason });
+      return phase;
+    }
+    if (Date.now() > deadline) throw new Error(`${name} is still ${phase} (${JSON.stringify(run?.status)})`);
+    // Also where the workspace applies by itself: what reconciles always waits for a person.
+    const waits = phase === 'apply_pending' && (journey.isApproved || name.endsWith('-reconcile'));
+    if (waits && planDigest !== approved) {
+      const answer = `${planDigest} ack=InDoubt,WorkspaceChanged`;
+      const annotations = { [`${group}/approve`]: answer };
+      const asked = await insist(() =>
+        kube.patch(key, { metadata: { annotations } }, { kind: 'merge' }),
+      ).then(
+        () => true,
+        () => false,
+      );
+      if (asked) approved = planDigest;
+    }
+    await sleep(150);
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * What resources really came to be: each notes the begin and the end of its creation outside the engine, with the plan that
+ * asked for it. It knows nothing of Drover: the oracle.
+ */
+import { readFile } from 'node:fs/promises';
+
+/** A creation that was begun. */
+export interface Creation {
+  /** Time of the plan, by the engine; one workspace makes no two plans in a second. */
+  plan: string;
+  revision: string;
+  key: string;
+  isDone: boolean;
+}
+
+/** Keys of the resources of every workspace. */
+export const KEYS = ['a', 'b b/c', 'd'] as const;
+
+/** A configuration whose resources are all made anew when the revision changes. */
+export const CONFIGURATION = `
+variable "revision" { type = string }
+resource "terraform_data" "thing" {
+  for_each         = toset(${JSON.stringify(KEYS)})
+  triggers_replace = [var.revision]
+  input            = each.key
+  provisioner "local-exec" {
+    command = "printf 'begin\\\\t%s\\\\t%s\\\\t%s\\\\n' \\"$PLAN\\" \\"$REVISION\\" \\"$KEY\\" >> \\"$LEDGER\\"; sleep 0.4; printf 'end\\\\t%s\\\\t%s\\\\t%s\\\\n' \\"$PLAN\\" \\"$REVISION\\" \\"$KEY\\" >> \\"$LEDGER\\""
+    environment = {
+      PLAN     = plantimestamp()
+      REVISION = var.revision
+      KEY      = each.key
+    }
+  }
+}
+output "revision" { value = var.revision }
+`;
+
+/** Reads a ledger. */
+export async function readLedger(file: string): Promise<{ creations: Creation[]; twice: string[] }> {
+  const text = await readFile(file, 'utf8').catch(() => '');
+  const creations = new Map<string, Creation>();
+  const twice: string[] = [];
+  for (const line of text.split('\n')) {
+    const [what = '', plan = '', revision = '', key = ''] = line.split('\t');
+    const name = [plan, revision, key].join(' ');
+    const known = creations.get(name);
+    if (what === 'begin' && known !== undefined) twice.push(name);
+    if (what === 'begin' && known === undefined) creations.set(name, { plan, revision, key, isDone: false });
+    if (what === 'end' && known !== undefined) known.isDone = true;
+  }
+  return { creations: [...creations.values()], twice };
+}

@@ -1,0 +1,87 @@
+/** Faults under runs of Terraform: `npm run faults -- terraform --help`. */
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { group, optional, setting } from '../../../runtime/options/option.js';
+import type { Program } from '../../../runtime/options/option.js';
+import { readOptions } from '../../../runtime/options/read-options.js';
+import { count, path } from '../../../runtime/options/types.js';
+import { makeRoot, removeLeftovers } from '../../support/leftovers.js';
+import { MOMENTS, VICTIMS } from './cells.js';
+import { runTerraformSession, type TerraformOutcome } from './session.js';
+
+const OPTIONS = group('Faults', {
+  seed: setting(count({ min: 0 }), '1', { means: 'what one seed has struck, the same seed strikes again' }),
+  faults: setting(count({ min: 1 }), '200', { means: 'faults in all' }),
+  journeys: setting(count(), '4', { means: 'workspaces on their way at once' }),
+  seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
+  'data-dir': optional(path, { means: 'where it is kept while it runs', otherwise: 'a temporary one' }),
+});
+
+const FAULTS: Program<typeof OPTIONS> = {
+  name: 'faults terraform',
+  summary: `Runs of Terraform while their programs are killed: no state is lost, nothing is made twice under one plan.
+Moments: ${MOMENTS.join(', ')}.
+Killed: ${VICTIMS.join(', ')}.`,
+  options: OPTIONS,
+  prefix: 'DROVER_FAULTS',
+};
+
+/** @returns the exit code */
+export async function strikeTerraform(argv: readonly string[]): Promise<number> {
+  const read = readOptions(FAULTS, argv, process.env);
+  if (read.kind !== 'values') {
+    process.stdout.write(read.kind === 'help' ? read.text : `${read.problems.join('\n')}\ntry --help\n`);
+    return read.kind === 'help' ? 0 : 2;
+  }
+  const begun = Date.now();
+  const log = (line: string): void => {
+    process.stdout.write(`${((Date.now() - begun) / 1000).toFixed(1).padStart(7)}  ${line}\n`);
+  };
+  const abort = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => abort.abort());
+  await removeLeftovers();
+  const root = await makeRoot();
+  const { 'data-dir': given, ...rest } = read.values;
+  const dataDir = given ?? join(root, 'data');
+  await mkdir(dataDir, { recursive: true });
+  try {
+    const outcome = await runTerraformSession({ ...rest, dataDir }, log, abort.signal);
+    process.stdout.write(reportOf(outcome, (Date.now() - begun) / 1000, rest.seed));
+    return outcome.violations.length > 0 ? 1 : outcome.struck.length === 0 ? 3 : 0;
+  } finally {
+    for (const folder of [dataDir, root]) await rm(folder, { recursive: true, force: true });
+  }
+}
+
+function reportOf(
+  { struck, missed, violations, ends }: TerraformOutcome,
+  seconds: number,
+  seed: number,
+): string {
+  const cell = (moment: string, victim: string): string => {
+    const here = struck.filter(({ cell: at }) => at.moment === moment && at.victim === victim);
+    const first = here.filter(({ cell: { side } }) => side === 'at once').length;
+    return here.length === 0 ? '–' : `${first}+${here.length - first}`;
+  };
+  const rows = [
+    ['', ...VICTIMS],
+    ...MOMENTS.map((moment) => [moment, ...VICTIMS.map((victim) => cell(moment, victim))]),
+  ];
+  const lines = rows.map((row) =>
+    row.map((text, n) => (n === 0 ? text.padEnd(14) : text.padStart(10))).join(''),
+  );
+  const total = Object.values(ends).reduce((sum, each) => sum + each, 0);
+  return [
+    '',
+    'kill -9, by moment and process: at once + a moment later',
+    ...lines,
+    '',
+    `runs: ${Object.entries(ends)
+      .map(([name, number]) => `${number} ${name}`)
+      .join(', ')}`,
+    ...(missed.length > 0 ? [`${missed.length} faults found nothing to strike`] : []),
+    ...violations.map((violation) => `VIOLATION ${violation}`),
+    `${struck.length} faults struck ${total} runs in ${Math.round(seconds)} s: ${violations.length} violations (seed ${seed})`,
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,177 @@
+/** One session on runs of Terraform: workspaces on their way, faults, what came of it (T16). */
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { STATES_PATH } from '../../../api/terraform/run-pin.js';
+import type { TerraformRun } from '../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import { createInformer } from '../../../kube/informer.js';
+import { createRandom } from '../random.js';
+import { allCells, type Cell } from './cells.js';
+import { begin, IAC_API, insist, isOver, NAMESPACE, takeRun, type Journey } from './journey.js';
+import { KEYS, readLedger } from './ledger.js';
+import { openSite, type Site } from './site.js';
+import { createStriker, type Struck } from './striker.js';
+
+/** What a session is told. */
+export interface TerraformSession {
+  dataDir: string;
+  seed: number;
+  faults: number;
+  /** Workspaces on their way at once. */
+  journeys: number;
+  /** No fault strikes after so many seconds. */
+  seconds: number;
+}
+
+/** What came of it. */
+export interface TerraformOutcome {
+  struck: readonly Struck[];
+  missed: readonly Cell[];
+  violations: string[];
+  /** How many runs ended how. */
+  ends: Record<string, number>;
+}
+
+/** Runs a session. */
+export async function runTerraformSession(
+  session: TerraformSession,
+  log: (line: string) => void,
+  abort: AbortSignal,
+): Promise<TerraformOutcome> {
+  const random = createRandom(session.seed);
+  const site = await openSite(session.dataDir);
+  const stop = new AbortController();
+  const violations: string[] = [];
+  try {
+    await insist(() =>
+      site.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } }),
+    ).catch(() => undefined);
+    const informer = createInformer<TerraformRun & { metadata: { name: string } }>({
+      kube: site.kube,
+      apiVersion: IAC_API,
+      kind: 'TerraformRun',
+    });
+    void informer.run(stop.signal);
+    const every = Array.from({ length: Math.ceil(session.faults / allCells().length) }, () =>
+      random.shuffle(allCells()),
+    ).flat();
+    const striker = createStriker({
+      ...{ site, random, log, runs: () => informer.list(), cells: every.slice(0, session.faults) },
+    });
+    const striking = striker.run(stop.signal);
+    const deadline = Date.now() + session.seconds * 1000;
+    const isOpen = (): boolean =>
+      striker.pending.length > 0 && Date.now() < deadline && !abort.aborted && violations.length === 0;
+    await mkdir(join(session.dataDir, 'ledgers'), { recursive: true });
+    const journeys = Array.from({ length: session.journeys }, (_, n): Journey => ({
+      workspace: `way-${n}`,
+      ledger: join(session.dataDir, 'ledgers', `way-${n}`),
+      isApproved: n % 2 === 0,
+      ended: [],
+    }));
+    await Promise.all(
+      journeys.map((journey) =>
+        travel(site, journey, isOpen).catch((error: unknown) => {
+          violations.push(`${journey.workspace}: ${error instanceof Error ? error.message : String(error)}`);
+        }),
+      ),
+    );
+    stop.abort();
+    await striking;
+    await site.heal();
+    for (const journey of journeys) violations.push(...(await judge(site, journey)));
+    violations.push(...(await leftProcesses(site)));
+    const ends: Record<string, number> = {};
+    for (const { phase, reason } of journeys.flatMap(({ ended }) => ended)) {
+      const name = reason === '' ? phase : `${phase} ${reason}`;
+      ends[name] = (ends[name] ?? 0) + 1;
+    }
+    return { struck: striker.struck, missed: striker.pending, violations, ends };
+  } finally {
+    stop.abort();
+    await site.close();
+  }
+}
+
+/** Run after run while faults strike; then one more in peace, which has to come to a good end. */
+async function travel(site: Site, journey: Journey, isOpen: () => boolean): Promise<void> {
+  await begin(site.kube, journey);
+  let round = 0;
+  while (isOpen()) {
+    round += 1;
+    await takeRun(site.kube, journey, `r${round}`);
+  }
+  for (let peaceful = 0; peaceful < 2; peaceful += 1) {
+    round += 1;
+    const phase = await takeRun(site.kube, journey, `r${round}`);
+    // The last fault may still have hit the first of them.
+    if (phase === 'applied') return;
+    await sleep(2000);
+  }
+  throw new Error('its last run, in peace, did not end applied');
+}
+
+/** What must hold of a workspace in the end. */
+async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journey): Promise<string[]> {
+  const violations: string[] = [];
+  const { creations, twice } = await readLedger(ledger);
+  for (const name of twice) violations.push(`${workspace}: created twice under one plan: ${name}`);
+  const runs = await insist(() =>
+    site.kube.list<TerraformRun>({ apiVersion: IAC_API, kind: 'TerraformRun' }, { namespace: NAMESPACE }),
+  );
+  const own = runs.items.filter(({ spec }) => spec.workspaceRef.name === workspace);
+  for (const run of own) if (!isOver(run)) violations.push(`${run.metadata.name} never ended`);
+  // Made, and made again under another plan although nobody said that it was in doubt: the state had forgotten it.
+  const doubted = new Set(own.flatMap(({ status }) => (status?.inDoubt ?? []).map(({ address }) => address)));
+  const done = new Map<string, string>();
+  for (const { plan, revision, key, isDone } of creations) {
+    const thing = `${revision} ${key}`;
+    if (done.has(thing) && !doubted.has(`terraform_data.thing[${JSON.stringify(key)}]`))
+      violations.push(
+        `${workspace}: ${thing} was made by plan ${done.get(thing)} and forgotten before ${plan}`,
+      );
+    if (isDone) done.set(thing, plan);
+  }
+  for (const run of own) {
+    const approved = run.status?.answers?.some(({ answer }) => answer === 'approve') === true;
+    if (isApproved && run.status?.phase === 'applied' && !approved)
+      violations.push(`${run.metadata.name} was applied without an approval`);
+  }
+  violations.push(...(await judgeState(site, workspace, ended.length)));
+  return violations;
+}
+
+async function judgeState(site: Site, workspace: string, runs: number): Promise<string[]> {
+  const key = { apiVersion: IAC_API, kind: 'Workspace', namespace: NAMESPACE, name: workspace };
+  const object = await insist(() => site.kube.get<Workspace>(key));
+  const uid = object?.metadata.uid ?? '';
+  const answer = await fetch(new URL(`${STATES_PATH}/${uid}/slot`, site.server.url), {
+    headers: { authorization: `Bearer ${site.server.token}` },
+  });
+  const slot = (await answer.json()) as { held?: { kind: string }; state?: { resourceCount: number } };
+  const violations: string[] = [];
+  if (slot.held !== undefined)
+    violations.push(`${workspace}: its slot is still held: ${JSON.stringify(slot)}`);
+  if (slot.state?.resourceCount !== KEYS.length)
+    violations.push(
+      `${workspace}: after ${runs} runs its state has ${slot.state?.resourceCount ?? 'no'} resources, not ${KEYS.length}`,
+    );
+  return violations;
+}
+
+async function leftProcesses(site: Site): Promise<string[]> {
+  const operations = await site.operations();
+  return operations
+    .filter(({ runner, hasResult }) => runner !== undefined && !hasResult && isAlive(runner))
+    .map(({ id }) => `operation ${id} still has its runner`);
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,126 @@
+/** The system under test: the embedded default on disk, as an operator has it, and what its host shows of operations. */
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { loadKubeConfig } from '../../../kube/config.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { createKubeClient } from '../../../kube/kubeconfig-client.js';
+import { down, up } from '../../../local/index.js';
+import { dataPaths } from '../../../local/paths.js';
+import { isAlive, readState } from '../../../local/state.js';
+import type { Victim } from './cells.js';
+
+/** What an operation's folder shows. */
+export interface OperationSeen {
+  id: string;
+  runner?: number;
+  engine?: number;
+  hasBegun: boolean;
+  isSpawning: boolean;
+  hasResult: boolean;
+}
+
+/** A system that runs. */
+export interface Site {
+  kube: KubeClient;
+  server: { url: string; token: string };
+  /** All operations that are in the work folder. */
+  operations(): Promise<OperationSeen[]>;
+  /** Kills a program of the installation. @returns false where it does not run just now */
+  kill(victim: Exclude<Victim, 'runner' | 'engine'>): Promise<boolean>;
+  /** Starts again what has died; one call at a time. */
+  heal(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Looks more often than usual, so that what a fault leaves is mended while the harness watches. */
+const BRIDGE_ENV = {
+  DROVER_SILENCE: '10s',
+  DROVER_RESYNC: '15s',
+  DROVER_ORPHAN_INTERVAL: '15s',
+  DROVER_ORPHAN_CONFIRM: '5s',
+};
+
+/** Brings a system up. */
+export async function openSite(dataDir: string): Promise<Site> {
+  const program = (name: string, env: Record<string, string> = {}) => ({
+    command: process.execPath,
+    args: [`dist/programs/${name}.js`],
+    env,
+  });
+  const start = () =>
+    up({
+      dataDir,
+      crdDir: 'deploy/crds',
+      bridge: program('crd-bridge', BRIDGE_ENV),
+      worker: program('worker'),
+      server: program('drover-server'),
+      progress: () => undefined,
+    });
+  const { kubeconfig, endpoints } = await start();
+  const paths = dataPaths(dataDir);
+  let healing: Promise<unknown> = Promise.resolve();
+  return {
+    kube: createKubeClient(loadKubeConfig({ file: kubeconfig })),
+    server: {
+      url: endpoints.server ?? '',
+      token: (await readFile(paths.server.tokens.bridge, 'utf8')).trim(),
+    },
+    operations: () => operationsIn(join(paths.server.work, 'ops')),
+    async kill(victim) {
+      const record = (await readState(paths.state))?.processes[victim];
+      if (record === undefined || !kill(record.pid)) return false;
+      // What is started again while its forerunner is only about to go finds it running.
+      while (await isAlive(record)) await sleep(20);
+      return true;
+    },
+    async heal() {
+      const next = healing.then(start, start);
+      healing = next.catch(() => undefined);
+      await next;
+    },
+    async close() {
+      await healing;
+      await down({ dataDir, progress: () => undefined, graceMs: 5000 });
+    },
+  };
+}
+
+/** Ends a process with no chance to say goodbye. @returns false where there is none */
+export function kill(pid: number): boolean {
+  try {
+    process.kill(pid, 'SIGKILL');
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+async function operationsIn(root: string): Promise<OperationSeen[]> {
+  const ids = await namesIn(root);
+  return Promise.all(
+    ids.map(async (id) => {
+      const folder = join(root, id);
+      const files = await namesIn(folder);
+      const [lock, engine] = await Promise.all(
+        ['runner.lock', 'engine.json'].map((name) => pidIn(join(folder, name))),
+      );
+      return {
+        id,
+        ...(lock !== undefined && { runner: lock }),
+        ...(engine !== undefined && { engine }),
+        hasBegun: files.includes('nonce'),
+        isSpawning: files.includes('spawning'),
+        hasResult: files.includes('result.json'),
+      };
+    }),
+  );
+}
+
+const namesIn = (folder: string): Promise<string[]> => readdir(folder).catch((): string[] => []);
+
+async function pidIn(file: string): Promise<number | undefined> {
+  const text = await readFile(file, 'utf8').catch(() => '');
+  const pid = /"pid":\s*(\d+)/.exec(text)?.[1];
+  return pid === undefined ? undefined : Number(pid);
+}

@@ -1,0 +1,538 @@
+/**
+ * Two managed clusters and their hub in memory, for tests of decisions: agents take up manifests, demote and promote volumes, and
+ * lose data where the real ones would (docs/placement-rules.md, P4.4). Nothing of this is what the product does: it is the
+ * oracle that the decisions are held against.
+ */
+import { compareTokens } from '../../../api/placement/token.js';
+import { ANNOTATIONS } from '../../../workflows/placement/plan.js';
+import { parsePlan } from '../../../workflows/placement/adoption.js';
+import type { PlacementDesired, RecordedPlan, Token } from '../../../workflows/placement/contract.js';
+import type {
+  ClusterAnswer,
+  HubFacts,
+  Mutation,
+  Observation,
+  ObserveTask,
+  StoreAnswer,
+  VrgFacts,
+  VrgWant,
+  WriteResult,
+} from '../../../workflows/placement/contract-activities.js';
+
+export const CLUSTERS = ['east', 'west'] as const;
+export type Name = (typeof CLUSTERS)[number];
+const other = (name: string): Name => (name === 'east' ? 'west' : 'east');
+
+interface Work extends VrgWant {
+  uid: string;
+  token: Token;
+  deleting: boolean;
+  drpcUid: string;
+}
+
+interface Vrg extends VrgWant {
+  token: Token;
+  drpcUid: string;
+  generation: number;
+  observedGeneration: number;
+  state: string;
+  prepared: boolean;
+  synced: boolean;
+  dataReady: boolean;
+  dataProtected: boolean;
+  clusterDataReady: boolean;
+}
+
+/** One managed cluster. */
+export interface Cluster {
+  name: Name;
+  /** Whether its agents run and reach the hub. */
+  alive: boolean;
+  /** Whether the hub has noticed that it is away. */
+  available: boolean;
+  /** No agent but that of the views does anything. */
+  lazy: boolean;
+  vrg?: Vrg;
+  pvc: 'none' | 'there' | 'deleting';
+  /** A StatefulSet's: nobody deletes its PVC. */
+  workload: boolean;
+  /** Numbers that the application has written. */
+  lines: number[];
+  /** It copies its peer's data and is incomplete. */
+  resyncing: boolean;
+  view?: { vrg?: Vrg };
+}
+
+export interface World {
+  now: number;
+  clusters: Record<Name, Cluster>;
+  works: Partial<Record<Name, Work>>;
+  namespaceWorks: Set<string>;
+  decision: { current?: string; retained: string[]; token?: Token };
+  placementMarked: boolean;
+  claims: Partial<Record<Name, string[]>>;
+  activated: boolean;
+  fenced: Partial<Record<Name, boolean>>;
+  isMetro: boolean;
+  annotations: Record<string, string>;
+  spec: PlacementDesired;
+  generation: number;
+  deleting: boolean;
+  released: boolean;
+  uid: string;
+  store: { known: boolean; primary?: { cluster: Name; at: string } };
+  /** What must never happen. */
+  violations: string[];
+  nextLine: number;
+  uids: number;
+  /** D/plan as it was written, in order. */
+  plans: RecordedPlan[];
+  hasFailedOver: boolean;
+}
+
+export function newWorld(spec: Partial<PlacementDesired> = {}): World {
+  const cluster = (name: Name): Cluster => ({
+    ...{ name, alive: true, available: true, lazy: false },
+    ...{ pvc: 'none', workload: false, lines: [], resyncing: false },
+  });
+  return {
+    now: 1_700_000_000_000,
+    clusters: { east: cluster('east'), west: cluster('west') },
+    works: {},
+    namespaceWorks: new Set(),
+    decision: { retained: [] },
+    placementMarked: false,
+    ...{ claims: {}, activated: true, fenced: {}, isMetro: false, annotations: {} },
+    spec: { preferredCluster: 'east', digest: 'd', ...spec },
+    ...{ generation: 1, deleting: false, released: false, uid: 'uid-1', store: { known: true } },
+    ...{ violations: [], nextLine: 1, uids: 0, plans: [], hasFailedOver: false },
+  };
+}
+
+const iso = (world: World): string => new Date(world.now).toISOString();
+
+/* ------------------------------------------------------------------ agents */
+
+/** The work agent: takes up what the hub says, never removes an annotation. */
+export function applyWork(world: World, name: Name): void {
+  const cluster = world.clusters[name];
+  const work = world.works[name];
+  if (!cluster.alive || cluster.lazy || work === undefined) return;
+  if (work.deleting) {
+    if (cluster.vrg?.replicationState === 'primary' && cluster.vrg.state === 'Primary')
+      delete world.store.primary;
+    delete cluster.vrg;
+    cluster.resyncing = false;
+    delete world.works[name];
+    return;
+  }
+  const before = cluster.vrg;
+  const spec = {
+    replicationState: work.replicationState,
+    action: work.action ?? before?.action ?? ('' as const),
+    prepareForFinalSync: work.prepareForFinalSync,
+    runFinalSync: work.runFinalSync,
+    dryRun: work.dryRun,
+  };
+  const test = work.test ?? before?.test;
+  const isChanged =
+    before === undefined ||
+    (Object.keys(spec) as (keyof typeof spec)[]).some((key) => before[key] !== spec[key]);
+  cluster.vrg = {
+    ...(before ?? {
+      ...{ generation: 0, observedGeneration: 0, state: 'Unknown', prepared: false, synced: false },
+      ...{ dataReady: false, dataProtected: false, clusterDataReady: false },
+    }),
+    ...spec,
+    ...(test !== undefined && { test }),
+    token: work.token,
+    drpcUid: work.drpcUid,
+    generation: (before?.generation ?? 0) + (isChanged ? 1 : 0),
+  };
+}
+
+/** The VRG agent. */
+export function reconcileVrg(world: World, name: Name): void {
+  const cluster = world.clusters[name];
+  const { vrg } = cluster;
+  if (!cluster.alive || cluster.lazy || vrg === undefined) return;
+  if (vrg.observedGeneration !== vrg.generation) {
+    vrg.observedGeneration = vrg.generation;
+    vrg.dataReady = false;
+    vrg.dataProtected = false;
+    vrg.clusterDataReady = false;
+    vrg.state = 'Unknown';
+    return;
+  }
+  if (vrg.replicationState === 'primary') {
+    if (cluster.pvc === 'deleting' && !vrg.prepareForFinalSync && !vrg.runFinalSync) {
+      world.violations.push(`P4.4: the volume of ${name} was deleted while its VRG was an unflagged primary`);
+      cluster.pvc = 'none';
+      cluster.lines = [];
+    }
+    if (cluster.resyncing && !vrg.dryRun)
+      world.violations.push(`P4.4: ${name} was promoted while it copied its peer's data`);
+    cluster.resyncing = false;
+    if (cluster.pvc === 'none') cluster.pvc = 'there';
+    vrg.state = 'Primary';
+    vrg.dataReady = true;
+    vrg.dataProtected = true;
+    vrg.clusterDataReady = true;
+    if (vrg.prepareForFinalSync) vrg.prepared = true;
+    if (vrg.runFinalSync) vrg.synced = true;
+    if (!vrg.dryRun) world.store.primary = { cluster: name, at: iso(world) };
+    return;
+  }
+  vrg.prepared = false;
+  vrg.synced = false;
+  vrg.clusterDataReady = true;
+  const peer = world.clusters[other(name)];
+  const doesResync = vrg.action === 'Failover' || vrg.test === 'true';
+  if (doesResync) {
+    if (cluster.workload) return;
+    cluster.resyncing = true;
+    cluster.pvc = 'none';
+    vrg.dataReady = true;
+    vrg.state = 'Secondary';
+    if (peer.alive && peer.vrg?.replicationState === 'primary' && peer.vrg.state === 'Primary') {
+      cluster.lines = [...peer.lines];
+      cluster.resyncing = false;
+      vrg.dataProtected = true;
+    }
+    return;
+  }
+  if (cluster.pvc === 'there' || cluster.workload) return;
+  // The last writes have to reach the peer before the copy counts as protected.
+  if (vrg.state !== 'Secondary' && vrg.action === 'Relocate') {
+    if (!peer.alive) return;
+    if (cluster.pvc === 'deleting') peer.lines = [...cluster.lines];
+  }
+  cluster.pvc = 'none';
+  vrg.dataReady = true;
+  vrg.dataProtected = true;
+  vrg.state = 'Secondary';
+}
+
+/** GitOps: the workload runs where a decision says, retained ones too. */
+export function reconcileWorkload(world: World, name: Name): void {
+  const cluster = world.clusters[name];
+  if (!cluster.alive) return;
+  const isWanted = world.decision.current === name || world.decision.retained.includes(name);
+  if (isWanted) {
+    const { vrg } = cluster;
+    if (!cluster.workload && cluster.pvc === 'none') {
+      if (vrg?.replicationState === 'primary' && !vrg.clusterDataReady)
+        world.violations.push(`P4.4d: the workload came to ${name} before its data`);
+      if (vrg?.replicationState === 'secondary') return;
+    }
+    if (cluster.pvc === 'deleting') return;
+    cluster.workload = true;
+    return;
+  }
+  if (!cluster.workload) return;
+  cluster.workload = false;
+  if (cluster.pvc === 'there') cluster.pvc = 'deleting';
+}
+
+/** The application writes, and storage copies. */
+export function writeAndSync(world: World, name: Name): void {
+  const cluster = world.clusters[name];
+  const { vrg } = cluster;
+  if (!cluster.alive || vrg?.replicationState !== 'primary' || vrg.state !== 'Primary') return;
+  if (cluster.workload && cluster.pvc === 'there') {
+    cluster.lines.push(world.nextLine);
+    world.nextLine += 1;
+  }
+  const peer = world.clusters[other(name)];
+  const takes = peer.alive && peer.vrg?.replicationState === 'secondary' && peer.vrg.state === 'Secondary';
+  if (takes && !vrg.dryRun) peer.lines = [...cluster.lines];
+}
+
+export function refreshView(world: World, name: Name): void {
+  const cluster = world.clusters[name];
+  if (!cluster.alive) return;
+  cluster.view = cluster.vrg === undefined ? {} : { vrg: { ...cluster.vrg } };
+}
+
+/** Everybody does something once. */
+export function tick(world: World): void {
+  for (const name of CLUSTERS) {
+    applyWork(world, name);
+    reconcileVrg(world, name);
+    reconcileWorkload(world, name);
+    writeAndSync(world, name);
+    refreshView(world, name);
+    const cluster = world.clusters[name];
+    cluster.available = cluster.alive;
+  }
+}
+
+/* --------------------------------------------------------------------- hub */
+
+const condition = (isTrue: boolean, observedGeneration: number) => ({
+  ...{ status: isTrue ? 'True' : 'False', reason: 'Model', message: 'model', observedGeneration },
+});
+
+function factsOf(vrg: Vrg, pvc: Cluster['pvc']): VrgFacts {
+  const at = vrg.observedGeneration;
+  return {
+    ...{ uid: 'vrg', deleting: false, generation: vrg.generation, observedGeneration: at },
+    ...{ token: vrg.token, drpcUid: vrg.drpcUid, replicationState: vrg.replicationState },
+    ...{ action: vrg.action ?? '', dryRun: vrg.dryRun, state: vrg.state },
+    ...{ prepareForFinalSync: vrg.prepareForFinalSync, runFinalSync: vrg.runFinalSync },
+    ...(vrg.test !== undefined && { test: vrg.test }),
+    ...{ prepareForFinalSyncComplete: vrg.prepared, finalSyncComplete: vrg.synced },
+    conditions: {
+      DataReady: condition(vrg.dataReady, at),
+      DataProtected: condition(vrg.dataProtected, at),
+      ClusterDataReady: condition(vrg.clusterDataReady, at),
+      ClusterDataProtected: condition(vrg.state === 'Primary', at),
+    },
+    protected: { ok: vrg.state === 'Primary', message: '' },
+    failoverIds:
+      vrg.replicationState === 'primary' ? [{ replicationId: 'rep-1', storageProvisioner: 'csi' }] : [],
+    holdingPvcs: pvc === 'there' && vrg.replicationState === 'secondary' ? ['data'] : [],
+  };
+}
+
+function answerFor(
+  world: World,
+  name: Name,
+  { fresh, awaited }: Pick<ObserveTask, 'fresh' | 'awaited'>,
+): ClusterAnswer {
+  const cluster = world.clusters[name];
+  const isFresh = fresh === 'both' || fresh.includes(name);
+  if (isFresh) refreshView(world, name);
+  const { view } = cluster;
+  const last = view?.vrg === undefined ? {} : { last: factsOf(view.vrg, cluster.pvc) };
+  if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'away', ...last };
+  if (isFresh && !cluster.alive)
+    return { kind: 'Unknown', reason: 'NoAnswer', message: 'no answer', ...last };
+  if (view === undefined) return { kind: 'Unknown', reason: 'NoAnswer', message: 'no view yet' };
+  const at = iso(world);
+  if (view.vrg === undefined) return { kind: 'Absent', fresh: isFresh, at };
+  const token = awaited[name];
+  const shows = token !== undefined && token !== '' && compareTokens(view.vrg.token, token) >= 0;
+  return { kind: 'Found', fresh: isFresh || shows, vrg: factsOf(view.vrg, cluster.pvc), at };
+}
+
+export function observe(world: World, task: Omit<ObserveTask, 'authority' | 'site'>): Observation {
+  const asked = task.clusters === 'both' ? [...CLUSTERS] : (task.clusters as Name[]);
+  return {
+    at: iso(world),
+    hub: hubOf(world, task),
+    clusters: Object.fromEntries(asked.map((name) => [name, answerFor(world, name, task)])),
+  };
+}
+
+function hubOf(world: World, { judge }: Pick<ObserveTask, 'judge'>): HubFacts {
+  const { decision, annotations: a, generation } = world;
+  const home = world.spec.action === 'Failover' && world.spec.dryRun === true ? judge?.home : undefined;
+  const isRefused = home !== undefined && home === world.spec.failoverCluster;
+  return {
+    leaseHeld: false,
+    drpc: {
+      ...{ generation, deleting: world.deleting, conditions: {} },
+      ...(a[ANNOTATIONS.plan] !== undefined && { plan: a[ANNOTATIONS.plan] }),
+      ...(a[ANNOTATIONS.lastAction] !== undefined && { lastAction: a[ANNOTATIONS.lastAction] }),
+      ...(a[ANNOTATIONS.lastCluster] !== undefined && { lastCluster: a[ANNOTATIONS.lastCluster] }),
+    },
+    vrgNamespace: 'app',
+    policy: {
+      ...{ deleting: false, validated: true, isMetro: world.isMetro },
+      ...{ clusters: ['east', 'west'], schedulingIntervalMs: 0 },
+    },
+    placement: { uid: 'placement', deleting: false, isMarked: world.placementMarked },
+    decision: {
+      ...(decision.current !== undefined && { current: decision.current }),
+      retained: [...decision.retained],
+      ...(decision.token !== undefined && { token: decision.token }),
+      stray: false,
+    },
+    clusters: Object.fromEntries(CLUSTERS.map((name) => [name, hubCluster(world, name)])),
+    ...(judge !== undefined && {
+      judgement: isRefused
+        ? { kind: 'Refused', generation, reason: 'ValidationFailed', message: 'dryRun to home' }
+        : { kind: 'Accepted', generation, warnings: [] },
+    }),
+  };
+}
+
+function hubCluster(world: World, name: Name): HubFacts['clusters'][string] {
+  const work = world.works[name];
+  const claims = world.claims[name] ?? [];
+  return {
+    ...{ managed: true, available: world.clusters[name].available },
+    ...(work !== undefined && {
+      work: {
+        ...{ uid: work.uid, deleting: work.deleting, drpcUid: work.drpcUid, token: work.token },
+        ...{ replicationState: work.replicationState, action: work.action ?? '', dryRun: work.dryRun },
+        ...{ prepareForFinalSync: work.prepareForFinalSync, runFinalSync: work.runFinalSync },
+        ...(work.test !== undefined && { test: work.test }),
+        isCurrent: true,
+      },
+    }),
+    ...(world.namespaceWorks.has(name) && { namespaceWork: `ns-${name}` }),
+    drCluster: {
+      ...{ deleting: false, fenced: world.fenced[name] === true },
+      activated: world.activated ? claims : [],
+    },
+    claims,
+  };
+}
+
+/** Whether a plan is one of a Failover that may have two primaries (I1). */
+const mayHaveTwo = ({ plans }: World): boolean =>
+  plans.some(({ action, sequence }) => action === 'Failover' && sequence !== 'revert');
+
+export function writeHub(world: World, mutation: Mutation, token: Token | undefined): WriteResult {
+  switch (mutation.kind) {
+    case 'namespace':
+      world.namespaceWorks.add(mutation.cluster);
+      return { kind: 'Written' };
+    case 'placement':
+      world.placementMarked = true;
+      return { kind: 'Written' };
+    case 'claim': {
+      const name = mutation.cluster as Name;
+      world.claims[name] = [...new Set([...(world.claims[name] ?? []), mutation.replicationId])];
+      return { kind: 'Written' };
+    }
+    case 'release':
+      world.claims = {};
+      return { kind: 'Written' };
+    case 'decision':
+      return writeDecision(world, mutation, token ?? '');
+    case 'vrg':
+      return writeWork(world, mutation.cluster as Name, mutation.want, token ?? '');
+    case 'adopt': {
+      const vrg = world.clusters[mutation.cluster as Name].view?.vrg;
+      if (vrg === undefined) return { kind: 'Missing', message: 'no view' };
+      return writeWork(world, mutation.cluster as Name, vrg, token ?? '');
+    }
+    case 'fence':
+    case 'drCluster':
+    case 'sweepClaims':
+      return { kind: 'Invalid', message: 'of a DRCluster' };
+  }
+}
+
+function writeWork(world: World, name: Name, want: VrgWant, token: Token): WriteResult {
+  const before = world.works[name];
+  if (before?.deleting === true) return { kind: 'Deleting', message: 'it goes' };
+  if (before !== undefined && compareTokens(before.token, token) > 0)
+    return { kind: 'Superseded', token: before.token };
+  checkPromotion(world, name, want);
+  world.uids += 1;
+  const test = want.test ?? before?.test;
+  const action = want.action ?? before?.action;
+  world.works[name] = {
+    uid: before?.uid ?? `work-${world.uids}`,
+    ...{ token, deleting: false, drpcUid: world.uid, replicationState: want.replicationState },
+    ...{
+      prepareForFinalSync: want.prepareForFinalSync,
+      runFinalSync: want.runFinalSync,
+      dryRun: want.dryRun,
+    },
+    ...(action !== undefined && { action }),
+    ...(test !== undefined && { test }),
+  };
+  const primaries = CLUSTERS.filter((each) => {
+    const work = world.works[each];
+    return work?.replicationState === 'primary' && !work.dryRun;
+  });
+  if (primaries.length > 1 && !mayHaveTwo(world)) world.violations.push('I1: two manifests say primary');
+  return { kind: 'Written' };
+}
+
+/** I2, and P4.4b. */
+function checkPromotion(world: World, name: Name, want: VrgWant): void {
+  const before = world.works[name];
+  const plan = world.plans.at(-1);
+  const isFlagGoing =
+    before?.replicationState === 'primary' &&
+    want.replicationState === 'primary' &&
+    (before.prepareForFinalSync || before.runFinalSync) &&
+    !want.prepareForFinalSync &&
+    !want.runFinalSync;
+  const stands = world.decision.current === name || world.decision.retained.includes(name);
+  if (isFlagGoing && !stands)
+    world.violations.push(`P4.4b: the flag of ${name} goes after its decision went`);
+  if (want.replicationState !== 'primary' || before?.replicationState === 'primary') return;
+  if (plan?.sequence === 'relocate' && plan.done === undefined) {
+    const old = world.clusters[other(name)];
+    const isHome = plan.home === plan.target;
+    const demoted = isHome ? world.clusters[name] : old;
+    if (demoted.vrg?.state !== 'Secondary' || demoted.vrg.replicationState !== 'secondary')
+      world.violations.push(`I2: ${name} is promoted before ${demoted.name} is Secondary`);
+    if (world.works[old.name]?.replicationState === 'primary')
+      world.violations.push(`I2: ${name} is promoted while the manifest of ${old.name} says primary`);
+  }
+}
+
+function writeDecision(
+  world: World,
+  { current, retained }: { current: string | null; retained: string[] },
+  token: Token,
+): WriteResult {
+  const before = world.decision;
+  if (before.token !== undefined && compareTokens(before.token, token) > 0)
+    return { kind: 'Superseded', token: before.token };
+  const had = [...before.retained, ...(before.current === undefined ? [] : [before.current])] as Name[];
+  const has = [...retained, ...(current === null ? [] : [current])];
+  if (current !== null && before.current !== current && !before.retained.includes(current)) {
+    const { vrg } = world.clusters[current as Name];
+    const isReady = vrg?.replicationState === 'primary' && vrg.clusterDataReady;
+    if (!isReady) world.violations.push(`I3: a decision names ${current}, which is not ready`);
+  }
+  for (const name of had.filter((each) => !has.includes(each))) {
+    const work = world.works[name];
+    const vrg = world.clusters[name].vrg;
+    const isFlagged = work?.prepareForFinalSync === true || work?.runFinalSync === true;
+    const isUnflagged =
+      vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync && !vrg.dryRun;
+    if (work?.replicationState === 'primary' && !isFlagged && !work.dryRun)
+      world.violations.push(`P4.4a: the decision of ${name} goes while its manifest is an unflagged primary`);
+    if (isUnflagged)
+      world.violations.push(`P4.4a: the decision of ${name} goes while it is an unflagged primary`);
+    const target = world.clusters[other(name)].vrg;
+    if (
+      before.retained.includes(name) &&
+      !(target?.replicationState === 'primary' && target.state === 'Primary') &&
+      work?.dryRun !== true &&
+      !world.clusters[name].vrg?.dryRun
+    )
+      world.violations.push(`I4: the retained decision of ${name} goes while ${other(name)} is not Ready`);
+  }
+  world.decision = { ...(current !== null && { current }), retained: [...retained], token };
+  return { kind: 'Written' };
+}
+
+export function askStore({ store }: World): StoreAnswer {
+  if (!store.known) return { kind: 'Unknown', message: 'no store answers' };
+  if (store.primary === undefined) return { kind: 'None' };
+  const { cluster, at } = store.primary;
+  return {
+    ...{ kind: 'Found', cluster, at, action: '' },
+    failoverIds: [{ replicationId: 'rep-1', storageProvisioner: 'csi' }],
+  };
+}
+
+export function recordOn(world: World, annotations: Record<string, string | null>): void {
+  for (const [key, value] of Object.entries(annotations)) {
+    if (value === null) delete world.annotations[key];
+    else world.annotations[key] = value;
+  }
+  const plan = parsePlan(annotations[ANNOTATIONS.plan] ?? undefined);
+  if (plan === undefined) return;
+  world.plans.push(plan);
+  if (plan.action === 'Failover') world.hasFailedOver = true;
+  if (plan.done === 'Completed' && !plan.dryRun) checkEnd(world, plan);
+}
+
+/** I5. */
+function checkEnd(world: World, { target, home, sequence }: RecordedPlan): void {
+  const { current } = world.decision;
+  if (sequence === 'revert' ? current !== home : current !== target)
+    world.violations.push(`I5: a plan to ${target} ended with the decision on ${current ?? 'nothing'}`);
+}

@@ -1,0 +1,407 @@
+/** Actions of type Terraform, on the real stack and engine: a plan makes a run, waits for it, and takes down what it made. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ANNOTATIONS, API_VERSION, GROUP } from '../../api/core/group.js';
+import type { Action, DRPlanExecution, TerraformAction } from '../../api/plan/types.js';
+import { policyFor } from '../../api/plan/policy.js';
+import { takeSnapshot } from '../../api/plan/snapshot/snapshot.js';
+import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
+import type { TerraformRun } from '../../api/terraform/schema/run.js';
+import type { Workspace, WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
+import { createEgressPolicy } from '../../activities/core/egress.js';
+import { preflight } from '../../activities/preflight/preflight.js';
+import { grant } from '../support/accounts.js';
+import { startRecorder } from '../support/recorder.js';
+import type { Recorder } from '../support/recorder.js';
+import { servers } from '../support/servers.js';
+import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { iacObjects, type IacObjects } from './support/iac-objects.js';
+
+let stack: Stack;
+let recorder: Recorder;
+let iac: IacObjects;
+beforeAll(async () => {
+  [stack, recorder] = await Promise.all([openStack('tf-action'), startRecorder()]);
+  iac = iacObjects(stack.kube, stack.namespace);
+});
+afterAll(async () => {
+  await recorder.close();
+  await stack.close();
+});
+
+const SITE = `
+variable "site" { type = string }
+variable "key" {
+  type      = string
+  default   = "canary"
+  sensitive = true
+}
+resource "terraform_data" "site" {
+  input = var.site
+}
+output "endpoint" { value = "db.\${terraform_data.site.output}.example" }
+output "size" { value = 3 }
+output "key" {
+  value     = var.key
+  sensitive = true
+}
+`;
+/** One that takes a while to come up. */
+const slowSite = (seconds: number): string =>
+  `resource "terraform_data" "site" {\n  provisioner "local-exec" { command = "sleep ${seconds}" }\n}\n`;
+
+async function workspace(spec: Partial<WorkspaceSpec> = {}, text = SITE): Promise<string> {
+  const name = unique('ws');
+  await iac.create('Workspace', name, {
+    ...{ serviceAccountName: 'default', driftCheckEnabled: false, autoApply: true },
+    configuration: { files: { 'main.tf': text } },
+    ...spec,
+  });
+  return name;
+}
+
+const builds = (of: string, block: Partial<TerraformAction> = {}, more: Partial<Action> = {}): Action => ({
+  name: 'site',
+  type: 'Terraform',
+  terraform: { workspaceRef: { name: of }, ...block },
+  ...more,
+});
+/** A plan of these actions, executed. */
+async function execute(actions: Action[], spec: object = {}, more: object = {}): Promise<DRPlanExecution> {
+  const name = unique('plan');
+  await stack.simplePlan(name, actions, more);
+  return stack.execute(name, spec);
+}
+
+const site = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0);
+const run = async (name: string): Promise<TerraformRun | undefined> =>
+  iac.get<TerraformRun>('TerraformRun', name);
+/** The run of the action, once it shows it. */
+async function runOf(execution: DRPlanExecution): Promise<TerraformRun> {
+  const seen = await stack.until(execution, (now) => site(now)?.outputs?.run !== undefined);
+  const found = await run(site(seen)?.outputs?.run?.name ?? '');
+  if (found === undefined) throw new Error('the action shows a run that is not there');
+  return found;
+}
+const reaches = (name: string, phase: string): Promise<TerraformRun | undefined> =>
+  poll(
+    () => run(name),
+    (now) => now?.status?.phase === phase,
+  );
+const says = (execution: DRPlanExecution, text: string): Promise<DRPlanExecution> =>
+  stack.until(execution, (now) => site(now)?.message?.includes(text) === true);
+const resourcesOf = async (of: string): Promise<number | undefined> =>
+  (await iac.get<Workspace>('Workspace', of))?.status?.stateVersion?.resourceCount;
+const cancel = (execution: DRPlanExecution) =>
+  stack.kube.patch(
+    {
+      ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution' },
+      ...{ namespace: stack.namespace, name: execution.metadata.name },
+    },
+    { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
+    { kind: 'merge' },
+  );
+const answer = async (name: string, verb: 'approve' | 'reject'): Promise<void> => {
+  const { planDigest = '' } = (await reaches(name, 'apply_pending'))?.status ?? {};
+  await iac.annotate('TerraformRun', name, { [`${TERRAFORM_GROUP}/${verb}`]: planDigest.slice(0, 12) });
+};
+
+describe('a site', () => {
+  it('is built, told to later actions by what is not secret, and taken down in the revert [T14.1] [T14.3]', async () => {
+    const of = await workspace();
+    const path = unique('switch');
+    const ended = await stack.ended(
+      await execute(
+        [
+          builds('{{ .params.which }}', {
+            variables: [{ key: 'site', value: '{{ .params.site }}' }],
+            undo: 'Destroy',
+          }),
+          http(
+            'switch',
+            `${recorder.url}/${path}/{{ .outputs.site.tf.endpoint }}/{{ .outputs.site.tf.size }}/{{ .outputs.site.counts.add }}/{{ .outputs.site.tf.key | default "unknown" }}`,
+            { rollback: { http: { url: `${recorder.url}/${path}-back`, method: 'POST' } } },
+          ),
+        ],
+        {},
+        {
+          plan: {
+            globalParams: [
+              { name: 'which', value: of },
+              { name: 'site', value: 'north' },
+            ],
+          },
+        },
+      ),
+    );
+    expect(ended.status?.phase).toBe('Succeeded');
+    expect(recorder.of(`/${path}/db.north.example/3/1/unknown`)).toHaveLength(1);
+    const made = await runOf(ended);
+    expect(made).toMatchObject({
+      metadata: {
+        ownerReferences: [{ name: ended.metadata.name, uid: ended.metadata.uid, controller: true }],
+        annotations: { [`${TERRAFORM_GROUP}/requested-by`]: 'drover:admin' },
+      },
+      spec: { type: 'plan_and_apply', workspaceRef: { name: of } },
+    });
+    expect(site(ended)?.outputs).toMatchObject({
+      run: { uid: made.metadata.uid, workspace: of, phase: 'applied' },
+      planDigest: made.status?.planDigest,
+      counts: { add: 1, change: 0, destroy: 0 },
+      tf: { endpoint: 'db.north.example', size: '3' },
+    });
+    expect(JSON.stringify(ended)).not.toContain('canary');
+
+    const revert = await stack.ended(await stack.revert(ended));
+    expect(condition(revert, 'FullyReverted')?.status).toBe('True');
+    const down = await runOf(revert);
+    expect(down).toMatchObject({
+      spec: { isDestroy: true, variables: [{ key: 'site', value: 'north' }] },
+      status: { phase: 'applied', changesDestroy: 1 },
+    });
+    expect(recorder.effects(`/${path}-back`)).toBe(1);
+    await poll(
+      () => resourcesOf(of),
+      (count) => count === 0,
+    );
+  });
+
+  it('that nobody has undone stays, and the revert says so [T14.3]', async () => {
+    const of = await workspace();
+    const variables = [{ key: 'site', value: 'south' }];
+    const ended = await stack.ended(await execute([builds(of, { variables })]));
+    const revert = await stack.ended(await stack.revert(ended));
+    expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'UndoNone' });
+    expect(condition(revert, 'FullyReverted')?.status).toBe('False');
+    expect(await resourcesOf(of)).toBe(1);
+    // The same once more changes nothing, so that there is nothing to undo.
+    const again = await stack.ended(
+      await execute([builds(of, { variables, undo: 'Destroy' })], { rerun: 'Allowed' }),
+    );
+    expect(site(again)).toMatchObject({
+      phase: 'Succeeded',
+      outputs: { run: { phase: 'planned_and_finished' } },
+    });
+    const none = await stack.ended(await stack.revert(again));
+    expect(site(none)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
+    expect(await resourcesOf(of)).toBe(1);
+  });
+
+  it('of the example is built, switched to, and taken down [T14.1] [T14.3]', async () => {
+    const { namespace } = stack;
+    for (const file of ['00-setup', '40-recovery-site']) {
+      const text = await readFile(`examples/terraform/${file}.yaml`, 'utf8');
+      const objects = text.split(/^---$/m).filter((object) => !/^kind: Namespace$/m.test(object));
+      await stack.apply(objects.join('---\n').replaceAll('namespace: iac', `namespace: ${namespace}`));
+    }
+    const plan = 'move-to-recovery-site';
+    await poll(
+      () => stack.getPlan(plan),
+      (now) => now.status?.phase === 'Ready',
+    );
+    const ended = await stack.ended(await stack.execute(plan));
+    expect(ended.status).toMatchObject({ phase: 'Succeeded' });
+    const address = { apiVersion: 'v1', kind: 'ConfigMap', namespace, name: 'database' };
+    expect(await stack.kube.get(address)).toMatchObject({ data: { address: 'db.south.example' } });
+    expect(site(ended)?.outputs).toMatchObject({ counts: { add: 3 }, tf: { servers: '2' } });
+    const revert = await stack.ended(await stack.revert(ended));
+    expect(condition(revert, 'FullyReverted')?.status).toBe('True');
+    expect(await stack.kube.get(address)).toBeUndefined();
+    await poll(
+      () => resourcesOf('recovery-site'),
+      (count) => count === 0,
+    );
+  });
+
+  it('is only planned in a Drill [T14.1]', async () => {
+    const of = await workspace();
+    const variables = [{ key: 'site', value: 'west' }];
+    const ended = await stack.ended(
+      await execute([builds(of, { variables, undo: 'Destroy' })], { runMode: 'Drill' }),
+    );
+    expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { counts: { add: 1 } } });
+    expect((await runOf(ended)).spec.type).toBe('plan_only');
+    const revert = await stack.ended(await stack.revert(ended));
+    expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
+    expect(await resourcesOf(of)).toBeUndefined();
+  });
+});
+
+describe('a preflight', () => {
+  const found = async (of: string) => {
+    const actions = [builds(of)];
+    const plan = { metadata: { name: 'p', namespace: stack.namespace }, spec: { stages: [STAGE] } };
+    const { snapshot } = takeSnapshot({
+      plan,
+      execution: { metadata: { name: 'e', namespace: stack.namespace }, spec: EXECUTE },
+      lookup: (namespace, name) => ({ metadata: { name, namespace }, spec: { actions } }),
+    });
+    const [result] = await preflight({
+      ...{ snapshot, namespace: stack.namespace, kube: stack.kube, identity: 'the test' },
+      policy: policyFor(stack.namespace, []),
+      egress: createEgressPolicy({ never: [], apiServers: [], deny: [] }),
+      signal: AbortSignal.timeout(10_000),
+    });
+    return result?.findings;
+  };
+  const STAGE = { name: 's', workflows: [{ workflowRef: { name: 'w' } }] };
+  const EXECUTE = { planRef: 'p', operationType: 'Execute' as const };
+
+  it('says whether the workspace is there, and whether somebody will have to approve [T14.1]', async () => {
+    const of = await workspace({ autoApply: false });
+    await poll(
+      () => iac.get<Workspace>('Workspace', of),
+      (now) =>
+        now?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true,
+    );
+    expect(await found(of)).toMatchObject([
+      { level: 'ok', message: expect.stringContaining('approval') as string },
+    ]);
+    expect(await found('nowhere')).toMatchObject([{ level: 'problem', reason: 'WorkspaceNotFound' }]);
+    const closed = await workspace({ planOnly: true, autoApply: false });
+    expect(await found(closed)).toMatchObject([{ level: 'problem', reason: 'PlanOnly' }]);
+  });
+});
+
+describe('a run of an action', () => {
+  it('waits for the approval of its plan, says whose, and goes on at once [T14.2]', async () => {
+    const of = await workspace({
+      autoApply: false,
+      approval: { approvers: { users: ['drover:admin'], groups: ['infra'] }, quorum: 1 },
+    });
+    const started = await execute([builds(of, { variables: [{ key: 'site', value: 'a' }] })]);
+    const made = await runOf(started);
+    const waiting = await says(started, `drover tf approve ${made.metadata.name}`);
+    expect(site(waiting)?.message).toContain('an approval of drover:admin, group infra');
+    await answer(made.metadata.name, 'approve');
+    const applied = await reaches(made.metadata.name, 'applied');
+    const ended = await stack.ended(started);
+    expect(ended.status?.phase).toBe('Succeeded');
+    const lateMs =
+      Date.parse(ended.status?.completionTime ?? '') - Date.parse(applied?.status?.completionTime ?? '');
+    expect(lateMs).toBeLessThan(10_000);
+
+    const rejected = await execute([builds(of, { variables: [{ key: 'site', value: 'b' }] })]);
+    await answer((await runOf(rejected)).metadata.name, 'reject');
+    expect(site(await stack.ended(rejected))).toMatchObject({
+      ...{ phase: 'Failed', reason: 'Rejected', effect: 'None' },
+      message: expect.stringContaining('rejected by drover:admin') as string,
+    });
+  });
+
+  it('needs the verbs of a run of whoever asked for the whole [T14.2]', async () => {
+    const of = await workspace();
+    const name = unique('plan');
+    await stack.simplePlan(name, [builds(of, { variables: [{ key: 'site', value: 'x' }] })], {
+      plan: { serviceAccountName: 'default' },
+    });
+    const { kube, namespace } = stack;
+    const user = unique('user');
+    const use = { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['use'] };
+    const rules = [
+      { apiGroups: [GROUP], resources: ['drplanexecutions'], verbs: ['get', 'create', 'patch'] },
+      { apiGroups: [GROUP], resources: ['drplans'], verbs: ['execute', 'drill'] },
+      { apiGroups: [TERRAFORM_GROUP], resources: ['workspaces'], verbs: ['plan'] },
+      use,
+    ];
+    await grant(kube, { namespace, name: user }, rules, { kind: 'User', name: user });
+    const refused = await stack.ended(
+      await kube.as({ user }).create<DRPlanExecution>({
+        ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution' },
+        metadata: { name: unique('run'), namespace },
+        spec: { planRef: name, operationType: 'Execute' },
+      }),
+    );
+    expect(site(refused)).toMatchObject({ phase: 'Failed', reason: 'NotAuthorized', effect: 'None' });
+    expect(site(refused)?.message).toContain(`may not apply workspace "${namespace}/${of}"`);
+    const drilled = await kube.as({ user }).create<DRPlanExecution>({
+      ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution' },
+      metadata: { name: unique('run'), namespace },
+      spec: { planRef: name, operationType: 'Execute', runMode: 'Drill', rerun: 'Allowed' },
+    });
+    const done = await stack.ended(drilled);
+    expect(done.status?.phase).toBe('Succeeded');
+    expect((await runOf(done)).status?.requester).toBe(user);
+  });
+
+  it('of a workspace that is not there, or of a bad variable, fails before it begins [T14.1]', async () => {
+    const none = await stack.ended(await execute([builds('nowhere')]));
+    expect(site(none)).toMatchObject({ reason: 'WorkspaceNotFound', effect: 'None' });
+    const of = await workspace();
+    const variables = [{ key: '{{ .params.key }}', value: 'x', variableType: 'environment' as const }];
+    const filled = await stack.ended(
+      await execute(
+        [builds(of, { variables })],
+        { params: [{ name: 'key', value: 'TF_LOG' }] },
+        { workflow: { parameters: [{ name: 'key', default: 'site' }] } },
+      ),
+    );
+    expect(site(filled)).toMatchObject({ phase: 'Failed', effect: 'None' });
+    expect(site(filled)?.message).toContain('spec.variables[0].key: is "TF_LOG"');
+  });
+
+  it('is cancelled with the whole while it waits, and its end is waited for while it applies [T14.3]', async () => {
+    const waits = await workspace({ autoApply: false }, slowSite(0));
+    const waiting = await execute([builds(waits)]);
+    const { name } = (await runOf(waiting)).metadata;
+    await reaches(name, 'apply_pending');
+    await cancel(waiting);
+    expect(site(await stack.ended(waiting))).toMatchObject({ reason: 'Cancelled', effect: 'None' });
+    expect(await reaches(name, 'cancelled')).toMatchObject({ status: { reason: 'Cancelled' } });
+
+    const applies = await workspace({}, slowSite(6));
+    const applying = await execute([builds(applies)]);
+    const busy = await poll(
+      async () => run((await runOf(applying)).metadata.name),
+      (now) => now?.status?.stage === 'applying',
+    );
+    await cancel(applying);
+    await says(applying, 'a cancel does not stop an apply');
+    expect((await run(busy?.metadata.name ?? ''))?.status?.phase).toBe('running');
+    const ended = await stack.ended(applying);
+    // What was applied is not taken back: it is there, and a revert can undo it.
+    expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { run: { phase: 'applied' } } });
+    expect(await resourcesOf(applies)).toBe(1);
+  });
+
+  it('whose apply has an unknown end fails, and is undone once that is reconciled [T14.3] [T8.8]', async () => {
+    const of = await workspace({}, slowSite(90));
+    const started = await execute([builds(of, { undo: 'Destroy' })]);
+    const made = await runOf(started);
+    await poll(
+      () => run(made.metadata.name),
+      (now) => now?.status?.resources?.[0]?.applyStatus === 'applying',
+    );
+    const folder = join(servers.dataDir, 'data', 'iac', 'ops', `${made.metadata.uid ?? ''}-apply`);
+    const pids = await Promise.all(
+      ['runner.lock', 'engine.json'].map(
+        async (file) => (JSON.parse(await readFile(join(folder, file), 'utf8')) as { pid: number }).pid,
+      ),
+    );
+    for (const pid of pids) process.kill(pid, 'SIGSTOP');
+    onTestFinished(() => {
+      for (const pid of pids) process.kill(pid, 'SIGKILL');
+    });
+    await iac.annotate('TerraformRun', made.metadata.name, {
+      [`${TERRAFORM_GROUP}/release`]: 'the host burns',
+    });
+    const ended = await stack.ended(started);
+    expect(site(ended)).toMatchObject({ phase: 'Failed', reason: 'ApplyUnknown', effect: 'Unknown' });
+
+    const reconcile = `${made.metadata.name}-reconcile`;
+    await reaches(reconcile, 'apply_pending');
+    const revert = await stack.revert(ended);
+    const down = await runOf(revert);
+    const held = await poll(
+      () => run(down.metadata.name),
+      (now) => now?.status?.conditions?.some(({ reason }) => reason === 'NeedsReconcile') === true,
+    );
+    expect(held?.status?.phase).toBe('pending');
+    await says(revert, 'a run that reconciles has to end first');
+    await cancel(revert);
+    expect(site(await stack.ended(revert))).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
+    await answer(reconcile, 'reject');
+  });
+});

@@ -1,0 +1,90 @@
+/** An agent carries out runs of its pool, without Kubernetes; killed in the middle of an apply, the next one goes on (T2.5, T16.1). */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
+import { clusterId } from '../../api/plan/naming.js';
+import { readClusterUid } from '../../kube/cluster-id.js';
+import type { KubeObject } from '../../kube/object.js';
+import { dataPaths } from '../../local/paths.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import { mintToken } from '../../runtime/server-tokens.js';
+import { openStack, type Stack } from '../support/stack.js';
+import { servers } from '../support/servers.js';
+import { firstAndSlow } from './support/configurations.js';
+import { ringIn } from './support/own-server.js';
+import { until } from './support/rig.js';
+
+const POOL = 'north';
+const API = `${TERRAFORM_GROUP}/v1alpha1`;
+let folder: string;
+let stack: Stack;
+let agent: ChildProcess | undefined;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'drover-agent-'));
+  stack = await openStack();
+  const ring = await ringIn(dataPaths(servers.dataDir).server.keys);
+  await writeFile(join(folder, 'token'), await mintToken(ring, { purpose: 'pool', id: POOL }));
+});
+afterEach(() => end('SIGKILL'));
+afterAll(async () => {
+  await stack.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** Starts an agent that knows Temporal and the server, and no cluster. */
+async function start(): Promise<void> {
+  const cluster = clusterId(await readClusterUid(stack.kube));
+  agent = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'worker.js')], {
+    env: {
+      PATH: process.env.PATH,
+      TEMPORAL_ADDRESS: servers.temporal,
+      TEMPORAL_NAMESPACE: servers.temporalNamespace,
+      DROVER_IAC_POOL: POOL,
+      DROVER_IAC_CLUSTER: cluster,
+      DROVER_IAC_SERVER_URL: servers.endpoints.server ?? '',
+      DROVER_IAC_SERVER_TOKEN: join(folder, 'token'),
+      DROVER_IAC_WORK_DIR: join(folder, 'work'),
+    },
+    stdio: 'ignore',
+  });
+}
+
+async function end(signal: NodeJS.Signals): Promise<void> {
+  if (agent === undefined || agent.exitCode !== null) return;
+  const ended = new Promise<void>((resolve) => agent!.once('exit', () => resolve()));
+  agent.kill(signal);
+  await ended;
+  agent = undefined;
+}
+
+const create = (kind: string, name: string, spec: object): Promise<KubeObject> =>
+  stack.create<KubeObject>({ apiVersion: API, kind, metadata: { name, namespace: stack.namespace }, spec });
+const happened = async (file: string): Promise<string[]> =>
+  (await readFile(join(folder, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
+
+it('carries out the runs of its pool; killed in an apply, the next one of the host goes on, and nothing is done twice [T2.5] [T16.1] [T7.4]', async () => {
+  const { namespace, kube } = stack;
+  await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'engine', namespace } });
+  await create('Workspace', 'network', {
+    ...{ serviceAccountName: 'engine', executionMode: 'agent', agentPool: POOL, autoApply: true },
+    configuration: { files: { 'main.tf': firstAndSlow(5) } },
+    variables: [{ key: 'SCRATCH', value: folder, variableType: 'environment' }],
+  });
+  await create('TerraformRun', 'one', { workspaceRef: { name: 'network' } });
+  await start();
+  await until('the slow resource', async () => (await happened('created')).includes('slow'));
+  await end('SIGKILL');
+  await start();
+  const phase = (): Promise<string | undefined> =>
+    kube
+      .get<KubeObject & { status?: { phase?: string } }>({
+        ...{ apiVersion: API, kind: 'TerraformRun', namespace, name: 'one' },
+      })
+      .then((found) => found?.status?.phase);
+  await until('the end of the run', async () => !['pending', 'running', undefined].includes(await phase()));
+  expect(await phase()).toBe('applied');
+  expect(await happened('created')).toEqual(['first', 'slow']);
+});

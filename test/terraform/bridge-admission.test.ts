@@ -1,0 +1,315 @@
+/** What admission says about objects of Terraform runs, as the API server tells it: bad input, rights, requests. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { TERRAFORM_API } from '../../api/terraform/annotations.js';
+import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
+import type { TerraformRun } from '../../api/terraform/schema/run.js';
+import { grant } from '../support/accounts.js';
+import type { Rule } from '../support/accounts.js';
+import { openStack, unique } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { iacObjects, refusalOf } from './support/iac-objects.js';
+import type { IacObjects } from './support/iac-objects.js';
+
+let stack: Stack;
+let admin: IacObjects;
+const files = (more: Record<string, string> = {}) => ({
+  configuration: { files: { 'main.tf': 'resource "terraform_data" "a" {}\n', ...more } },
+});
+const workspace = (more: object = {}) => ({ ...files(), serviceAccountName: 'infra', ...more });
+const run = (more: object = {}) => ({ workspaceRef: { name: 'app' }, ...more });
+const iac = (resources: string[], verbs: string[]): Rule => ({
+  apiGroups: [TERRAFORM_GROUP],
+  resources,
+  verbs,
+});
+const WRITE = iac(
+  ['workspaces', 'terraformruns', 'runtasks', 'runtriggers', 'notificationtargets'],
+  ['get', 'create', 'patch', 'delete'],
+);
+const USE: Rule = { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['use'] };
+
+/** Somebody with these rights in the namespace. */
+async function person(...rules: Rule[]): Promise<{ name: string; as: IacObjects }> {
+  const name = unique('person');
+  if (rules.length > 0)
+    await grant(stack.kube, { namespace: stack.namespace, name }, rules, { kind: 'User', name });
+  const as = iacObjects(stack.kube.as({ user: name, groups: ['system:authenticated'] }), stack.namespace);
+  return { name, as };
+}
+
+beforeAll(async () => {
+  stack = await openStack('tf-admission');
+  admin = iacObjects(stack.kube, stack.namespace);
+  await admin.create('Workspace', 'app', workspace());
+});
+afterAll(() => stack.close());
+
+describe('bad input is refused with path, value and what is allowed', () => {
+  it.each<[string, object, RegExp]>([
+    [
+      'a backend',
+      files({ 'b.tf': 'terraform {\n  backend "s3" {}\n}\n' }),
+      /spec\.configuration\.files: b\.tf, line 2: .*backend/,
+    ],
+    [
+      'a cloud block in JSON',
+      files({ 'c.tf.json': '{"terraform":[{"cloud":[{}]}]}' }),
+      /spec\.configuration\.files: c\.tf\.json.*cloud/,
+    ],
+    [
+      'encryption',
+      files({ 'e.tofu': 'terraform {\n encryption {}\n}\n' }),
+      /spec\.configuration\.files: e\.tofu.*encryption/,
+    ],
+    ['a file outside', files({ '../x.tf': '' }), /spec\.configuration\.files: has a file "\.\.\/x\.tf"/],
+    [
+      'a refused variable',
+      { variables: [{ key: 'TF_CLI_ARGS_plan', value: '-x', variableType: 'environment' }] },
+      /spec\.variables\[0\]\.key: is "TF_CLI_ARGS_plan".*refused are/,
+    ],
+    [
+      'a zone that is none',
+      { driftCheckTimeZone: 'Mars/Olympus' },
+      /spec\.driftCheckTimeZone: is "Mars\/Olympus"; must be a time zone/,
+    ],
+    [
+      'a window without length',
+      { driftCheckStartTime: '07:00', driftCheckEndTime: '07:00' },
+      /the window has no length/,
+    ],
+    [
+      'a long plan',
+      { planTimeout: '25h' },
+      /spec\.planTimeout: is "25h"; must be more than 0s and at most 24h/,
+    ],
+  ])('a workspace with %s [T1.2]', async (_, more, message) => {
+    expect(await refusalOf(admin.create('Workspace', unique('w'), workspace(more)))).toMatch(message);
+  });
+
+  it('blocks in comments and heredocs are none [T1.2] [T5.3]', async () => {
+    const text =
+      '# terraform { backend "s3" {} }\nlocals {\n a = <<E\nterraform {\n backend "s3" {}\n}\nE\n}\n';
+    const spec = workspace(files({ 'x.tf': text }));
+    expect((await admin.create<{ spec: object }>('Workspace', unique('w'), spec)).spec).toMatchObject(spec);
+  });
+
+  it('a run of no workspace, with a changed spec, or without the time that a GitOps tool must say [T1.3]', async () => {
+    const gone = { workspaceRef: { name: 'gone' } };
+    expect(await refusalOf(admin.create('TerraformRun', unique('r'), gone))).toMatch(
+      /spec\.workspaceRef\.name: there is no workspace ".*\/gone"/,
+    );
+    const tracked = { annotations: { 'argocd.argoproj.io/tracking-id': 'x' } };
+    expect(await refusalOf(admin.create('TerraformRun', unique('r'), run(), tracked))).toMatch(
+      /when it was asked for/,
+    );
+    const ahead = run({ requestedAt: '2999-01-01T00:00:00Z' });
+    expect(await refusalOf(admin.create('TerraformRun', unique('r'), ahead))).toMatch(
+      /at most five minutes ahead/,
+    );
+    const name = unique('r');
+    await admin.create('TerraformRun', name, run({ type: 'plan_only' }));
+    expect(await refusalOf(admin.change('TerraformRun', name, { description: 'other' }))).toMatch(
+      /cannot be changed/,
+    );
+  });
+
+  it('what applies in a workspace that only plans [T1.3]', async () => {
+    const name = unique('w');
+    await admin.create('Workspace', name, workspace({ planOnly: true }));
+    const spec = { workspaceRef: { name } };
+    expect(await refusalOf(admin.create('TerraformRun', unique('r'), spec))).toMatch(
+      /spec\.type: is plan_and_apply, and .* planOnly/,
+    );
+  });
+});
+
+describe('rights', () => {
+  it('a run needs the verbs of what it does, and the account of its workspace [T1.5]', async () => {
+    const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
+    await planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only' }));
+    expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), run()))).toMatch(
+      /may not apply workspace ".*\/app".*grant the verb "apply" on workspaces\.iac\.drover\.dev\/app/,
+    );
+    const applier = await person(WRITE, iac(['workspaces'], ['plan', 'apply']));
+    expect(await refusalOf(applier.as.create('TerraformRun', unique('r'), run({ isDestroy: true })))).toMatch(
+      /"destroy"/,
+    );
+    expect(await refusalOf(applier.as.create('TerraformRun', unique('r'), run()))).toMatch(
+      /may not use service account ".*\/infra"/,
+    );
+    expect(await refusalOf(applier.as.create('Workspace', unique('w'), workspace()))).toMatch(
+      /service account/,
+    );
+    const pooled = await person(WRITE, USE);
+    const spec = workspace({ executionMode: 'agent', agentPool: 'eu' });
+    expect(await refusalOf(pooled.as.create('Workspace', unique('w'), spec))).toMatch(/"use" on agentpools/);
+  });
+
+  it('a lock needs its verb, and an unlock its own [T1.5]', async () => {
+    const name = unique('w');
+    await admin.create('Workspace', name, workspace());
+    const locker = await person(WRITE, USE, iac(['workspaces'], ['lock', 'update']));
+    await locker.as.change('Workspace', name, { locked: true });
+    expect(await refusalOf(locker.as.change('Workspace', name, { locked: false }))).toMatch(/"unlock"/);
+  });
+
+  it('verb plan alone reads no secret by a configuration or environment of its own [T1.7]', async () => {
+    const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
+    const own = run({ type: 'plan_only', ...files() });
+    expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), own))).toMatch(
+      /can read the secrets of its workspace: .*"update"/,
+    );
+    const variables = [{ key: 'AWS_PROFILE', value: 'x', variableType: 'environment' }];
+    expect(
+      await refusalOf(planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only', variables }))),
+    ).toMatch(/secrets of its workspace/);
+    const secret = [{ key: 'region', valueFrom: { secretKeyRef: { name: 'anything', key: 'password' } } }];
+    expect(
+      await refusalOf(
+        planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only', variables: secret })),
+      ),
+    ).toMatch(/secrets of its workspace/);
+    const author = await person(WRITE, USE, iac(['workspaces'], ['plan', 'update']));
+    await author.as.create('TerraformRun', unique('r'), own);
+  });
+
+  it('a global task needs update on all workspaces of the namespace [T1.7]', async () => {
+    const spec = { endpointUrl: 'https://tasks.example.com/', isGlobal: true };
+    const one = await person(WRITE, { ...iac(['workspaces'], ['update']), resourceNames: ['app'] });
+    expect(await refusalOf(one.as.create('RunTask', unique('t'), spec))).toMatch(/update all workspaces/);
+    await one.as.create('RunTask', unique('t'), { ...spec, isGlobal: false });
+    const all = await person(WRITE, iac(['workspaces'], ['update']));
+    await all.as.create('RunTask', unique('t'), spec);
+  });
+
+  it('a global target needs that too, and the account that reads keys must be theirs to use [T1.5] [T1.7]', async () => {
+    const spec = { endpointUrl: 'https://tasks.example.com/' };
+    const target = { ...spec, notificationType: 'webhook' };
+    const some = await person(WRITE);
+    expect(
+      await refusalOf(some.as.create('NotificationTarget', unique('n'), { ...target, isGlobal: true })),
+    ).toMatch(/update all workspaces/);
+    for (const [kind, own] of [
+      ['RunTask', spec],
+      ['NotificationTarget', target],
+    ] as const) {
+      const keyed = { ...own, serviceAccountName: 'infra' };
+      expect(await refusalOf(some.as.create(kind, unique('k'), keyed))).toMatch(
+        /may not use service account ".*\/infra"/,
+      );
+      await some.as.create(kind, unique('k'), own);
+    }
+  });
+
+  it('a workspace that is being deleted gets no account that its author may not use [T1.5] [SEC2]', async () => {
+    const name = unique('w');
+    await admin.create('Workspace', name, workspace(), { finalizers: ['example.com/stays'] });
+    await admin.delete('Workspace', name);
+    const author = await person(WRITE, { ...USE, resourceNames: ['infra'] });
+    expect(
+      await refusalOf(author.as.change('Workspace', name, { serviceAccountName: 'cluster-admin' })),
+    ).toMatch(/may not use service account ".*\/cluster-admin"/);
+    await author.as.change('Workspace', name, { lockReason: 'nobody works here' });
+    const key = { apiVersion: TERRAFORM_API, kind: 'Workspace', namespace: stack.namespace, name };
+    await stack.kube.patch(key, { metadata: { finalizers: null } }, { kind: 'merge' });
+  });
+
+  it('a trigger needs trigger on its source and apply on its target [T12.1]', async () => {
+    const spec = { source: { name: 'app' }, target: { name: 'next' } };
+    const half = await person(WRITE, iac(['workspaces'], ['trigger']));
+    expect(await refusalOf(half.as.create('RunTrigger', unique('t'), spec))).toMatch(
+      /"apply" on workspaces.*\/next/,
+    );
+    const whole = await person(WRITE, iac(['workspaces'], ['trigger', 'apply']));
+    const made = await whole.as.create('RunTrigger', unique('t'), spec, {
+      annotations: { 'iac.drover.dev/requested-by': 'somebody' },
+    });
+    expect(made.metadata.annotations?.['iac.drover.dev/requested-by']).toBe(whole.name);
+  });
+});
+
+it('a trigger that closes a circle is refused, and names it [T12.2]', async () => {
+  const [a, b] = [unique('a'), unique('b')];
+  await admin.create('RunTrigger', unique('t'), { source: { name: a }, target: { name: b }, enabled: false });
+  const { namespace } = stack;
+  // The cache may be a moment behind.
+  await expect
+    .poll(
+      () =>
+        refusalOf(admin.create('RunTrigger', 'closing', { source: { name: b }, target: { name: a } })).catch(
+          async () => {
+            await admin.delete('RunTrigger', 'closing');
+            return '';
+          },
+        ),
+      { timeout: 20_000 },
+    )
+    .toContain(`${namespace}/${b} -> ${namespace}/${a} -> ${namespace}/${b}`);
+});
+
+describe('requests', () => {
+  const records = (object: { metadata: { annotations?: Record<string, string> } }): unknown =>
+    JSON.parse(object.metadata.annotations?.['iac.drover.dev/requests'] ?? '[]');
+
+  it('a run says who asked for it, whatever it claims itself [T1.5]', async () => {
+    const name = unique('r');
+    const claims = {
+      'iac.drover.dev/requested-by': 'root',
+      'iac.drover.dev/requests': '[{}]',
+      'iac.drover.dev/origin': '{}',
+    };
+    const made = await admin.create<TerraformRun>('TerraformRun', name, run({ type: 'plan_only' }), {
+      annotations: claims,
+    });
+    expect(made.metadata.annotations?.['iac.drover.dev/requested-by']).not.toBe('root');
+    expect(made.metadata.annotations?.['iac.drover.dev/origin']).toBeUndefined();
+    expect(records(made)).toEqual([]);
+  });
+
+  it('are taken off and recorded; who asked for a run may cancel it [T1.5] [T1.8]', async () => {
+    const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
+    const name = unique('r');
+    await planner.as.create('TerraformRun', name, run({ type: 'plan_only' }));
+    const other = await person(WRITE);
+    const cancel = { 'iac.drover.dev/cancel': 'true' };
+    expect(await refusalOf(other.as.annotate('TerraformRun', name, cancel))).toMatch(
+      /may not cancel workspace/,
+    );
+    // Nor by saying in the same breath that the run is theirs.
+    const claim = { ...cancel, 'iac.drover.dev/requested-by': other.name };
+    expect(await refusalOf(other.as.annotate('TerraformRun', name, claim))).toMatch(
+      /may not cancel workspace/,
+    );
+    const asked = await planner.as.annotate('TerraformRun', name, cancel);
+    expect(asked.metadata.annotations?.['iac.drover.dev/cancel']).toBeUndefined();
+    expect(records(asked)).toMatchObject([{ verb: 'cancel', text: 'true', user: planner.name }]);
+    // Nobody writes such a record by hand.
+    const forged = await admin.annotate('TerraformRun', name, { 'iac.drover.dev/requests': '[]' });
+    expect(records(forged)).toHaveLength(1);
+  });
+
+  it('bad syntax, and what nothing waits for, is refused with what is allowed [T1.8] [T6.5]', async () => {
+    const name = unique('r');
+    await admin.create('TerraformRun', name, run());
+    const ask = (verb: string, text: string) =>
+      refusalOf(admin.annotate('TerraformRun', name, { [`iac.drover.dev/${verb}`]: text }));
+    expect(await ask('approve', 'yes')).toMatch(/iac\.drover\.dev\/approve is "yes"; allowed is DIGEST/);
+    expect(await ask('approve', 'a1b2c3d4e5f6')).toMatch(/no plan waits for an answer/);
+    expect(await ask('cancel', 'please')).toMatch(/allowed is true, or interrupt/);
+    expect(await ask('trigger', 'app')).toMatch(/allowed is NAME=on or NAME=off/);
+    const early = { annotations: { 'iac.drover.dev/cancel': 'true' } };
+    expect(await refusalOf(admin.create('TerraformRun', unique('r'), run(), early))).toMatch(
+      /create it first/,
+    );
+  });
+
+  it('at a workspace need unlock [T1.5] [T1.8]', async () => {
+    const somebody = await person(WRITE);
+    const resolve = { 'iac.drover.dev/resolve': 'mended' };
+    expect(await refusalOf(somebody.as.annotate('Workspace', 'app', resolve))).toMatch(
+      /may not unlock workspace/,
+    );
+    const asked = await admin.annotate('Workspace', 'app', resolve);
+    expect(records(asked)).toMatchObject([{ verb: 'resolve', text: 'mended' }]);
+  });
+});

@@ -1,0 +1,289 @@
+/** Runs of workspaces on the whole stack, with a real engine: what the bridge does from the object to its end. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { IAC_ANNOTATIONS, TERRAFORM_API } from '../../api/terraform/annotations.js';
+import type { RunTrigger } from '../../api/terraform/schema/run-trigger.js';
+import type { TerraformRun } from '../../api/terraform/schema/run.js';
+import type { Workspace } from '../../api/terraform/schema/workspace.js';
+import { drover } from '../support/drover.js';
+import { openStack, poll, unique } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { iacObjects, refusalOf } from './support/iac-objects.js';
+import type { IacObjects } from './support/iac-objects.js';
+
+const PATIENCE_MS = 120_000;
+let stack: Stack;
+let iac: IacObjects;
+beforeAll(async () => {
+  stack = await openStack('tf-bridge');
+  iac = iacObjects(stack.kube, stack.namespace);
+  const account = {
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { name: 'infra', namespace: stack.namespace },
+  };
+  await stack.kube.create(account);
+});
+afterAll(() => stack.close());
+
+const CONFIGURATION = { files: { 'main.tf': 'resource "terraform_data" "a" {\n  input = "one"\n}\n' } };
+const makeWorkspace = async (more: object = {}): Promise<string> => {
+  const name = unique('w');
+  const spec = {
+    configuration: CONFIGURATION,
+    serviceAccountName: 'infra',
+    driftCheckEnabled: false,
+    ...more,
+  };
+  await iac.create('Workspace', name, spec);
+  return name;
+};
+const makeRun = async (workspace: string, more: object = {}): Promise<string> => {
+  const name = unique('r');
+  await iac.create('TerraformRun', name, { workspaceRef: { name: workspace }, ...more });
+  return name;
+};
+const untilRun = (name: string, what: (run: TerraformRun) => boolean): Promise<TerraformRun | undefined> =>
+  poll(
+    () => iac.get<TerraformRun>('TerraformRun', name),
+    (run) => run !== undefined && what(run),
+    PATIENCE_MS,
+  );
+const ends = ['success', 'planned_and_finished', 'applied', 'failed', 'cancelled', 'apply_unknown'];
+const ended = (name: string) => untilRun(name, ({ status }) => ends.includes(status?.phase ?? ''));
+const untilWorkspace = (name: string, what: (workspace: Workspace) => boolean) =>
+  poll(
+    () => iac.get<Workspace>('Workspace', name),
+    (workspace) => workspace !== undefined && what(workspace),
+    PATIENCE_MS,
+  );
+const conditionOf = (
+  object: { status?: { conditions?: { type: string; status: string; reason: string }[] } } | undefined,
+  type: string,
+): string => {
+  const found = object?.status?.conditions?.find((each) => each.type === type);
+  return `${found?.status} ${found?.reason}`;
+};
+
+describe('a run', () => {
+  it(
+    'is planned, approved by an annotation, applied; the workspace shows it, and stays while it has resources [T3.1] [T3.6] [T3.7] [T4.2] [T6.5]',
+    { timeout: 300_000 },
+    async () => {
+      const workspace = await makeWorkspace();
+      const ready = await untilWorkspace(
+        workspace,
+        (now) => conditionOf(now, 'Ready') === 'True Valid' && now.status?.temporal !== undefined,
+      );
+      expect(ready?.status?.temporal).toMatchObject({ epoch: 1 });
+      const name = await makeRun(workspace);
+      const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
+      expect(pending?.status).toMatchObject({ changesAdd: 1, changesChange: 0, changesDestroy: 0 });
+      expect(conditionOf(pending, 'Approved')).toBe('False ApprovalPending');
+      await untilWorkspace(workspace, ({ status }) => status?.lock?.kind === 'run');
+      const approve = (text: string) =>
+        iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
+      expect(await refusalOf(approve('0123456789ab'))).toMatch(
+        /is the digest of another plan; the one that waits is/,
+      );
+      const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
+      await approve(`${digest} looks right`);
+      const applied = await ended(name);
+      expect(applied?.status).toMatchObject({
+        phase: 'applied',
+        answers: [{ answer: 'approve', comment: 'looks right' }],
+      });
+      expect(conditionOf(applied, 'Succeeded')).toMatch(/^True/);
+      expect(conditionOf(applied, 'StateSaved')).toBe('True Saved');
+      const after = await untilWorkspace(
+        workspace,
+        ({ status }) => status?.lock === undefined && status?.stateVersion?.resourceCount === 1,
+      );
+      expect(after?.status?.stateVersion?.serial).toBeGreaterThan(0);
+      expect(await refusalOf(approve(`${digest} late`))).toMatch(/the run is applied: nothing can be asked/);
+
+      expect(await refusalOf(iac.delete('Workspace', workspace))).toMatch(
+        /its state has 1 resources; take them down/,
+      );
+      const destroy = await makeRun(workspace, { isDestroy: true });
+      const waiting = await untilRun(destroy, ({ status }) => status?.phase === 'apply_pending');
+      const destroying = waiting?.status?.planDigest?.slice(0, 12) ?? '';
+      await iac.annotate('TerraformRun', destroy, { 'iac.drover.dev/approve': destroying });
+      expect((await ended(destroy))?.status?.phase).toBe('applied');
+      await untilWorkspace(workspace, ({ status }) => status?.stateVersion?.resourceCount === 0);
+      await iac.delete('Workspace', workspace);
+      await poll(
+        () => iac.get('Workspace', workspace),
+        (now) => now === undefined,
+        PATIENCE_MS,
+      );
+    },
+  );
+
+  it(
+    'is not approved by who asked for it, where the workspace says so; a reject ends it [T6.4] [T6.5]',
+    { timeout: 200_000 },
+    async () => {
+      const workspace = await makeWorkspace({ approval: { excludeRequester: true } });
+      const name = await makeRun(workspace);
+      const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
+      const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
+      const approving = iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': digest });
+      expect(await refusalOf(approving)).toMatch(/lets nobody approve a run of their own/);
+      await iac.annotate('TerraformRun', name, { 'iac.drover.dev/reject': `${digest} not now` });
+      const rejected = await ended(name);
+      expect(rejected?.status).toMatchObject({ phase: 'cancelled', reason: 'Rejected' });
+      expect(conditionOf(rejected, 'Approved')).toBe('False Rejected');
+    },
+  );
+
+  it(
+    'of a workspace that applies by itself needs nobody, and starts the run that a trigger names [T1.1] [T6.6] [T12.1] [T12.4]',
+    { timeout: 300_000 },
+    async () => {
+      const [source, target] = [
+        await makeWorkspace({ autoApply: true }),
+        await makeWorkspace({ autoApply: true }),
+      ];
+      const trigger = unique('t');
+      await iac.create('RunTrigger', trigger, { source: { name: source }, target: { name: target } });
+      await poll(
+        () => iac.get<RunTrigger>('RunTrigger', trigger),
+        (now) => conditionOf(now, 'Ready') === 'True Valid',
+        PATIENCE_MS,
+      );
+      const broken = unique('t');
+      await iac.create('RunTrigger', broken, { source: { name: 'gone' }, target: { name: target } });
+      const name = await makeRun(source);
+      const applied = await ended(name);
+      expect(applied?.status).toMatchObject({
+        phase: 'applied',
+        triggers: [{ name: trigger, status: 'triggered' }],
+      });
+      const followed = applied?.status?.triggers?.[0]?.targetRun ?? '';
+      expect((await ended(followed))?.status).toMatchObject({ phase: 'applied' });
+      await poll(
+        () => iac.get<RunTrigger>('RunTrigger', broken),
+        (now) => conditionOf(now, 'Ready') === 'False WorkspaceNotFound',
+        PATIENCE_MS,
+      );
+    },
+  );
+
+  it('that changed after the plan has to be acknowledged [T6.5]', { timeout: 200_000 }, async () => {
+    const workspace = await makeWorkspace();
+    const name = await makeRun(workspace);
+    const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
+    await iac.change('Workspace', workspace, { variables: [{ key: 'size', value: '2' }] });
+    const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
+    const approve = (text: string) => iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
+    const shown = await untilRun(name, ({ status }) => status?.acknowledge !== undefined);
+    expect(shown?.status?.acknowledge).toMatchObject([
+      { word: 'WorkspaceChanged', why: expect.stringContaining('another variables') as string },
+    ]);
+    const { out } = await drover('tf', 'describe', name, '-n', stack.namespace);
+    expect(out).toContain(`tf approve ${name} --digest ${digest} --ack WorkspaceChanged`);
+    await approve(digest);
+    await poll(
+      () =>
+        stack.kube.list<{ reason?: string; regarding?: { name?: string } }>(
+          { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
+          { namespace: stack.namespace },
+        ),
+      ({ items }) =>
+        items.some(({ reason, regarding }) => reason === 'Acknowledge' && regarding?.name === name),
+      PATIENCE_MS,
+    );
+    await approve(`${digest} ack=WorkspaceChanged seen`);
+    expect((await ended(name))?.status?.phase).toBe('applied');
+  });
+
+  it('is cancelled by an annotation, and goes when it is deleted [T15.4]', { timeout: 200_000 }, async () => {
+    const workspace = await makeWorkspace();
+    const first = await makeRun(workspace);
+    await untilRun(first, ({ status }) => status?.phase === 'apply_pending');
+    const second = await makeRun(workspace);
+    await untilRun(second, ({ status }) => status?.temporal !== undefined);
+    await iac.annotate('TerraformRun', second, { 'iac.drover.dev/cancel': 'true' });
+    expect((await ended(second))?.status?.phase).toBe('cancelled');
+    await iac.delete('TerraformRun', first);
+    await poll(
+      () => iac.get('TerraformRun', first),
+      (now) => now === undefined,
+      PATIENCE_MS,
+    );
+    await untilWorkspace(workspace, ({ status }) => status?.lock === undefined);
+  });
+
+  it('does not start after its deadline, nor as a copy [T1.3]', { timeout: 100_000 }, async () => {
+    const workspace = await makeWorkspace();
+    const name = unique('r');
+    const labels = { 'velero.io/restore-name': 'x' };
+    await iac.create('TerraformRun', name, { workspaceRef: { name: workspace } }, { labels });
+    expect((await ended(name))?.status).toMatchObject({ phase: 'failed', reason: 'RestoredCopy' });
+  });
+
+  it(
+    'is settled by its workspace when its workflow is terminated, and frees the slot [T16.3]',
+    { timeout: 200_000 },
+    async () => {
+      const workspace = await makeWorkspace();
+      const name = await makeRun(workspace);
+      const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
+      await stack.temporal.workflow
+        .getHandle(pending?.status?.temporal?.workflowId ?? '')
+        .terminate('by a test');
+      expect((await ended(name))?.status).toMatchObject({ phase: 'failed', reason: 'RunTerminated' });
+      await untilWorkspace(workspace, ({ status }) => status?.lock === undefined);
+    },
+  );
+
+  it(
+    'whose object was deleted by force and whose workflow is gone keeps no slot for ever, nor anything at the server [T3.4] [T5.1] [T16.3]',
+    { timeout: 200_000 },
+    async () => {
+      const workspace = await makeWorkspace();
+      const name = await makeRun(workspace);
+      const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
+      const held = await untilWorkspace(workspace, ({ status }) => status?.lock?.kind === 'run');
+      await iac.annotate('TerraformRun', name, { [IAC_ANNOTATIONS.forceDelete]: 'true' });
+      await iac.delete('TerraformRun', name);
+      await poll(
+        () => iac.get('TerraformRun', name),
+        (now) => now === undefined,
+        PATIENCE_MS,
+      );
+      const { workflow } = stack.temporal;
+      await workflow.getHandle(pending?.status?.temporal?.workflowId ?? '').terminate('by a test');
+      // It looks at itself every ten minutes; and when it is told, by whomever, that somebody has gone.
+      const { workflowId = '' } = held?.status?.temporal ?? {};
+      await workflow.getHandle(workflowId).signal('released', { run: pending?.metadata.uid });
+      const next = await makeRun(workspace);
+      expect((await untilRun(next, ({ status }) => status?.phase === 'apply_pending'))?.status).toMatchObject(
+        { changesAdd: 1 },
+      );
+    },
+  );
+
+  it(
+    'gets nothing by a grant that somebody sends while the store knows less than was seen [T9.5] [SEC15]',
+    { timeout: 200_000 },
+    async () => {
+      const workspace = await makeWorkspace();
+      await untilWorkspace(workspace, (now) => conditionOf(now, 'Ready') === 'True Valid');
+      const key = {
+        apiVersion: TERRAFORM_API,
+        kind: 'Workspace',
+        namespace: stack.namespace,
+        name: workspace,
+      };
+      const stateVersion = { serial: 7, lineage: 'l', turn: 3, resourceCount: 1 };
+      await stack.kube.patch(key, { status: { stateVersion } }, { kind: 'merge', subresource: 'status' });
+      await untilWorkspace(workspace, (now) => conditionOf(now, 'Ready') === 'False StateWentBack');
+      const name = await makeRun(workspace);
+      const waiting = await untilRun(name, ({ status }) => status?.temporal !== undefined);
+      const handle = stack.temporal.workflow.getHandle(waiting?.status?.temporal?.workflowId ?? '');
+      await handle.signal('granted', { run: waiting?.metadata.uid });
+      expect((await ended(name))?.status).toMatchObject({ phase: 'failed', reason: 'StateWentBack' });
+    },
+  );
+});

@@ -1,0 +1,189 @@
+/** `drover tf` as a person uses it: its own process, against bridge, worker, server and the engine of this machine. */
+import { execFile } from 'node:child_process';
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { drover, type Ended } from '../support/drover.js';
+import { openStack, type Stack } from '../support/stack.js';
+import { terraformHere } from './support/rig.js';
+
+const run = promisify(execFile);
+const NETWORK = `
+variable "site" { default = "north" }
+resource "terraform_data" "net" {
+  for_each = toset(["a b", "edge/1"])
+  input    = "\${var.site} \${each.key}"
+}
+output "site" { value = var.site }
+`;
+
+let stack: Stack;
+let folder: string;
+let engine: string;
+beforeAll(async () => {
+  engine = (await terraformHere()).path;
+  stack = await openStack('tfcli');
+  folder = await mkdtemp(join(tmpdir(), 'drover-tfcli-'));
+  await stack.create({
+    apiVersion: 'iac.drover.dev/v1alpha1',
+    kind: 'Workspace',
+    metadata: { name: 'network', namespace: stack.namespace },
+    spec: { configuration: { files: { 'main.tf': NETWORK } } },
+  });
+});
+afterAll(async () => {
+  await rm(folder, { recursive: true, force: true });
+  await stack.close();
+});
+
+const tf = (...args: string[]): Promise<Ended> => drover('tf', ...args, '-n', stack.namespace);
+/** A command that must end as it is said. @returns what it wrote to standard output */
+async function ends(code: number, ...args: string[]): Promise<string> {
+  const ended = await tf(...args);
+  expect(ended.code, `tf ${args.join(' ')}: ${ended.out}${ended.err}`).toBe(code);
+  return ended.out;
+}
+const digestOf = async (name: string): Promise<string> =>
+  (JSON.parse(await ends(0, 'get', 'runs', '-o', 'json')) as RunList).items.find(
+    ({ metadata }) => metadata.name === name,
+  )?.status.planDigest ?? '';
+interface RunList {
+  items: { metadata: { name: string }; status: { planDigest?: string } }[];
+}
+
+describe('drover tf', () => {
+  it('plans, waits for an approval with code 5, and applies exactly what was approved', async () => {
+    const planned = await tf('run', 'network', '--name', 'first', '--yes');
+    expect(planned.code, planned.err).toBe(5);
+    expect(planned.err).toContain('the run waits for a person: its plan waits for an approval');
+    expect(planned.out).toContain('2 to create, 0 to change, 0 to destroy');
+
+    const shown = await ends(0, 'describe', 'first');
+    expect(shown).toContain('create  terraform_data.net["a b"]');
+    expect(shown).toContain('whoever has the verb approve on the workspace');
+    const digest = await digestOf('first');
+    expect(shown).toContain(digest);
+    expect(shown).toContain(`tf approve first --digest ${digest.slice(0, 12)}`);
+    expect(await ends(0, 'describe', 'workspace/network')).toMatch(/Held by: +run .*first/);
+
+    const wrong = await tf('approve', 'first', '--digest', '0123456789ab', '--yes');
+    expect(wrong).toMatchObject({ code: 3 });
+    expect(wrong.err).toContain('not 0123456789ab');
+    const unasked = await tf('approve', 'first');
+    expect(unasked).toMatchObject({ code: 4 });
+    expect(unasked.err).toContain('this needs a confirmation');
+
+    const applied = await ends(0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
+    expect(applied).toMatch(/approved by \S+: as agreed/);
+    expect(applied).toContain('applied');
+    expect(await ends(0, 'describe', 'first')).toContain('site = "north"');
+  });
+
+  it('shows what the engine has written, and what a plan alone would do', async () => {
+    const log = await ends(0, 'logs', 'first');
+    expect(log).toContain('terraform_data.net["a b"]: Creation complete');
+    expect(await ends(0, 'logs', 'first', '--operation', 'apply', '--raw')).toContain(
+      '"type":"apply_complete"',
+    );
+    const planned = await ends(0, 'plan', 'network', '--var', 'site=south', '--yes');
+    expect(planned).toContain('0 to create, 2 to change, 0 to destroy');
+    expect(await ends(0, 'get')).toMatch(/^first +network +plan_and_apply +applied/m);
+  });
+
+  it('ends with 2 where the plan is rejected, and with 5 while the workspace is locked', async () => {
+    await ends(5, 'run', 'network', '--var', 'site=east', '--name', 'rejected', '--yes');
+    await ends(0, 'reject', 'rejected', '--comment', 'not now', '--yes');
+    expect(await ends(2, 'watch', 'rejected')).toContain('Rejected');
+
+    await ends(0, 'lock', 'network', '--reason', 'freeze', '--yes');
+    const waits = await tf('plan', 'network', '--name', 'held', '--yes');
+    expect(waits.code, waits.err).toBe(5);
+    expect(waits.err).toContain('tf unlock network');
+    expect((await tf('lock', 'network', '--yes')).err).toContain('is locked already');
+    await ends(0, 'unlock', 'network', '--yes');
+    await ends(0, 'watch', 'held');
+  });
+
+  it("lets a person's engine work on the state, and rolls it back", async () => {
+    const versions = await ends(0, 'state', 'versions', 'network');
+    expect(versions).toMatch(/final/);
+    const file = join(folder, 'pulled.tfstate');
+    await ends(0, 'state', 'pull', 'network', '--file', file);
+    expect((await stat(file)).mode & 0o777).toBe(0o600);
+    const pulled = JSON.parse(await readFile(file, 'utf8')) as { serial: number };
+
+    const { stdout: block } = { stdout: await ends(0, 'env', 'network', '--block') };
+    await writeFile(join(folder, 'main.tf'), NETWORK);
+    await writeFile(join(folder, 'backend_override.tf'), block);
+    const variables = JSON.parse(await ends(0, 'env', 'network', '-o', 'json')) as Record<string, string>;
+    const env = { PATH: process.env.PATH, HOME: folder, ...variables };
+    await run(engine, ['init', '-input=false'], { cwd: folder, env });
+    const { stdout: list } = await run(engine, ['state', 'list'], { cwd: folder, env });
+    expect(list.trim().split('\n')).toEqual(['terraform_data.net["a b"]', 'terraform_data.net["edge/1"]']);
+    await run(engine, ['state', 'rm', 'terraform_data.net["a b"]'], { cwd: folder, env });
+
+    const diff = await ends(0, 'state', 'diff', 'network');
+    expect(diff.trim()).toBe('- terraform_data.net["a b"]');
+    const all = JSON.parse(await ends(0, 'state', 'versions', 'network', '-o', 'json')) as {
+      version: number;
+      kind: string;
+      serial: number;
+    }[];
+    const before = all.find(({ kind, serial }) => kind === 'final' && serial === pulled.serial);
+    await ends(0, 'state', 'rollback', 'network', '--to', String(before?.version), '--yes');
+    const after = await ends(0, 'state', 'pull', 'network');
+    expect(JSON.parse(after)).toMatchObject({ serial: (all[0]?.serial ?? 0) + 1 });
+    expect(after).toContain('a b');
+
+    const stale = await tf('state', 'push', 'network', '--file', file, '--yes');
+    expect(stale.code).toBe(3);
+    expect(stale.err).toContain('the state was not stored');
+    const raised = { ...(JSON.parse(after) as { serial: number }), serial: 99 };
+    await writeFile(file, JSON.stringify(raised));
+    await ends(0, 'state', 'push', 'network', '--file', file, '--yes');
+    await ends(0, 'state', 'unlock', 'network', '--yes');
+  });
+
+  it('asks a run task whether it answers', async () => {
+    const asked: string[] = [];
+    const service = createServer((request, response) => {
+      asked.push(request.url ?? '');
+      request.resume();
+      response.writeHead(request.url === '/good' ? 200 : 418).end();
+    });
+    await new Promise<void>((resolve) => service.listen(0, '127.0.0.1', resolve));
+    const { port } = service.address() as AddressInfo;
+    try {
+      for (const name of ['good', 'bad'])
+        await stack.create({
+          apiVersion: 'iac.drover.dev/v1alpha1',
+          kind: 'RunTask',
+          metadata: { name, namespace: stack.namespace },
+          spec: { endpointUrl: `http://127.0.0.1:${port}/${name}` },
+        });
+      expect(await ends(0, 'test', 'good')).toContain('run task good answers');
+      expect(await ends(1, 'test', 'bad')).toContain('run task bad does not: NotAnswered');
+      expect(asked).toEqual(expect.arrayContaining(['/good', '/bad']));
+    } finally {
+      service.close();
+    }
+  });
+
+  it('says what is wrong, and what to do', async () => {
+    const unknown = await tf('describe', 'frist');
+    expect(unknown).toMatchObject({ code: 3 });
+    expect(unknown.err).toContain('did you mean "first"?');
+    expect(await tf('cancel', 'first', '--yes')).toMatchObject({ code: 3 });
+    expect(await tf('run', 'network', '--var', 'novalue', '--yes')).toMatchObject({ code: 64 });
+    const stranger = await tf('logs', 'first', '--account', 'nobody');
+    expect(stranger).toMatchObject({ code: 3 });
+    expect(stranger.err).toContain('there is no ServiceAccount "nobody"');
+    const poor = await tf('state', 'pull', 'network', '--account', 'default');
+    expect(poor).toMatchObject({ code: 3 });
+    expect(poor.err).toContain('drover-server refuses (403)');
+  });
+});

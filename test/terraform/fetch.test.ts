@@ -1,0 +1,462 @@
+/** What is fetched for a run: files, archives, git and outputs of others, packed the same whoever does it (T5.1, T5.2, T9.4). */
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, readdir, rm, symlink, unlink } from 'node:fs/promises';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { extract, pack, type Header } from 'tar-stream';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { createEgressPolicy } from '../../activities/core/egress.js';
+import { createIdentityCheck } from '../../activities/core/identity.js';
+import { fetchRun } from '../../activities/terraform/fetch/fetch.js';
+import { openIacServer, type IacServer } from '../../activities/terraform/iac-server.js';
+import type { PinnedRemoteData } from '../../api/terraform/pinned-specs.js';
+import type { RunPin, RunSnapshot } from '../../api/terraform/run-pin.js';
+import type { TerraformRunSpec } from '../../api/terraform/schema/run.js';
+import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
+import { createEndpointClient } from '../../kube/client.js';
+import { mintToken } from '../../runtime/server-tokens.js';
+import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
+import { digestOf, good, startOwnServer, type OwnServer } from './support/own-server.js';
+import { keepState } from '../../server/state-reading.js';
+
+let folder: string;
+let server: OwnServer;
+let iac: IacServer;
+let git: GitServer;
+let web: Server;
+let pages: Map<string, { status?: number; body?: Buffer; location?: string }>;
+let asked: string[];
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'drover-fetch-test-'));
+  server = await startOwnServer({ folder: join(folder, 'server') });
+  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  iac = await openIacServer({ url: server.url }, { kind: 'text', text });
+  git = await startGitServer(join(folder, 'git'));
+  web = createServer((request, response) => {
+    asked.push(request.url ?? '');
+    const { status = 200, body = '', location } = pages.get(request.url ?? '') ?? { status: 404 };
+    response.writeHead(status, location === undefined ? {} : { location }).end(body);
+  });
+  await new Promise<void>((resolve) => web.listen(0, '127.0.0.1', resolve));
+});
+afterAll(async () => {
+  iac.close();
+  await server.close();
+  await git.close();
+  web.closeAllConnections();
+  web.close();
+  await rm(folder, { recursive: true, force: true });
+});
+beforeEach(() => {
+  pages = new Map();
+  asked = [];
+  git.asked.length = 0;
+  git.instead = undefined;
+});
+
+const MAIN = 'output "x" { value = 1 }\n';
+type Configuration = WorkspaceSpec['configuration'];
+
+/** Pins a run. @returns its uid */
+async function pin(
+  configuration: Configuration,
+  more: {
+    pin?: Partial<RunPin>;
+    workspace?: Partial<WorkspaceSpec>;
+    run?: Partial<TerraformRunSpec>;
+    remoteData?: PinnedRemoteData[];
+  } = {},
+): Promise<string> {
+  const run = randomUUID();
+  const whole: RunPin = {
+    ...{ run, workspace: randomUUID(), namespace: 'iac', runName: 'one', workspaceName: 'network' },
+    ...{ type: 'plan_only', isDestroy: false, isReconcile: false, targets: [], replace: [] },
+    ...{ engine: { name: 'terraform', version: 'latest' }, workdir: '', executionMode: 'local' },
+    ...{ planTimeoutMs: 60_000, applyTimeoutMs: 60_000 },
+    specs: {
+      workspace: { configuration, ...more.workspace },
+      run: { workspaceRef: { name: 'network' }, ...more.run },
+      remoteData: more.remoteData ?? [],
+    },
+    ...more.pin,
+  };
+  await good(server.bridge('PUT', `/runs/v1/${run}/pin`, whole));
+  return run;
+}
+
+/** Names resolve to this machine, and to nothing else. */
+const resolve = (host: string) =>
+  host === GIT_HOST || host === 'localhost'
+    ? Promise.resolve([{ address: '127.0.0.1', family: 4 }])
+    : Promise.reject(new Error(`${host} is not known`));
+
+const fetch = (run: string, { allowLoopback = true } = {}) =>
+  fetchRun(
+    {
+      server: iac,
+      // These runs read nothing of a cluster.
+      cluster: {
+        kube: createEndpointClient({
+          server: 'https://127.0.0.1:1',
+          authenticate: () => Promise.reject(new Error('nothing is read of it')),
+        }),
+        confirmIdentity: createIdentityCheck(),
+        controllerIdentity: true,
+      },
+      egress: createEgressPolicy({ allowLoopback }, resolve),
+      env: { ...process.env, GIT_SSL_CAINFO: git.caFile },
+      pauseMs: 1,
+    },
+    run,
+    new AbortController().signal,
+  );
+
+/** Fetches a run that is to be refused. */
+async function refusal(configuration: Configuration, more: Parameters<typeof pin>[1] = {}) {
+  const answer = await fetch(await pin(configuration, more));
+  if (answer.kind !== 'refused') throw new Error('it was fetched');
+  return answer;
+}
+
+interface Stored {
+  names: string[];
+  headers: Header[];
+  files: Map<string, string>;
+  bytes: Buffer;
+}
+
+async function stored(run: string): Promise<Stored> {
+  const { bytes } = await server.worker('GET', `/runs/v1/${run}/artefact/archive`);
+  const found: Stored = { names: [], headers: [], files: new Map(), bytes };
+  const archive = extract();
+  archive.end(bytes);
+  for await (const entry of archive) {
+    const chunks: Buffer[] = [];
+    for await (const chunk of entry) chunks.push(chunk as Buffer);
+    found.names.push(entry.header.name);
+    found.headers.push(entry.header);
+    found.files.set(entry.header.name, Buffer.concat(chunks).toString('utf8'));
+  }
+  return found;
+}
+
+async function tarOf(entries: [Partial<Header> & { name: string }, string?][]): Promise<Buffer> {
+  const archive = pack();
+  for (const [header, text = ''] of entries) archive.entry(header, text);
+  archive.finalize();
+  const chunks: Buffer[] = [];
+  for await (const chunk of archive) chunks.push(chunk as Buffer);
+  return Buffer.concat(chunks);
+}
+
+/** An archive on the web. */
+function served(path: string, body: Buffer, sha256 = digestOf(body)): Configuration {
+  pages.set(path, { body });
+  return { archive: { url: `http://localhost:${(web.address() as AddressInfo).port}${path}`, sha256 } };
+}
+
+describe('files of a workspace', () => {
+  it('are packed in the order of their names, and give the same archive every time [T5.1]', async () => {
+    const files = { 'main.tf': MAIN, 'modules/a/x.tf': '', 'b.tf': '' };
+    const first = await pin({ files });
+    expect(await fetch(first)).toEqual({ kind: 'fetched', lineage: '', serial: 0 });
+    const archive = await stored(first);
+    expect(archive.names).toEqual(['b.tf', 'main.tf', 'modules/a/x.tf']);
+    const second = await pin({ files: { 'b.tf': '', 'modules/a/x.tf': '', 'main.tf': MAIN } });
+    await fetch(second);
+    expect((await stored(second)).bytes.equals(archive.bytes)).toBe(true);
+    // Asked again, nothing is fetched anew.
+    expect(await fetch(first)).toEqual({ kind: 'fetched', lineage: '', serial: 0 });
+  });
+
+  it('of a run are its own where it changes nothing, and nowhere else [T5.1]', async () => {
+    const run = { configuration: { files: { 'own.tf': MAIN } } };
+    const own = await pin({ files: { 'main.tf': MAIN } }, { run });
+    await fetch(own);
+    expect((await stored(own)).names).toEqual(['own.tf']);
+    const applied = { run, pin: { type: 'plan_and_apply' as const } };
+    expect(await refusal({ files: { 'main.tf': MAIN } }, applied)).toMatchObject({
+      reason: 'InvalidConfiguration',
+    });
+  });
+
+  it.each([
+    ['BackendConflict', { 'main.tf': 'terraform {\n  backend "s3" {}\n}' }],
+    ['BackendConflict', { 'x.tf.json': '{"terraform":{"cloud":{}}}' }],
+    ['EncryptionUnsupported', { 'x.tofu': 'terraform { encryption {} }' }],
+    ['InvalidArchive', { '../x.tf': '' }],
+    ['InvalidArchive', { '/etc/x.tf': '' }],
+  ])('are refused: %s [T5.2] [T5.3]', async (reason, files) => {
+    expect(await refusal({ files })).toMatchObject({ reason });
+  });
+
+  it('are looked through where the engine works, which must be there [T5.3]', async () => {
+    const files = { 'main.tf': 'terraform { cloud {} }', 'env/main.tf': MAIN };
+    const run = await pin({ files }, { pin: { workdir: 'env' } });
+    expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
+    expect(await refusal({ files }, { pin: { workdir: 'other' } })).toMatchObject({
+      reason: 'InvalidConfiguration',
+      message: expect.stringContaining('"other"'),
+    });
+  });
+});
+
+describe('variables', () => {
+  const artefact = async (run: string) =>
+    JSON.parse(
+      (await server.worker('GET', `/runs/v1/${run}/artefact/variables`)).bytes.toString('utf8'),
+    ) as unknown;
+
+  it('of a run win over those of its workspace of the same key and type [T5.1]', async () => {
+    const workspace = {
+      variables: [
+        { key: 'size', value: '1' },
+        { key: 'size', value: 'env', variableType: 'environment' as const },
+        { key: 'kept', value: '["a"]', valueFormat: 'hcl' as const, sensitive: true },
+      ],
+    };
+    const run = await pin(
+      { files: { 'main.tf': MAIN } },
+      { workspace, run: { variables: [{ key: 'size', value: '2' }] } },
+    );
+    await fetch(run);
+    const plain = { valueFormat: 'string', sensitive: false };
+    expect(await artefact(run)).toEqual([
+      { key: 'size', value: 'env', variableType: 'environment', ...plain },
+      { key: 'kept', value: '["a"]', variableType: 'terraform', valueFormat: 'hcl', sensitive: true },
+      { key: 'size', value: '2', variableType: 'terraform', ...plain },
+    ]);
+  });
+
+  it('of refused names are refused, and no value is told [T5.4]', async () => {
+    const variables = [{ key: 'TF_LOG', value: 'canary-value', variableType: 'environment' as const }];
+    const { reason, message } = await refusal({ files: { 'main.tf': MAIN } }, { workspace: { variables } });
+    expect(reason).toBe('InvalidVariable');
+    expect(message).not.toContain('canary-value');
+  });
+});
+
+describe('an archive', () => {
+  const entries: [Partial<Header> & { name: string }, string?][] = [
+    [{ name: 'main.tf' }, MAIN],
+    [{ name: 'run.sh', mode: 0o755 }, '#!/bin/sh\n'],
+    [{ name: 'link.tf', type: 'symlink', linkname: 'main.tf' }],
+  ];
+
+  it('is unpacked, compressed or not, over redirects, and packed as its files are [T5.2]', async () => {
+    const tar = await tarOf(entries);
+    const plain = await pin(served('/plain', tar));
+    expect(await fetch(plain)).toMatchObject({ kind: 'fetched' });
+    const zipped = gzipSync(tar);
+    const target = await pin(served('/moved', zipped));
+    pages.set('/moved', { status: 302, location: '/zipped' });
+    pages.set('/zipped', { body: zipped });
+    expect(await fetch(target)).toMatchObject({ kind: 'fetched' });
+    const [one, two] = [await stored(plain), await stored(target)];
+    expect(one.bytes.equals(two.bytes)).toBe(true);
+    expect(one.names).toEqual(['link.tf', 'main.tf', 'run.sh']);
+    expect(one.headers.map(({ type, mode }) => [type, mode & 0o100])).toEqual([
+      ['symlink', expect.anything()],
+      ['file', 0],
+      ['file', 0o100],
+    ]);
+  });
+
+  it('of another digest is not unpacked [T5.2]', async () => {
+    const body = await tarOf(entries);
+    expect(await refusal(served('/other', body, 'a'.repeat(64)))).toMatchObject({
+      reason: 'InvalidArchive',
+      message: expect.stringContaining(digestOf(body)),
+    });
+  });
+
+  it.each([
+    ['..', { name: '../main.tf' }],
+    ['a device', { name: 'null', type: 'character-device' }],
+    ['an absolute name', { name: '/main.tf' }],
+    ['a link that leads out', { name: 'x', type: 'symlink', linkname: '../../etc' }],
+  ] as [string, Partial<Header> & { name: string }][])('with %s is refused [T5.2]', async (_, header) => {
+    expect(await refusal(served('/bad', await tarOf([[header]])))).toMatchObject({
+      reason: 'InvalidArchive',
+    });
+  });
+
+  it('that is none, or too large once unpacked, is refused [T5.2] [T1.6]', async () => {
+    expect(await refusal(served('/text', Buffer.from('no archive'.repeat(100))))).toMatchObject({
+      reason: 'InvalidArchive',
+    });
+    expect(await refusal(served('/torn', gzipSync(await tarOf(entries)).subarray(0, 40)))).toMatchObject({
+      reason: 'InvalidArchive',
+    });
+    const bomb = gzipSync(Buffer.alloc(80 * 1024 ** 2));
+    expect(await refusal(served('/bomb', bomb))).toMatchObject({ reason: 'TooLarge' });
+  });
+
+  it('that is not served is asked for four times, and one that is refused once [T5.2]', async () => {
+    const away = served('/away', Buffer.from(''));
+    pages.set('/away', { status: 503 });
+    expect(await refusal(away)).toMatchObject({
+      reason: 'FetchFailed',
+      message: expect.stringMatching(/answered 503 .*4 times/),
+    });
+    expect(asked).toHaveLength(4);
+    asked.length = 0;
+    const gone = served('/gone', Buffer.from(''));
+    pages.delete('/gone');
+    expect(await refusal(gone)).toMatchObject({
+      reason: 'FetchFailed',
+      message: expect.stringMatching(/answered 404/),
+    });
+    expect(asked).toHaveLength(1);
+  });
+
+  it('is not asked for where nothing may be reached, also not by a redirect [T5.2]', async () => {
+    const run = await pin(served('/a', await tarOf(entries)));
+    expect(await fetch(run, { allowLoopback: false })).toMatchObject({ reason: 'EgressRefused' });
+    expect(asked).toEqual([]);
+    const moved = served('/b', Buffer.from(''));
+    pages.set('/b', { status: 302, location: 'http://169.254.169.254/latest' });
+    expect(await refusal(moved)).toMatchObject({ reason: 'EgressRefused' });
+  });
+});
+
+describe('git', () => {
+  const at = (ref: string): Configuration => ({ git: { url: git.url, ref } });
+
+  it('is fetched by branch, tag and commit, from the address that was checked, whatever the system’s names say [T5.2]', async () => {
+    const first = await git.commit({ 'main.tf': MAIN, 'env/x.tf': '' }, ['v1']);
+    const second = await git.commit({ 'main.tf': `${MAIN}# changed\n` });
+    const cases: [string, string][] = [
+      ['main', second],
+      ['v1', first],
+      [first, first],
+      [first.slice(0, 10), first],
+    ];
+    for (const [ref, commit] of cases) {
+      const run = await pin(at(ref));
+      expect([ref, await fetch(run)]).toEqual([ref, { kind: 'fetched', lineage: '', serial: 0, commit }]);
+      const { files, names } = await stored(run);
+      expect(names).toEqual(['env/x.tf', 'main.tf']);
+      expect(files.get('main.tf')?.includes('changed')).toBe(commit === second);
+      // Told again after a lost answer.
+      expect(await fetch(run)).toMatchObject({ commit });
+    }
+  });
+
+  it('gives all files as they are: no submodules, hooks, filters or attributes of the repository have a say [T5.2]', async () => {
+    await git.commit({
+      '.gitattributes': '*.tf export-ignore filter=evil text eol=crlf\n',
+      '.gitmodules': '[submodule "m"]\n\tpath = m\n\turl = https://git.example.test/other\n',
+      'main.tf': MAIN,
+    });
+    const run = await pin(at('main'));
+    expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
+    const { files } = await stored(run);
+    expect(files.get('main.tf')).toBe(MAIN);
+    expect(git.asked.every(({ url }) => url.startsWith('/tree/'))).toBe(true);
+  });
+
+  it('whose links lead out is refused [T5.2]', async () => {
+    const link = join(folder, 'git', 'tree', 'out');
+    await symlink('../../etc', link);
+    await git.commit({});
+    expect(await refusal(at('main'))).toMatchObject({ reason: 'InvalidArchive' });
+    await unlink(link);
+    await git.commit({});
+  });
+
+  it('is not redirected, not fetched in the clear, and not from where nothing may be reached [T5.2]', async () => {
+    git.instead = (request, response) => {
+      response.writeHead(302, { location: `https://localhost:${git.port}${request.url}` }).end();
+      return true;
+    };
+    expect(await refusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
+    expect(git.asked).toHaveLength(4);
+    git.instead = undefined;
+    const clear = { git: { url: git.url.replace('https:', 'http:'), ref: 'main' } };
+    expect(await refusal(clear)).toMatchObject({ reason: 'EgressRefused' });
+    git.asked.length = 0;
+    const run = await pin(at('main'));
+    expect(await fetch(run, { allowLoopback: false })).toMatchObject({ reason: 'EgressRefused' });
+    expect(git.asked).toEqual([]);
+  });
+
+  it('without the ref, or without leave, fails at once and says so [T5.2]', async () => {
+    expect(await refusal(at('nowhere'))).toMatchObject({
+      reason: 'FetchFailed',
+      message: expect.stringMatching(/nowhere/),
+    });
+    git.instead = (_, response) => {
+      response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
+      return true;
+    };
+    git.asked.length = 0;
+    expect(await refusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
+    expect(git.asked).toHaveLength(1);
+  });
+
+  it('leaves nothing on the disk [T5.5]', async () => {
+    await fetch(await pin(at('main')));
+    expect(
+      (await readdir(tmpdir())).filter((name) => name.startsWith('drover-fetch-') && !folder.endsWith(name)),
+    ).toEqual([]);
+  });
+});
+
+describe('outputs of other workspaces [T9.4]', () => {
+  const named = (dataName: string, workspace?: string): PinnedRemoteData => ({
+    ...{ dataName, namespace: 'n', name: dataName },
+    ...(workspace !== undefined && { workspace }),
+  });
+
+  it('become a data source that the engine reads, without the rest of the state', async () => {
+    const source = randomUUID();
+    const state = Buffer.from(
+      '{"version":4,"terraform_version":"1.11.4","serial":3,"lineage":"l","outputs":{"cidr":{"value":"10.0.0.0/8","type":"string"}},"resources":[],"check_results":null,"hidden":"s3cret"}',
+    );
+    const { slots, versions, contents } = server.store;
+    const bytes = async function* (): AsyncIterable<Uint8Array> {
+      yield await Promise.resolve(state);
+    };
+    await slots.lock(source, { id: 'lock', info: '{}', user: 'u', mayMend: false });
+    await versions.addByPerson(
+      source,
+      { lock: 'lock', user: 'u' },
+      await keepState(contents, source, bytes()),
+    );
+    const files = { 'env/main.tf': 'output "seen" { value = data.terraform_remote_state.net.outputs.cidr }' };
+    const run = await pin({ files }, { remoteData: [named('net', source)], pin: { workdir: 'env' } });
+    expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
+    const found = await stored(run);
+    expect(found.names).toEqual([
+      'env/.drover-remote-data/net.json',
+      'env/drover_remote_data_net.tf.json',
+      'env/main.tf',
+    ]);
+    expect(found.bytes.toString()).not.toContain('s3cret');
+  });
+
+  it('of one that does not share, or has none, are refused', async () => {
+    const files = { 'main.tf': MAIN };
+    expect(await refusal({ files }, { remoteData: [named('closed')] })).toMatchObject({
+      reason: 'OutputsNotShared',
+      message: expect.stringContaining('n/closed'),
+    });
+    expect(await refusal({ files }, { remoteData: [named('empty', randomUUID())] })).toMatchObject({
+      reason: 'NoOutputs',
+    });
+  });
+});
+
+it('what was stored before a crash counts, though something else is there now [T5.1]', async () => {
+  const body = await tarOf([[{ name: 'main.tf' }, MAIN]]);
+  const run = await pin(served('/a', body));
+  const before = Buffer.from('an archive of an earlier try');
+  await good(server.worker('PUT', `/runs/v1/${run}/artefact/archive`, before));
+  expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
+  const snapshot = (await good(server.worker('GET', `/runs/v1/${run}/snapshot`))) as unknown as RunSnapshot;
+  expect(snapshot.archive).toBe(digestOf(before));
+});

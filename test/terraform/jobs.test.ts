@@ -1,0 +1,276 @@
+/** executionMode k8s: Jobs made as the account of the workspace, runners that show their pod's own token, and proof of death. */
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createIdentityCheck } from '../../activities/core/identity.js';
+import { openIacServer, type IacServer } from '../../activities/terraform/iac-server.js';
+import { JOB_LABEL } from '../../activities/terraform/job.js';
+import { createJobActivities } from '../../activities/terraform/job-host.js';
+import { LABELS } from '../../api/core/group.js';
+import { TERRAFORM_API } from '../../api/terraform/annotations.js';
+import { jobName } from '../../api/terraform/operation-terms.js';
+import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
+import { reviewPod } from '../../kube/caller.js';
+import type { KubeObject } from '../../kube/object.js';
+import { createLog } from '../../runtime/log.js';
+import { mintToken } from '../../runtime/server-tokens.js';
+import { rememberPods } from '../../server/auth/pods.js';
+import type { OperationNews } from '../../workflows/terraform/contract-activities.js';
+import { createAccount } from '../support/accounts.js';
+import { openBench, type Bench } from '../support/life.js';
+import { servers } from '../support/servers.js';
+import { firstAndSlow, noting } from './support/configurations.js';
+import { archiveOf, call } from './support/hosts.js';
+import { startJobPlayer, type JobPlayer } from './support/job-player.js';
+import { good, startOwnServer, type OwnServer } from './support/own-server.js';
+import { until } from './support/rig.js';
+import { makeRun, preparePlan } from './support/runs.js';
+
+const ACCOUNT = 'engine';
+const PLACE = { mode: 'k8s' } as const;
+let folder: string;
+let server: OwnServer;
+let iac: IacServer;
+let bench: Bench;
+let player: JobPlayer;
+let jobs: ReturnType<typeof createJobActivities>;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'drover-jobs-'));
+  bench = await openBench(servers.kubeconfig);
+  const { kube, namespace } = bench;
+  // The runs here have no workspace, which admission would refuse.
+  const labels = { [LABELS.admission]: 'disabled' };
+  await kube.patch(
+    { apiVersion: 'v1', kind: 'Namespace', name: namespace },
+    { metadata: { labels } },
+    { kind: 'merge' },
+  );
+  server = await startOwnServer({
+    folder: join(folder, 'server'),
+    reviewPod: rememberPods((token) => reviewPod(kube, token, SERVER_AUDIENCE)),
+  });
+  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  iac = await openIacServer({ url: server.url }, { kind: 'text', text });
+  await createAccount(kube, { namespace, name: ACCOUNT }, [
+    { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create'] },
+    { apiGroups: [''], resources: ['pods'], verbs: ['list'] },
+  ]);
+  await createAccount(kube, { namespace, name: 'nobody' }, []);
+  player = await startJobPlayer(kube, namespace);
+  jobs = createJobActivities({
+    ...{ server: iac, lookMs: 200, times: { sync: 100, mirror: 20, endSession: 1000 } },
+    cluster: { kube, confirmIdentity: createIdentityCheck(), controllerIdentity: false },
+    log: createLog({ component: 'worker', level: 'fatal' }),
+  });
+});
+afterAll(async () => {
+  await player.close();
+  iac.close();
+  await server.close();
+  await bench.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+const happened = async (file: string): Promise<string[]> =>
+  (await readFile(join(folder, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
+
+async function makeK8sRun(
+  files: string,
+  { account = ACCOUNT, workspace = randomUUID() } = {},
+): Promise<string> {
+  const { namespace } = bench;
+  const specs = {
+    workspace: { configuration: {}, job: { image: 'engine:1' }, serviceAccountName: account },
+    run: { workspaceRef: { name: 'network' } },
+    remoteData: [],
+  } as NonNullable<RunPin['specs']>;
+  // Without the run that owns it a Job is garbage, and is collected.
+  const owner = await bench.kube.create<KubeObject>({
+    ...{ apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
+    metadata: { name: `run-${randomUUID().slice(0, 8)}`, namespace },
+    spec: { workspaceRef: { name: 'network' } },
+  });
+  const variable = { key: 'SCRATCH', value: folder, variableType: 'environment' };
+  return makeRun(server, workspace, {
+    run: owner.metadata.uid ?? '',
+    archive: await archiveOf({ 'main.tf': files }),
+    variables: Buffer.from(JSON.stringify([{ ...variable, valueFormat: 'string', sensitive: false }])),
+    pin: { executionMode: 'k8s', namespace, runName: owner.metadata.name, specs },
+  });
+}
+
+const start = (run: string, operation: string) =>
+  call(jobs.tfStartOperation, { run, operation, place: PLACE });
+async function untilOver(run: string, operation: string): Promise<OperationNews> {
+  let revision = 0;
+  return until('the end', async () => {
+    const news = await call(jobs.tfWatchOperation, {
+      run,
+      operation,
+      revision,
+      place: PLACE,
+      waitMs: 10_000,
+    });
+    revision = news.revision;
+    return news.end === undefined ? undefined : news;
+  });
+}
+
+/** Carries an operation out in its pod. */
+async function carryOut(run: string, operation: string): Promise<OperationNews> {
+  await start(run, operation);
+  await player.play(jobName(operation));
+  return untilOver(run, operation);
+}
+
+async function planned(run: string): Promise<void> {
+  const { end } = await carryOut(run, `${run}-plan-1`);
+  if (end?.verdict.kind !== 'plan' || end.verdict.plan === undefined)
+    throw new Error(`no plan: ${JSON.stringify(end)}`);
+  const permit = { planDigest: end.verdict.plan.digest, answers: [] };
+  await good(server.bridge('PUT', `/runs/v1/${run}/permit`, permit));
+}
+
+describe('a Job', () => {
+  it('is made once, as the account, and runs an operation with nothing secret in it [T7.2] [T2.3]', async () => {
+    const run = await makeK8sRun(noting('first'));
+    const job = jobName(`${run}-plan-1`);
+    const answer = await start(run, `${run}-plan-1`);
+    expect(answer).toEqual({ kind: 'started', hostId: job, host: `Job ${bench.namespace}/${job}` });
+    expect(await start(run, `${run}-plan-1`)).toEqual(answer);
+    const key = { apiVersion: 'batch/v1', kind: 'Job', namespace: bench.namespace, name: job };
+    const made = await bench.kube.get<KubeObject & { spec: unknown }>(key);
+    expect(made).toMatchObject({
+      metadata: { ownerReferences: [{ kind: 'TerraformRun', uid: run }] },
+      spec: { backoffLimit: 0, template: { spec: { serviceAccountName: ACCOUNT, restartPolicy: 'Never' } } },
+    });
+    expect(JSON.stringify(made)).not.toContain('drover1.');
+    await planned(run);
+    const { end } = await carryOut(run, `${run}-apply`);
+    expect(end).toMatchObject({
+      verdict: { kind: 'apply', verdict: { phase: 'applied' } },
+      state: { resourceCount: 1 },
+    });
+    expect(await happened('created')).toEqual(['first']);
+  });
+
+  it('is not made by an account that may not make it, nor of a run of another mode [T7.2] [T2.5]', async () => {
+    const run = await makeK8sRun('', { account: 'nobody' });
+    expect(await start(run, `${run}-plan-1`)).toMatchObject({ kind: 'refused', reason: 'Forbidden' });
+    const local = { run, operation: `${run}-plan-1`, place: { mode: 'local' } as const };
+    expect(await call(jobs.tfStartOperation, local)).toMatchObject({ kind: 'refused' });
+  });
+
+  it('whose pod dies in an apply leaves it unknown [T7.5] [T8.7]', async () => {
+    const workspace = randomUUID();
+    const run = await makeK8sRun(firstAndSlow(30), { workspace });
+    await planned(run);
+    const apply = `${run}-apply`;
+    await start(run, apply);
+    await player.play(jobName(apply));
+    await until('the second resource', async () => (await happened('created')).includes('slow'));
+    // What its runner has not told yet nobody knows of, once its folder is gone.
+    const before = await until('the server to be told of it', async () => {
+      const news = await call(jobs.tfWatchOperation, {
+        ...{ run, operation: apply, revision: 0, place: PLACE, waitMs: 0 },
+      });
+      return news.moves.some(({ address }) => address === 'terraform_data.slow') ? news : undefined;
+    });
+    expect(before.state).toBe('started');
+    await until('the state of the first', async () =>
+      (await server.store.versions.list(workspace)).find(({ resourceCount }) => resourceCount === 1),
+    );
+    player.crash(jobName(apply));
+    const { end } = await untilOver(run, apply);
+    expect(end?.verdict).toMatchObject({ verdict: { phase: 'apply_unknown', reason: 'RunnerLost' } });
+    // What it had stored is what the next plan begins with; what had begun without an end is named.
+    expect(end?.state).toMatchObject({ resourceCount: 1 });
+    expect(end?.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
+  });
+
+  it('that somebody pretends for what a host carries out proves nothing [T7.5] [SEC15]', async () => {
+    const run = await makeRun(server, randomUUID(), {
+      archive: await archiveOf({ 'main.tf': '' }),
+      variables: Buffer.from('[]'),
+      pin: {
+        namespace: bench.namespace,
+        specs: {
+          workspace: { configuration: {}, serviceAccountName: ACCOUNT },
+          run: { workspaceRef: { name: 'network' } },
+          remoteData: [],
+        },
+      },
+    });
+    const plan = `${run}-plan-1`;
+    await preparePlan(server, run);
+    const { kube, namespace } = bench;
+    await kube.create({
+      ...{ apiVersion: 'v1', kind: 'Pod' },
+      metadata: { name: 'pretended', namespace, labels: { [JOB_LABEL]: plan } },
+      spec: { nodeName: 'nowhere', containers: [{ name: 'c', image: 'i' }] },
+    });
+    await kube.patch(
+      { apiVersion: 'v1', kind: 'Pod', namespace, name: 'pretended' },
+      { status: { phase: 'Succeeded' } },
+      { kind: 'merge', subresource: 'status' },
+    );
+    const watched = { run, operation: plan, revision: 100, place: PLACE, waitMs: 2000 };
+    expect(await call(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
+  });
+
+  it('whose pod is gone proves nothing: it is waited for [T7.5]', async () => {
+    const run = await makeK8sRun(firstAndSlow(30));
+    const plan = `${run}-plan-1`;
+    await start(run, plan);
+    const { kube, namespace } = bench;
+    const pods = { namespace, labelSelector: `batch.kubernetes.io/job-name=${jobName(plan)}` };
+    const list = async () => (await kube.list({ apiVersion: 'v1', kind: 'Pod' }, pods)).items;
+    await until('a pod', async () => (await list()).length === 1);
+    await kube.delete(
+      { apiVersion: 'batch/v1', kind: 'Job', namespace, name: jobName(plan) },
+      { propagationPolicy: 'Background' },
+    );
+    await until('no pod', async () => (await list()).length === 0);
+    const watched = { run, operation: plan, revision: 100, place: PLACE, waitMs: 2000 };
+    expect(await call(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
+  });
+
+  it('that ends before it began lets the plan be made anew [T16.2] [T7.5]', async () => {
+    const run = await makeK8sRun('');
+    const plan = `${run}-plan-1`;
+    await start(run, plan);
+    await player.fail(jobName(plan));
+    expect((await untilOver(run, plan)).end?.verdict).toMatchObject({ kind: 'revoked' });
+    expect(await start(run, `${run}-plan-2`)).toMatchObject({ kind: 'started' });
+  });
+});
+
+describe('the token of a pod', () => {
+  it('opens the operation of its Job, and nobody else’s does [T2.3]', async () => {
+    const { kube, namespace } = bench;
+    const run = await makeK8sRun('');
+    const plan = `${run}-plan-1`;
+    await start(run, plan);
+    const podOf = (name: string): Promise<KubeObject> =>
+      kube.create<KubeObject>({
+        ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace } },
+        spec: { serviceAccountName: ACCOUNT, containers: [{ name: 'c', image: 'i' }] },
+      });
+    const statusOf = async (token: string, path = plan): Promise<number> =>
+      (await server.withToken(token)('GET', `/ops/v1/${path}`)).status;
+    const own = await podOf(`${jobName(plan)}-abcde`);
+    const stranger = await podOf(`stranger-${run.slice(0, 8)}`);
+    expect(await statusOf(await player.token(own, ACCOUNT))).toBe(200);
+    expect(await statusOf(await player.token(own, ACCOUNT), `${run}-plan-2`)).toBe(403);
+    expect(await statusOf(await player.token(stranger, ACCOUNT))).toBe(403);
+    // Of an operation on a host a pod is nobody, whatever it is called.
+    const other = await makeRun(server, randomUUID(), {
+      ...{ archive: Buffer.from('a'), variables: Buffer.from('[]') },
+      pin: { namespace },
+    });
+    const named = await podOf(`${jobName(`${other}-plan-1`)}-abcde`);
+    expect(await statusOf(await player.token(named, ACCOUNT), `${other}-plan-1`)).toBe(403);
+  });
+});

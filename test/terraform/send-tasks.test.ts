@@ -1,0 +1,695 @@
+/** Workers call tasks and tell targets: real services, a real server, keys read as accounts of a real cluster (T10, T11). */
+import { createHmac, randomUUID } from 'node:crypto';
+import { spawn, type ChildProcess } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { ApplicationFailure } from '@temporalio/common';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import { Client, Connection, type WorkflowHandle } from '@temporalio/client';
+import { DefaultLogger, NativeConnection, Worker } from '@temporalio/worker';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { createEgressPolicy } from '../../activities/core/egress.js';
+import { createIdentityCheck } from '../../activities/core/identity.js';
+import { createTaskActivities } from '../../activities/terraform/tasks/activities.js';
+import type { TaskDeps } from '../../activities/terraform/tasks/send.js';
+import { createTaskServer } from '../../activities/terraform/tasks/task-server.js';
+import { LABELS } from '../../api/core/group.js';
+import { untraced } from '../../api/core/trace-context.js';
+import { DIGEST_HEADER } from '../../api/terraform/operation.js';
+import type { PinnedRunTask, PinnedTarget, RunPin } from '../../api/terraform/run-pin.js';
+import { mintToken } from '../../runtime/server-tokens.js';
+import { openServerRequests, type ServerRequests } from '../../runtime/server-requests.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import type { RunTask, RunTaskSpec } from '../../api/terraform/schema/run-task.js';
+import { taskQueues, type ObjectRef } from '../../workflows/core/contract.js';
+import {
+  PING_WORKFLOW,
+  pingWorkflowId,
+  type PingAnswer,
+  type TfPingInput,
+} from '../../workflows/terraform/contract-ping.js';
+import {
+  TF_TIMES,
+  childIds,
+  TF_WORKFLOWS,
+  type TaskResult,
+  type TfNotifyInput,
+  type TfTaskStageInput,
+} from '../../workflows/terraform/contract.js';
+import type { DeliveryAnswer } from '../../workflows/terraform/contract-activities.js';
+import { createAccount } from '../support/accounts.js';
+import { openBench, type Bench } from '../support/life.js';
+import { kill, mend } from '../support/parts.js';
+import { servers } from '../support/servers.js';
+import type { ChildToStart } from './support/parent-workflow.js';
+import { startOwnServer, type OwnServer } from './support/own-server.js';
+import { PLAN_OF_ONE } from './support/baked-plans.js';
+import { installDefinition } from './support/definitions.js';
+import { bringPlan, makeRun } from './support/runs.js';
+
+const KEY = 'canary-of-the-key';
+/** What fails on purpose is not logged. */
+const QUIET = { logger: new DefaultLogger('ERROR') };
+const INPUTS = { archive: Buffer.from('archive'), variables: Buffer.from('[]') };
+
+/** A request that came. */
+interface Seen {
+  path: string;
+  headers: Record<string, string | string[] | undefined>;
+  body: string;
+}
+
+/** What a service does with a request. */
+type Respond = (seen: Seen) => Promise<{ status: number; text?: string; location?: string }>;
+
+let folder: string;
+let server: OwnServer;
+let bench: Bench;
+let requests: ServerRequests;
+let deps: TaskDeps;
+let service: Server;
+let url: string;
+let seen: Seen[];
+let respond: Respond;
+let run: string;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'drover-send-'));
+  [server, bench] = await Promise.all([startOwnServer({ folder }), openBench(servers.kubeconfig)]);
+  const { kube, namespace } = bench;
+  const get = [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }];
+  await createAccount(kube, { namespace, name: 'reader' }, get);
+  await createAccount(kube, { namespace, name: 'powerless' }, []);
+  service = createServer((request, response) => {
+    void (async () => {
+      let body = '';
+      for await (const chunk of request) body += String(chunk);
+      const one = { path: request.url ?? '', headers: request.headers, body };
+      seen.push(one);
+      const { status, text = '', location } = await respond(one);
+      response.writeHead(status, location === undefined ? {} : { location }).end(text);
+    })();
+  });
+  await new Promise<void>((resolve) => service.listen(0, '127.0.0.1', resolve));
+  url = `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
+  const secret = { keys: { hmac: KEY, bot: `${url}/open-apis/bot/v2/hook/canary-of-the-url` } };
+  await kube.create({
+    ...{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys', namespace } },
+    stringData: secret.keys,
+  });
+  requests = await openServerRequests({
+    server: { url: server.url },
+    token: { kind: 'text', text: await mintToken(server.ring, { purpose: 'worker', id: '' }) },
+    ...{ path: '/', digestHeader: DIGEST_HEADER },
+  });
+  deps = {
+    server: createTaskServer(requests),
+    secrets: { kube, confirmIdentity: createIdentityCheck(), controllerIdentity: false },
+    outgoing: { egress: createEgressPolicy({ allowLoopback: true }), traceRequest: untraced },
+  };
+});
+afterAll(async () => {
+  requests.close();
+  service.closeAllConnections();
+  service.close();
+  await Promise.all([server.close(), bench.close()]);
+  await rm(folder, { recursive: true, force: true });
+});
+beforeEach(() => {
+  seen = [];
+  respond = () => Promise.resolve({ status: 200 });
+});
+
+const keyIn = (key: string) => ({ name: 'keys', key });
+const taskOf = (more: Partial<PinnedRunTask> = {}): PinnedRunTask => ({
+  ...{ name: 'scan', namespace: bench.namespace, endpointUrl: `${url}/scan?x=1`, stages: ['pre_plan'] },
+  ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
+  ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+  ...more,
+});
+const about = {
+  requester: 'ann',
+  createdAt: '2026-11-30T10:00:00.000Z',
+  description: '\u001b[31mmove\u0000',
+};
+const makeTaskRun = (task: Partial<PinnedRunTask>, pin: Partial<RunPin> = {}): Promise<string> =>
+  makeRun(server, randomUUID(), {
+    ...INPUTS,
+    pin: { namespace: bench.namespace, about, tasks: [taskOf(task)], workdir: 'env', ...pin },
+  });
+
+const send = (stage: PinnedRunTask['stages'][number] = 'pre_plan', own = deps): Promise<TaskResult> =>
+  new MockActivityEnvironment({}, QUIET).run(createTaskActivities(own).tfSendTask, {
+    run,
+    stage,
+    task: 'scan',
+  });
+const results = async (stage: PinnedRunTask['stages'][number] = 'pre_plan'): Promise<TaskResult> =>
+  (await createTaskActivities(deps).tfTaskResults({ run, stage }))[0]!;
+/** An attempt that is to be tried again: what it says, and when. */
+const failure = (work: Promise<unknown>): Promise<ApplicationFailure> =>
+  work.then(
+    () => expect.unreachable('it succeeded'),
+    (error: ApplicationFailure) => error,
+  );
+const sentBody = (n = 0): Record<string, unknown> => JSON.parse(seen[n]!.body) as Record<string, unknown>;
+
+/** Says a result, as services do. */
+async function callBack(body: Record<string, unknown>, attributes: object): Promise<number> {
+  const response = await fetch(body.task_result_callback_url as string, {
+    method: 'PATCH',
+    headers: {
+      authorization: `Bearer ${body.access_token as string}`,
+      'content-type': 'application/vnd.api+json',
+    },
+    body: JSON.stringify({ data: { type: 'task-results', attributes } }),
+  });
+  return response.status;
+}
+
+describe('a request to a task', () => {
+  it('has all keys, and is signed over the bytes that are sent, by a key that its account reads [T10.2]', async () => {
+    run = await makeTaskRun({
+      ...{ stages: ['post_plan'], hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' },
+    });
+    await bringPlan(server, run, PLAN_OF_ONE);
+    expect(await send('post_plan')).toMatchObject({ name: 'scan', status: 'running' });
+    const { path, headers, body } = seen[0]!;
+    expect(path).toBe('/scan?x=1');
+    expect(headers['content-type']).toBe('application/json');
+    expect(headers['user-agent']).toBe('drover');
+    expect(headers['x-tfc-task-signature']).toBe(createHmac('sha512', KEY).update(body).digest('hex'));
+    const said = sentBody();
+    expect(JSON.stringify(said)).toBe(body);
+    const base = `${server.publicUrl}/api/v2/task-results/${said.task_result_id as string}`;
+    const pin = await deps.server.pin(run);
+    expect(said).toEqual({
+      ...{ payload_version: 1, stage: 'post_plan', access_token: expect.stringMatching(/^drover1\.task\./) },
+      capabilities: { outcomes: true },
+      configuration_version_download_url: `${base}/configuration`,
+      ...{ configuration_version_id: null, is_speculative: false, organization_name: bench.namespace },
+      ...{ run_app_url: null, run_created_at: about.createdAt, run_created_by: 'ann', run_id: run },
+      ...{ run_message: 'move', task_result_callback_url: `${base}/callback` },
+      ...{ task_result_enforcement_level: 'mandatory' },
+      task_result_id: expect.stringMatching(/^taskrs-[0-9a-f]{32}$/),
+      ...{ vcs_branch: null, vcs_commit_url: null, vcs_pull_request_url: null, vcs_repo_url: null },
+      ...{ workspace_app_url: null, workspace_id: pin.workspace, workspace_name: 'network' },
+      ...{ workspace_working_directory: 'env', plan_json_api_url: `${base}/plan-json` },
+      ...{ plan_changes: { add: 1, change: 0, destroy: 0 } },
+      resource_changes_api_url: `${base}/resource-changes`,
+      ...{ task_id: run, task_type: 'plan_and_apply', task_status: 'running', task_description: 'move' },
+      ...{ task_created_at: about.createdAt, task_created_by: 'ann', task_app_url: null },
+      ...{ workspace_workdir: 'env', workspace_terraform_version: 'latest', timeout_seconds: 600 },
+      workspace_execution_mode: 'local',
+    });
+  });
+
+  it('without a key has no signature; before the plan it has no plan [T10.2]', async () => {
+    run = await makeTaskRun({}, { about: undefined, type: 'plan_only' });
+    await send();
+    expect(seen[0]!.headers).not.toHaveProperty('x-tfc-task-signature');
+    const said = sentBody();
+    expect(said).not.toHaveProperty('plan_json_api_url');
+    expect(said).toMatchObject({ is_speculative: true, run_created_by: null, run_message: null });
+    expect(Date.parse(said.run_created_at as string)).not.toBeNaN();
+  });
+
+  it('is not sent where its key cannot be read as its account, and never unsigned [T10.2]', async () => {
+    const cases: [Partial<PinnedRunTask>, RegExp][] = [
+      [{ serviceAccountName: 'powerless' }, /^Forbidden: .*keys/],
+      [{ serviceAccountName: 'nobody' }, /^Forbidden: /],
+      [{}, /^NoServiceAccount: .* set spec.serviceAccountName$/],
+      [{ serviceAccountName: 'reader', hmacKeySecretRef: keyIn('none') }, /^SecretNotFound: .*"none"/],
+    ];
+    for (const [task, message] of cases) {
+      run = await makeTaskRun({ hmacKeySecretRef: keyIn('hmac'), ...task });
+      const result = await send();
+      expect([result.status, result.message]).toEqual(['error', expect.stringMatching(message)]);
+      expect(await results()).toMatchObject({ status: 'error' });
+    }
+    expect(seen).toEqual([]);
+  });
+
+  it('leaves five times with one id, the waits of which fit in two minutes; then nobody is there [T10.3]', async () => {
+    run = await makeTaskRun({});
+    respond = () => Promise.resolve({ status: 500, text: 'out of \u001b[1morder' });
+    let waits = 0;
+    for (let n = 1; n < 5; n += 1) {
+      const { message, nextRetryDelay, nonRetryable } = await failure(send());
+      expect(nonRetryable).toBe(false);
+      expect(message).toMatch(/^127\.0\.0\.1:\d+ answered 500 \("out of order"\)$/);
+      waits += Number(/^(\d+) s$/.exec(String(nextRetryDelay))![1]);
+    }
+    // Four that take all of their time, and the fifth still leaves.
+    expect(waits).toBeLessThan(120 - 4 * 15);
+    const result = await send();
+    expect(result.status).toBe('unreachable');
+    expect(result.message).toContain('answered 500');
+    expect(new Set(seen.map((_, n) => sentBody(n).task_result_id)).size).toBe(1);
+    await send();
+    expect(seen).toHaveLength(5);
+  });
+
+  it('that is answered by a callback only, before or without its 200, is answered [T10.3]', async () => {
+    run = await makeTaskRun({});
+    respond = async ({ body }) => {
+      const said = JSON.parse(body) as Record<string, unknown>;
+      expect(await callBack(said, { status: 'passed', message: 'early' })).toBe(200);
+      return { status: 503 };
+    };
+    expect(await send()).toMatchObject({ status: 'passed', message: 'early' });
+    run = await makeTaskRun({});
+    respond = async ({ body }) => {
+      await callBack(JSON.parse(body) as Record<string, unknown>, { status: 'failed' });
+      return { status: 200 };
+    };
+    expect(await send()).toMatchObject({ status: 'failed' });
+    expect(await results()).toMatchObject({ status: 'failed' });
+  });
+
+  it('goes where it was told, and nowhere that it is redirected to or that is not allowed [T10.2]', async () => {
+    run = await makeTaskRun({});
+    respond = () => Promise.resolve({ status: 307, location: `${url}/elsewhere` });
+    expect((await failure(send())).message).toMatch(/answered 307; it is not followed elsewhere$/);
+    expect(seen.map(({ path }) => path)).toEqual(['/scan?x=1']);
+    run = await makeTaskRun({});
+    const strict = { ...deps, outgoing: { ...deps.outgoing, egress: createEgressPolicy() } };
+    expect(await send('pre_plan', strict)).toMatchObject({
+      status: 'error',
+      message: expect.stringMatching(/^EgressRefused: 127\.0\.0\.1:\d+ is not allowed/) as string,
+    });
+    expect(seen).toHaveLength(1);
+  });
+
+  it('says to nobody the token and the key that it has [T10.2] [T2.3]', async () => {
+    run = await makeTaskRun({ hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' });
+    respond = ({ body }) => {
+      const { access_token: token } = JSON.parse(body) as { access_token: string };
+      return Promise.resolve({ status: 400, text: `${KEY} ${token}` });
+    };
+    const { message } = await failure(send());
+    expect(message).toMatch(/answered 400 \("\[redacted\] \[redacted\]"\)$/);
+    expect((await results()).message).toBe(message);
+  });
+
+  it('that is cancelled before it left never leaves [T10.6]', async () => {
+    run = await makeTaskRun({});
+    const { tfCancelTasks } = createTaskActivities(deps);
+    expect(await tfCancelTasks({ run, stage: 'pre_plan' })).toMatchObject([{ status: 'cancelled' }]);
+    expect(await send()).toMatchObject({ status: 'cancelled' });
+    expect(seen).toEqual([]);
+    run = randomUUID();
+    expect((await failure(send())).nonRetryable).toBe(true);
+  });
+
+  it('by a made-up run, stage or task leads nowhere else at the server [T2.6]', async () => {
+    run = await makeTaskRun({});
+    const { workspace } = await deps.server.pin(run);
+    const { tfTaskResults, tfCancelTasks, tfSendTask } = createTaskActivities(deps);
+    const forged = [
+      `../../state/v1/${workspace}?`,
+      `${run}/slot?x=`,
+      '..',
+      '%2e%2e',
+      `${run}/tasks/pre_plan/scan/call#`,
+      `x/../${run}`,
+    ];
+    for (const made of forged) {
+      const stage = made as 'pre_plan';
+      for (const work of [
+        () => tfTaskResults({ run: made, stage: 'pre_plan' }),
+        () => tfTaskResults({ run, stage }),
+        () => tfCancelTasks({ run, stage }),
+        () => new MockActivityEnvironment({}, QUIET).run(tfSendTask, { run: made, stage, task: made }),
+      ])
+        expect([made, (await failure(work())).nonRetryable]).toEqual([made, true]);
+    }
+    expect((await results()).status).toBe('pending');
+    expect(seen).toEqual([]);
+  });
+});
+
+describe('workflows', () => {
+  const cluster = `tasks-${randomUUID().slice(0, 8)}`;
+  let worker: Worker;
+  let parents: Worker;
+  let running: Promise<unknown>;
+  let client: Client;
+  let native: NativeConnection;
+  let removeDefinition: () => Promise<void>;
+  beforeAll(async () => {
+    removeDefinition = await installDefinition(bench.kube, 'RunTask');
+    const { temporal: address, temporalNamespace: namespace } = servers;
+    native = await NativeConnection.connect({ address });
+    client = new Client({ connection: await Connection.connect({ address }), namespace });
+    worker = await Worker.create({
+      ...{ connection: native, namespace, taskQueue: taskQueues(cluster).worker },
+      workflowBundle: { codePath: join(packageRoot(), 'dist', 'workflow-bundle.js') },
+      activities: createTaskActivities(deps),
+    });
+    parents = await Worker.create({
+      ...{ connection: native, namespace, taskQueue: `${cluster}-parents` },
+      workflowsPath: join(packageRoot(), 'test', 'terraform', 'support', 'parent-workflow.ts'),
+    });
+    running = Promise.all([worker.run(), parents.run()]);
+    // The bridge pings what is created too: here only who is asked to does.
+    const labels = { [LABELS.admission]: 'disabled' };
+    const own = { apiVersion: 'v1', kind: 'Namespace', name: bench.namespace };
+    await bench.kube.patch(own, { metadata: { labels } }, { kind: 'merge' });
+    await kill('bridge');
+  });
+  afterAll(async () => {
+    worker.shutdown();
+    parents.shutdown();
+    await running;
+    await mend();
+    await client.connection.close();
+    await native.close();
+    await removeDefinition();
+  });
+
+  /** As the bridge does for a RunTask that was made. */
+  async function ping(spec: Partial<RunTaskSpec>, change: Partial<ObjectRef> = {}): Promise<PingAnswer> {
+    const made = await bench.kube.create<RunTask>({
+      ...{ apiVersion: 'iac.drover.dev/v1alpha1', kind: 'RunTask' },
+      metadata: { name: `task-${randomUUID().slice(0, 8)}`, namespace: bench.namespace },
+      spec: { endpointUrl: `${url}/scan`, ...spec },
+    });
+    const { name, namespace, uid, generation } = made.metadata;
+    const object = { name, namespace, uid, ...change } as ObjectRef;
+    return client.workflow.execute(PING_WORKFLOW, {
+      workflowId: pingWorkflowId(cluster, object, generation ?? 1),
+      taskQueue: taskQueues(cluster).worker,
+      args: [{ cluster, object } satisfies TfPingInput],
+    }) as Promise<PingAnswer>;
+  }
+
+  it('of a ping: a signed request that asks for nothing; 200 alone is an answer [T10.1] [T10.2]', async () => {
+    const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
+    expect(await ping(signed)).toEqual({ kind: 'answered' });
+    expect(sentBody()).toMatchObject({ stage: 'test', access_token: 'test-token', run_id: null });
+    const { headers, body } = seen[0]!;
+    expect(headers['x-tfc-task-signature']).toBe(createHmac('sha512', KEY).update(body).digest('hex'));
+    respond = () => Promise.resolve({ status: 204 });
+    expect(await ping({})).toMatchObject({ reason: 'NotAnswered', message: expect.stringContaining('204') });
+    expect(await ping({ ...signed, serviceAccountName: 'powerless' })).toMatchObject({ reason: 'Forbidden' });
+    expect(seen).toHaveLength(2);
+  });
+
+  it('of a ping: of the object as it is in the cluster, and of no other [T10.1]', async () => {
+    expect(await ping({}, { uid: randomUUID() })).toMatchObject({ reason: 'Gone' });
+    expect(await ping({}, { name: 'another' })).toMatchObject({ reason: 'Gone' });
+    expect(seen).toEqual([]);
+  });
+
+  /** As a run does for one of its own. @returns a handle on what was started */
+  async function startAsRun(
+    child: { type: string; id: (parent: string) => string },
+    inputOf: (parent: string) => unknown,
+  ): Promise<WorkflowHandle> {
+    const parent = `${cluster}/${run}`;
+    const workflowId = child.id(parent);
+    const toStart: ChildToStart = {
+      ...{ type: child.type, workflowId },
+      taskQueue: taskQueues(cluster).worker,
+      input: inputOf(parent),
+    };
+    await client.workflow.start('parentOfTasks', {
+      ...{ workflowId: parent, taskQueue: `${cluster}-parents`, args: [toStart] },
+    });
+    const handle = client.workflow.getHandle(workflowId);
+    await expect
+      .poll(
+        () =>
+          handle.describe().then(
+            () => true,
+            () => false,
+          ),
+        { timeout: 30_000 },
+      )
+      .toBe(true);
+    return handle;
+  }
+  const stageOf = (): Promise<WorkflowHandle> =>
+    startAsRun(
+      { type: TF_WORKFLOWS.taskStage, id: (parent) => childIds.tasks(parent, 'pre_plan') },
+      (parent) =>
+        ({
+          ...{ cluster, parent, run, stage: 'pre_plan' },
+          tasks: [{ name: 'scan', isMandatory: true, timeoutMs: 600_000, maxRunMs: 3_600_000 }],
+          times: TF_TIMES,
+        }) satisfies TfTaskStageInput,
+    );
+
+  it('of a stage: a task is called again after a moment, says that it lives, and its result ends the stage at once [T10.3] [T10.5] [T17.1]', async () => {
+    run = await makeTaskRun({});
+    respond = () => Promise.resolve({ status: seen.length === 1 ? 503 : 200 });
+    const handle = await stageOf();
+    await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(2);
+    expect(sentBody(1).task_result_id).toBe(sentBody(0).task_result_id);
+    expect(await callBack(sentBody(1), { status: 'running' })).toBe(200);
+    await expect.poll(async () => (await results()).status, { timeout: 30_000 }).toBe('running');
+    const saidAt = Date.now();
+    expect(await callBack(sentBody(1), { status: 'passed', message: 'fine' })).toBe(200);
+    expect(await handle.result()).toMatchObject([{ name: 'scan', status: 'passed', message: 'fine' }]);
+    // A wait that heard nothing would take a minute, and one of its requests ten seconds.
+    expect(Date.now() - saidAt).toBeLessThan(5000);
+  });
+
+  it('of a stage: a cancel ends what has no result, and what is said later counts for nothing [T10.4] [T10.6]', async () => {
+    run = await makeTaskRun({});
+    const handle = await stageOf();
+    await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(1);
+    await handle.cancel();
+    expect(await handle.result()).toMatchObject([{ name: 'scan', status: 'cancelled' }]);
+    expect(await callBack(sentBody(), { status: 'passed' })).toBe(410);
+    expect(await results()).toMatchObject({ status: 'cancelled' });
+  });
+
+  it('of a notice: all targets are told, each as often as it says [T11.1] [T11.3]', async () => {
+    const target: PinnedTarget = {
+      ...{ name: 'ops', namespace: bench.namespace, notificationType: 'webhook', endpointUrl: `${url}/hook` },
+      ...{ events: [], enabled: true, retryCount: 1, retryIntervalSeconds: 1, timeoutSeconds: 5 },
+    };
+    const notifications = [target, { ...target, name: 'other', endpointUrl: `${url}/other` }];
+    run = await makeTaskRun({}, { notifications });
+    respond = ({ path }) => Promise.resolve({ status: path === '/hook' ? 500 : 200 });
+    const handle = await startAsRun(
+      { type: TF_WORKFLOWS.notify, id: (parent) => childIds.notify(parent, 'task_failed') },
+      (parent) =>
+        ({
+          ...{ cluster, parent, run, event: 'task_failed' },
+          targets: ['ops', 'other'],
+        }) satisfies TfNotifyInput,
+    );
+    const told: unknown = await handle.result();
+    expect(told).toMatchObject([
+      { name: 'ops', status: 'failed', responseStatusCode: 500 },
+      { name: 'other', status: 'success', responseStatusCode: 200 },
+    ]);
+    expect(seen.filter(({ path }) => path === '/hook')).toHaveLength(2);
+  });
+});
+
+describe('the task of the examples', () => {
+  let child: ChildProcess;
+  let endpointUrl: string;
+  beforeAll(async () => {
+    child = spawn(process.execPath, [join(packageRoot(), 'examples', 'terraform', 'run-task.mjs')], {
+      env: { HOST: '127.0.0.1', PORT: '0', HMAC_KEY: KEY, MAX_DESTROYED: '0' },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    const [line] = await new Promise<string[]>((resolve) => {
+      createInterface({ input: child.stdout! }).once('line', (text) => resolve([text]));
+    });
+    endpointUrl = `http://127.0.0.1:${/\d+$/.exec(line!)![0]}/`;
+  });
+  afterAll(() => child.kill());
+
+  const ended = async (): Promise<TaskResult> => {
+    for (;;) {
+      const result = await results('post_plan');
+      if (!['pending', 'running'].includes(result.status)) return result;
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+  };
+
+  it('reads the plan and passes it or not; takes no other signature [T10.2] [T10.4]', async () => {
+    const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
+    const one = { ...signed, endpointUrl, stages: ['post_plan'] as PinnedRunTask['stages'] };
+    run = await makeTaskRun(one);
+    await bringPlan(server, run, PLAN_OF_ONE);
+    await send('post_plan');
+    expect(await ended()).toMatchObject({
+      status: 'passed',
+      message: '0 of 1 resources are destroyed; 0 may be',
+    });
+    const destroying = {
+      ...PLAN_OF_ONE,
+      artefacts: new Map([
+        ...PLAN_OF_ONE.artefacts,
+        ['planJson', Buffer.from('{"resource_changes":[{"change":{"actions":["delete","create"]}}]}')],
+      ]),
+    };
+    run = await makeTaskRun(one);
+    await bringPlan(server, run, destroying);
+    await send('post_plan');
+    expect(await ended()).toMatchObject({ status: 'failed', message: expect.stringMatching(/^1 of 1/) });
+    run = await makeTaskRun({ endpointUrl });
+    expect((await failure(send())).message).toMatch(/answered 401$/);
+    for (const [body, status] of [
+      ['', 401],
+      ['not json', 400],
+    ] as const) {
+      const signature = status === 401 ? 'x' : createHmac('sha512', KEY).update(body).digest('hex');
+      const headers = { 'x-tfc-task-signature': signature };
+      expect((await fetch(endpointUrl, { method: 'POST', body, headers })).status).toBe(status);
+    }
+  });
+});
+
+describe('a target', () => {
+  const targetOf = (more: Partial<PinnedTarget> = {}): PinnedTarget => ({
+    ...{ name: 'ops', namespace: bench.namespace, notificationType: 'webhook', endpointUrl: `${url}/hook` },
+    ...{ events: [], enabled: true, retryCount: 2, retryIntervalSeconds: 7, timeoutSeconds: 5 },
+    ...more,
+  });
+  const makeTargetRun = async (more: Partial<PinnedTarget> = {}): Promise<void> => {
+    // Nothing holds its plan back.
+    const enforcementLevel = 'advisory';
+    run = await makeTaskRun({ enforcementLevel }, { notifications: [targetOf(more)] });
+  };
+  const tell = (attempt = 1, more: { about?: string } = {}): Promise<DeliveryAnswer> =>
+    new MockActivityEnvironment({ attempt }, QUIET).run(createTaskActivities(deps).tfDeliver, {
+      ...{ run, event: 'approval_required' as const, target: 'ops', attempt: 1 },
+      ...more,
+    });
+  const bot = {
+    notificationType: 'lark_robot' as const,
+    secretRef: { name: 'keys', key: 'hmac' },
+    endpointUrlFrom: { name: 'keys', key: 'bot' },
+    serviceAccountName: 'reader',
+  };
+  const makeBotRun = async (): Promise<void> => {
+    const { endpointUrl: _, ...rest } = targetOf(bot);
+    run = await makeTaskRun({}, { notifications: [rest] });
+  };
+
+  it('gets JSON with ids, the event, and a signature over the bytes; nobody else signs in our name [T11.1] [T11.3]', async () => {
+    await makeTargetRun({
+      ...{ secretRef: keyIn('hmac'), serviceAccountName: 'reader' },
+      customHeaders: { 'X-Team': 'blue', 'X-IaC-Event': 'forged', 'x-iac-signature': 'forged' },
+    });
+    await bringPlan(server, run, PLAN_OF_ONE);
+    expect(await tell()).toEqual({ status: 'success', responseStatusCode: 200 });
+    const { headers, body, path } = seen[0]!;
+    expect(path).toBe('/hook');
+    expect(headers).toMatchObject({
+      'x-team': 'blue',
+      'x-iac-event': 'approval_required',
+      'x-iac-signature': `sha256=${createHmac('sha256', KEY).update(body).digest('hex')}`,
+    });
+    const pin = await deps.server.pin(run);
+    expect(sentBody()).toEqual({
+      event: 'approval_required',
+      timestamp: expect.any(String) as string,
+      task: {
+        ...{ id: run, name: pin.runName, type: 'plan_and_apply', status: 'apply_pending' },
+        ...{ description: 'move', created_by: 'ann', created_at: about.createdAt, app_url: null },
+        plan_changes: { add: 1, change: 0, destroy: 0 },
+      },
+      workspace: {
+        ...{ id: pin.workspace, name: 'network', namespace: bench.namespace },
+        ...{ terraform_version: 'latest', app_url: null },
+      },
+    });
+  });
+
+  it('is told again as often as it says, at its interval, and then it is said what it answered [T11.3]', async () => {
+    await makeTargetRun();
+    respond = () => Promise.resolve({ status: 500, text: 'no' });
+    for (const attempt of [1, 2]) {
+      const { nextRetryDelay, nonRetryable } = await failure(tell(attempt));
+      expect([nextRetryDelay, nonRetryable]).toEqual(['7 s', false]);
+    }
+    expect(await tell(3)).toEqual({
+      status: 'failed',
+      responseStatusCode: 500,
+      errorMessage: expect.stringMatching(/^127\.0\.0\.1:\d+ answered 500 \("no"\)$/) as string,
+    });
+    expect(seen[0]!.headers).not.toHaveProperty('x-iac-signature');
+    respond = () => Promise.resolve({ status: 410 });
+    expect(await tell()).toMatchObject({ status: 'failed', responseStatusCode: 410 });
+    respond = () => Promise.resolve({ status: 302, location: `${url}/elsewhere` });
+    expect((await failure(tell())).message).toMatch(/answered 302; it is not followed elsewhere$/);
+    expect(seen.map(({ path }) => path)).not.toContain('/elsewhere');
+  });
+
+  it('is not told where its key or address cannot be read, or its headers would frame the message [T11.2] [T11.3]', async () => {
+    const cases: [Partial<PinnedTarget>, RegExp][] = [
+      [{ secretRef: keyIn('hmac'), serviceAccountName: 'powerless' }, /^Forbidden: /],
+      [{ secretRef: keyIn('hmac') }, /^NoServiceAccount: /],
+      [{ endpointUrlFrom: keyIn('hmac'), serviceAccountName: 'reader' }, /^InvalidURL: /],
+      [{ customHeaders: { 'Transfer-Encoding': 'chunked' } }, /^InvalidHeader: /],
+      [{ customHeaders: { Host: 'internal' } }, /^InvalidHeader: /],
+    ];
+    for (const [target, message] of cases) {
+      await makeTargetRun(target);
+      expect(await tell()).toEqual({
+        status: 'failed',
+        errorMessage: expect.stringMatching(message) as string,
+      });
+    }
+    expect(seen).toEqual([]);
+  });
+
+  it('that is a bot gets a card of plain text, signed anew at each attempt; its address is shown to nobody [T11.2] [T11.3]', async () => {
+    await makeBotRun();
+    respond = () => Promise.resolve({ status: 200, text: '{"code":11232,"msg":"too many"}' });
+    const { message } = await failure(tell());
+    expect(message).toMatch(/^127\.0\.0\.1:\d+ answered 200 .*11232.*; code 0 would mean/);
+    respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
+    await new Promise((resolve) => setTimeout(resolve, 1100));
+    expect(await tell(2)).toEqual({ status: 'success', responseStatusCode: 200 });
+    const [first, second] = [sentBody(0), sentBody(1)];
+    for (const { timestamp, sign } of [first, second]) {
+      const right = createHmac('sha256', `${timestamp as string}\n${KEY}`).digest('base64');
+      expect(sign).toBe(right);
+    }
+    expect(Number(second.timestamp)).toBeGreaterThan(Number(first.timestamp));
+    expect(JSON.stringify(first.card)).toContain('"content":"move"');
+    expect(JSON.stringify(first.card)).not.toContain('lark_md');
+    respond = ({ path }) => Promise.resolve({ status: 500, text: path });
+    expect((await failure(tell())).message).not.toContain('canary-of-the-url');
+  });
+
+  it('that is a bot is believed at code 0 alone; 190xx are final; a card has 20 KB at most [T11.3]', async () => {
+    await makeBotRun();
+    const cases: [string, 'again' | 'failed' | 'success'][] = [
+      ['{"code":0}', 'success'],
+      ['{"StatusCode":0,"StatusMessage":"success"}', 'success'],
+      ['{"code":19021}', 'failed'],
+      ['{"code":19024}', 'failed'],
+      ['{"code":9499}', 'again'],
+      ['ok', 'again'],
+    ];
+    for (const [text, end] of cases) {
+      respond = () => Promise.resolve({ status: 200, text });
+      const what = await tell().then(
+        ({ status }) => status,
+        () => 'again',
+      );
+      expect([text, what]).toEqual([text, end]);
+    }
+    const [description, requester] = ['\u{1f692}'.repeat(2000), '\u{1f692}'.repeat(2000)];
+    const { endpointUrl: _, ...rest } = targetOf(bot);
+    run = await makeTaskRun({}, { notifications: [rest], about: { ...about, requester, description } });
+    seen = [];
+    respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
+    await tell(1, { about: '"'.repeat(20_000) });
+    expect(Buffer.byteLength(seen[0]!.body)).toBeLessThanOrEqual(20 * 1024);
+  });
+});

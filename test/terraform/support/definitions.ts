@@ -1,0 +1,32 @@
+/** Definitions of the kinds of Terraform runs, for tests of what reads their objects. */
+import { TERRAFORM_KINDS } from '../../../api/terraform/kinds.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { KubeError } from '../../../kube/error.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { crd } from '../../../scripts/generate/crd.js';
+import { poll } from '../../support/stack.js';
+
+/** Makes the definition of a kind, unless the installation has it. @returns takes it away again */
+export async function installDefinition(
+  kube: KubeClient,
+  kind: (typeof TERRAFORM_KINDS)[number]['kind'],
+): Promise<() => Promise<void>> {
+  const definition = crd(TERRAFORM_KINDS.find((row) => row.kind === kind)!) as KubeObject;
+  const { kind: named = '', apiVersion = '', metadata } = definition;
+  const key = { apiVersion, kind: named, name: metadata.name };
+  try {
+    await kube.create(definition);
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 409) return () => Promise.resolve();
+    throw error;
+  }
+  await poll(
+    () => kube.get<KubeObject & { status?: { conditions?: { type: string; status: string }[] } }>(key),
+    (found) =>
+      found?.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True') ===
+      true,
+  );
+  return async () => {
+    await kube.delete(key);
+  };
+}

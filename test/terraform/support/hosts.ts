@@ -1,0 +1,130 @@
+/** Hosts of a test: activities as a worker has them, on a server of the test's own. */
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import { pack } from 'tar-stream';
+import { createHostActivities } from '../../../activities/terraform/activities.js';
+import { createServerActivities } from '../../../activities/terraform/server-activities.js';
+import { openHost, type Host, type HostSettings } from '../../../activities/terraform/host.js';
+import { openIacServer, type IacServer } from '../../../activities/terraform/iac-server.js';
+import { createLog } from '../../../runtime/log.js';
+import { mintToken } from '../../../runtime/server-tokens.js';
+import { processStart } from '../../../runtime/process-identity.js';
+import { processesOfSession } from '../../../runtime/session.js';
+import type { OperationNews, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
+import { folderPaths } from '../../../runner/folder.js';
+import { startOwnServer, type OwnServer } from './own-server.js';
+import { kill, until } from './rig.js';
+import { makeRun, type RunInputs } from './runs.js';
+
+/** A worker: all that it has is in its folder, and with the server. */
+export interface TestWorker {
+  host: Host;
+  start: (run: string, operation: string) => Promise<StartAnswer>;
+  /** Watches until there is something new. */
+  watch: (run: string, operation: string, revision?: number) => Promise<OperationNews>;
+  /** Watches until it is over. */
+  untilOver: (run: string, operation: string) => Promise<OperationNews>;
+  record: (run: string, operation: string) => Promise<OperationNews>;
+}
+
+/** Everything that hosts need. */
+export interface HostBench {
+  root: string;
+  server: OwnServer;
+  iac: IacServer;
+  main: ReturnType<typeof createServerActivities>;
+  /** A worker that has just begun; of one name they are one host. */
+  worker: (name?: string, settings?: Partial<HostSettings>) => Promise<TestWorker>;
+  /** A run of a configuration, with the slot if it applies. */
+  run: (workspace: string, files: string, pin?: RunInputs['pin']) => Promise<string>;
+  /** The pid of the runner of an operation. */
+  runner: (operation: string, name?: string) => Promise<number>;
+  close: () => Promise<void>;
+}
+
+const LOG = createLog({ component: 'worker', level: 'fatal' });
+const TIMES = { sync: 100, mirror: 20, endSession: 1000 };
+
+/** Calls an activity as a worker does. */
+export const call = <P, R>(activity: (task: P) => Promise<R>, task: P): Promise<R> =>
+  new MockActivityEnvironment().run(activity, task);
+
+export async function archiveOf(files: Record<string, string>): Promise<Buffer> {
+  const archive = pack();
+  for (const [name, text] of Object.entries(files)) archive.entry({ name }, text);
+  archive.finalize();
+  const chunks: Buffer[] = [];
+  for await (const chunk of archive) chunks.push(chunk as Buffer);
+  return Buffer.concat(chunks);
+}
+
+export async function openHostBench(): Promise<HostBench> {
+  const root = await mkdtemp(join(tmpdir(), 'drover-hosts-'));
+  const server = await startOwnServer({ folder: join(root, 'server') });
+  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  const iac = await openIacServer({ url: server.url }, { kind: 'text', text });
+  const runners = new Set<number>();
+  const folderOf = (name: string, operation: string): string => join(root, name, 'ops', operation);
+  const main = createServerActivities(iac);
+
+  async function runner(operation: string, name = 'one'): Promise<number> {
+    const { lock } = folderPaths(folderOf(name, operation));
+    const text = await until('a runner', () => readFile(lock, 'utf8').catch(() => undefined));
+    const { pid } = JSON.parse(text) as { pid: number };
+    runners.add(pid);
+    return pid;
+  }
+
+  return {
+    ...{ root, server, iac, main, runner },
+    async worker(name = 'one', settings = {}) {
+      const host = await openHost({
+        ...{ workDir: join(root, name), maxOperations: 4, passEnvironment: [], env: process.env },
+        ...{ log: LOG, times: TIMES },
+        ...settings,
+      });
+      const { tfStartOperation, tfWatchOperation } = createHostActivities({ server: iac, log: LOG }, host);
+      const place = { mode: 'local' } as const;
+      const watch: TestWorker['watch'] = (run, operation, revision = 0) =>
+        call(tfWatchOperation, { run, operation, revision, place, waitMs: 30_000 });
+      return {
+        ...{ host, watch },
+        start: (run, operation) => call(tfStartOperation, { run, operation, place }),
+        async untilOver(run, operation) {
+          let news = await watch(run, operation);
+          await until('the end', async () => {
+            if (news.end === undefined) news = await watch(run, operation, news.revision);
+            return news.end !== undefined;
+          });
+          return news;
+        },
+        record: (run, operation) =>
+          call(main.tfWatchRecord, { run, operation, revision: -1, place, waitMs: 0 }),
+      };
+    },
+    run: async (workspace, files, pin = {}) =>
+      makeRun(server, workspace, {
+        archive: await archiveOf({ 'main.tf': files }),
+        variables: Buffer.from(
+          JSON.stringify([
+            {
+              ...{ key: 'SCRATCH', value: root, variableType: 'environment' },
+              ...{ valueFormat: 'string', sensitive: false },
+            },
+          ]),
+        ),
+        pin,
+      }),
+    async close() {
+      for (const pid of runners) {
+        for (const each of [pid, ...(await processesOfSession(pid))]) kill(each, 'SIGKILL');
+        await until('the end of a runner', async () => (await processStart(pid)) === undefined);
+      }
+      iac.close();
+      await server.close();
+      await rm(root, { recursive: true, force: true });
+    },
+  };
+}

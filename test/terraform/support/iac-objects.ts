@@ -1,0 +1,48 @@
+/** Objects of Terraform runs on the real API server, as somebody would write them. */
+import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import type { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { KubeError } from '../../../kube/error.js';
+import type { KubeObject } from '../../../kube/object.js';
+
+type Kind = keyof typeof TERRAFORM_KIND_NAMES;
+
+/** Objects of one namespace, written by one person. */
+export interface IacObjects {
+  create: <T = KubeObject>(kind: Kind, name: string, spec: object, metadata?: object) => Promise<T>;
+  get: <T = KubeObject>(kind: Kind, name: string) => Promise<T | undefined>;
+  annotate: (kind: Kind, name: string, annotations: Record<string, string | null>) => Promise<KubeObject>;
+  /** Merges into the spec. */
+  change: (kind: Kind, name: string, spec: object) => Promise<KubeObject>;
+  delete: (kind: Kind, name: string) => Promise<boolean>;
+}
+
+/** @param kube a client of the person */
+export function iacObjects(kube: KubeClient, namespace: string): IacObjects {
+  const key = (kind: Kind, name: string) => ({ apiVersion: TERRAFORM_API, kind, namespace, name });
+  return {
+    create: (kind, name, spec, metadata = {}) =>
+      kube.create({
+        apiVersion: TERRAFORM_API,
+        kind,
+        metadata: { ...metadata, name, namespace },
+        spec,
+      }),
+    get: (kind, name) => kube.get(key(kind, name)),
+    annotate: (kind, name, annotations) =>
+      kube.patch(key(kind, name), { metadata: { annotations } }, { kind: 'merge' }),
+    change: (kind, name, spec) => kube.patch(key(kind, name), { spec }, { kind: 'merge' }),
+    delete: (kind, name) => kube.delete(key(kind, name)),
+  };
+}
+
+/** What the API server said against a request. @throws Error where it said nothing */
+export async function refusalOf(request: Promise<unknown>): Promise<string> {
+  try {
+    await request;
+  } catch (error) {
+    if (error instanceof KubeError) return error.message;
+    throw error;
+  }
+  throw new Error('it was let in');
+}

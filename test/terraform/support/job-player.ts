@@ -1,0 +1,144 @@
+/** Plays the kubelet for pods of operations: runs their runner as a process, and tells the API server how it went. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
+import type { KubeClient } from '../../../kube/client.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { endSession } from '../../../runtime/session.js';
+import { runnerProgram } from '../../../runner/start.js';
+import { kill, until } from './rig.js';
+
+interface Pod extends KubeObject {
+  spec: {
+    serviceAccountName: string;
+    containers: { command: string[]; env: { name: string; value: string }[] }[];
+  };
+  status?: { phase?: string };
+}
+
+/** Pods of one namespace. */
+export interface JobPlayer {
+  /** Runs the pod of a Job, once there is one. @returns its name */
+  play: (job: string) => Promise<string>;
+  /** Ends all processes of the pod of a Job at once, as the loss of a container does. */
+  crash: (job: string) => void;
+  /** Lets the pod of a Job end before anything ran in it, as an image that cannot be had does. */
+  fail: (job: string) => Promise<void>;
+  /** A token as the pod gets it. */
+  token: (pod: KubeObject, account: string) => Promise<string>;
+  close: () => Promise<void>;
+}
+
+export async function startJobPlayer(kube: KubeClient, namespace: string): Promise<JobPlayer> {
+  const root = await mkdtemp(join(tmpdir(), 'drover-pods-'));
+  // The scheduler would give the pods to nodes whose pods another program plays.
+  const cordon = async (unschedulable: boolean): Promise<void> => {
+    for (const { metadata } of (await kube.list({ apiVersion: 'v1', kind: 'Node' })).items)
+      await kube.patch(
+        { apiVersion: 'v1', kind: 'Node', name: metadata.name },
+        { spec: { unschedulable } },
+        { kind: 'merge' },
+      );
+  };
+  await cordon(true);
+  // Of the test alone: no other program looks after what is bound to it.
+  const node = `player-${namespace}`;
+  await kube.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } });
+  const running = new Map<string, ChildProcess>();
+
+  const podsOf = async (job: string): Promise<Pod[]> =>
+    (
+      await kube.list<Pod>(
+        { apiVersion: 'v1', kind: 'Pod' },
+        { namespace, labelSelector: `batch.kubernetes.io/job-name=${job}` },
+      )
+    ).items;
+  const tell = (pod: KubeObject, status: object): Promise<unknown> =>
+    kube.raw({
+      method: 'PATCH',
+      path: `/api/v1/namespaces/${namespace}/pods/${pod.metadata.name}/status`,
+      headers: { 'content-type': 'application/merge-patch+json' },
+      body: { status },
+    });
+
+  async function token({ metadata }: KubeObject, account: string): Promise<string> {
+    const { status } = await kube.raw<{ status: { token: string } }>({
+      method: 'POST',
+      path: `/api/v1/namespaces/${namespace}/serviceaccounts/${account}/token`,
+      body: {
+        apiVersion: 'authentication.k8s.io/v1',
+        kind: 'TokenRequest',
+        spec: {
+          audiences: [SERVER_AUDIENCE],
+          boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: metadata.name, uid: metadata.uid },
+        },
+      },
+    });
+    return status.token;
+  }
+
+  async function run(job: string, pod: Pod): Promise<void> {
+    const folder = join(root, pod.metadata.name, 'operation');
+    const tokens = join(root, pod.metadata.name, 'tokens');
+    for (const each of [folder, tokens]) await mkdir(each, { recursive: true, mode: 0o700 });
+    await writeFile(join(tokens, 'token'), await token(pod, pod.spec.serviceAccountName));
+    const [container] = pod.spec.containers;
+    const env = Object.fromEntries(
+      container!.env.map(({ name, value }) => [name, value.replace('/var/run/secrets/drover', tokens)]),
+    );
+    const child = spawn(process.execPath, [runnerProgram(), folder], {
+      env: { PATH: process.env.PATH, ...env },
+      detached: true,
+      stdio: 'ignore',
+    });
+    running.set(job, child);
+    await tell(pod, { phase: 'Running', startTime: new Date().toISOString() });
+    child.once('exit', (code) => {
+      // Nothing outlives the first process of a container.
+      void endSession(child.pid!, 0)
+        .then(() => tell(pod, { phase: code === 0 ? 'Succeeded' : 'Failed' }))
+        .catch(() => undefined);
+    });
+  }
+
+  return {
+    token,
+    async play(job) {
+      const pod = await until(`a pod of ${job}`, async () => (await podsOf(job))[0]);
+      await kube.raw({
+        method: 'POST',
+        path: `/api/v1/namespaces/${namespace}/pods/${pod.metadata.name}/binding`,
+        body: {
+          ...{ apiVersion: 'v1', kind: 'Binding', metadata: { name: pod.metadata.name } },
+          target: { apiVersion: 'v1', kind: 'Node', name: node },
+        },
+      });
+      await run(job, pod);
+      return pod.metadata.name;
+    },
+    crash(job) {
+      const pid = running.get(job)?.pid;
+      if (pid !== undefined) kill(pid, 'SIGKILL');
+    },
+    async fail(job) {
+      await tell(await until(`a pod of ${job}`, async () => (await podsOf(job))[0]), { phase: 'Failed' });
+    },
+    async close() {
+      for (const { pid, exitCode } of running.values()) {
+        if (pid === undefined || exitCode !== null) continue;
+        kill(pid, 'SIGKILL');
+        await endSession(pid, 0);
+      }
+      // No kubelet says that they are gone: their namespace would wait for that for ever.
+      for (const { metadata } of (await kube.list({ apiVersion: 'v1', kind: 'Pod' }, { namespace })).items) {
+        const key = { apiVersion: 'v1', kind: 'Pod', namespace, name: metadata.name };
+        await kube.delete(key, { gracePeriodSeconds: 0 });
+      }
+      await kube.delete({ apiVersion: 'v1', kind: 'Node', name: node });
+      await cordon(false);
+      await rm(root, { recursive: true, force: true });
+    },
+  };
+}

@@ -1,0 +1,436 @@
+/** Tasks at the server: called by workers, answering on the public listener, overridden by the bridge (T10). */
+import { randomBytes, randomUUID } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
+import { taskDigest } from '../../api/terraform/task-digest.js';
+import type { TaskRequestFacts, TaskResultView } from '../../api/terraform/run-task.js';
+import { mintToken } from '../../runtime/server-tokens.js';
+import { taskResultId, tokenIdOf } from '../../server/tasks/pinned-tasks.js';
+import { good, startOwnServer, type Ask, type OwnServer } from './support/own-server.js';
+import { ENGINE, PLAN_JSON, PLAN_OF_ONE, RUNNER } from './support/baked-plans.js';
+import { bringPlan, makeRun, prepareApply, preparePlan } from './support/runs.js';
+
+const MINUTE_MS = 60_000;
+const taskOf = (name: string, more: Partial<PinnedRunTask> = {}): PinnedRunTask => ({
+  ...{ name, namespace: 'iac', endpointUrl: 'http://127.0.0.1:9/', stages: ['post_plan'] },
+  ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
+  ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+  ...more,
+});
+
+let folder: string;
+let server: OwnServer;
+let run: string;
+let ahead = 0;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'drover-tasks-'));
+  server = await startOwnServer({ folder, now: () => new Date(Date.now() + ahead) });
+});
+afterAll(async () => {
+  await server.close();
+  await rm(folder, { recursive: true, force: true });
+});
+beforeEach(() => {
+  ahead = 0;
+});
+
+const INPUTS = { archive: Buffer.from('archive'), variables: Buffer.from('[]') };
+const makeTaskRun = (tasks: PinnedRunTask[]): Promise<string> =>
+  makeRun(server, randomUUID(), { ...INPUTS, pin: { tasks } });
+
+const reasonOf = async (asked: ReturnType<Ask>): Promise<string> => {
+  const { status, body } = await asked;
+  return status < 300 ? 'done' : (body.error as { reason: string }).reason;
+};
+const pathOf = (stage: string, task = ''): string =>
+  `/runs/v1/${run}/tasks/${stage}${task === '' ? '' : `/${encodeURIComponent(task)}`}`;
+
+/** Calls a task, as a worker does. */
+async function call(stage: string, task: string): Promise<TaskRequestFacts> {
+  const { request } = await good(server.worker('POST', `${pathOf(stage, task)}/call`, {}));
+  return request as TaskRequestFacts;
+}
+const resultsOf = async (stage: string): Promise<TaskResultView[]> =>
+  (await good(server.worker('GET', pathOf(stage)))).results as TaskResultView[];
+
+interface Answered {
+  status: number;
+  text: string;
+  type: string | null;
+}
+
+/** Asks the public listener. */
+async function ask(url: string, how: RequestInit & { token?: string } = {}): Promise<Answered> {
+  const { token, ...init } = how;
+  const response = await fetch(url, {
+    ...init,
+    headers: { ...(token !== undefined && { authorization: `Bearer ${token}` }), ...init.headers },
+  });
+  return {
+    status: response.status,
+    text: await response.text(),
+    type: response.headers.get('content-type'),
+  };
+}
+
+const jsonApi = (attributes: object, more: object = {}): string =>
+  JSON.stringify({ data: { type: 'task-results', attributes, ...more } });
+
+/** Says a result, as services do. */
+const say = (
+  { callbackUrl, token }: Pick<TaskRequestFacts, 'callbackUrl' | 'token'>,
+  body: string,
+  type: string | undefined = 'application/vnd.api+json',
+): Promise<Answered> => ask(callbackUrl, { method: 'PATCH', token, body, headers: { 'content-type': type } });
+
+describe('a callback', () => {
+  let request: TaskRequestFacts;
+  beforeEach(async () => {
+    run = await makeTaskRun([taskOf('scan')]);
+    await bringPlan(server, run, PLAN_OF_ONE);
+    request = await call('post_plan', 'scan');
+  });
+
+  it('is 200 and empty once it is stored, and may come before the request was acknowledged [T10.3] [T10.4]', async () => {
+    expect(request.id).toMatch(/^taskrs-[0-9a-f]{32}$/);
+    const passed = jsonApi({ status: 'passed', message: 'fine', url: 'https://scan.example/1' });
+    expect(await say(request, passed)).toEqual({ status: 200, text: '', type: null });
+    // The answer to our request comes after it, and says nothing any more.
+    await good(server.worker('POST', `${pathOf('post_plan', 'scan')}/sent`, { kind: 'acknowledged' }));
+    expect(await resultsOf('post_plan')).toMatchObject([
+      { name: 'scan', status: 'passed', message: 'fine', url: 'https://scan.example/1' },
+    ]);
+    expect((await good(server.worker('POST', `${pathOf('post_plan', 'scan')}/call`, {}))).request).toBe(
+      undefined,
+    );
+  });
+
+  it('that comes again is 200, another result 409, and one after the end 410 [T10.4]', async () => {
+    expect((await say(request, jsonApi({ status: 'running' }))).status).toBe(200);
+    expect((await say(request, jsonApi({ status: 'running' }))).status).toBe(200);
+    const failed = jsonApi({ status: 'failed', message: 'no' });
+    expect((await say(request, failed)).status).toBe(200);
+    expect((await say(request, failed)).status).toBe(200);
+    expect((await say(request, jsonApi({ status: 'passed' }))).status).toBe(409);
+    expect((await say(request, jsonApi({ status: 'running' }))).status).toBe(409);
+
+    run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
+    const late = await call('pre_plan', 'scan');
+    await good(server.worker('POST', `${pathOf('pre_plan')}/cancel`, {}));
+    expect(await say(late, jsonApi({ status: 'passed' }))).toMatchObject({
+      status: 410,
+      type: 'application/vnd.api+json',
+    });
+    expect(await resultsOf('pre_plan')).toMatchObject([{ status: 'cancelled' }]);
+  });
+
+  it('is heard by who waits for it: the answer comes with it, and at the latest when the time is over [T10.4] [T17.1]', async () => {
+    const ask = (wait: number, seen: string) =>
+      good(server.worker('GET', `${pathOf('post_plan')}?seen=${seen}&wait=${wait}`));
+    const seen = taskDigest(await resultsOf('post_plan'));
+    const begunAt = Date.now();
+    expect((await ask(1, seen)).results).toMatchObject([{ status: 'pending' }]);
+    expect(Date.now() - begunAt).toBeGreaterThanOrEqual(900);
+    // What is known no more is no reason to wait.
+    expect((await ask(30, 'other')).results).toMatchObject([{ status: 'pending' }]);
+    const heard = ask(30, seen);
+    expect((await say(request, jsonApi({ status: 'failed' }))).status).toBe(200);
+    expect((await heard).results).toMatchObject([{ status: 'failed' }]);
+    expect(Date.now() - begunAt).toBeLessThan(15_000);
+    expect(await reasonOf(server.worker('GET', `${pathOf('post_plan')}?wait=61`))).toBe('BadRequest');
+  });
+
+  it('is heard in both forms, at both addresses [T2.2] [T10.4]', async () => {
+    const { callbackUrl, token } = request;
+    const older = callbackUrl.replace('/api/v2/task-results/', '/api/v1/run-task-results/');
+    const plain = JSON.stringify({ status: 'running', message: 'half', url: '' });
+    expect((await say({ callbackUrl: older, token }, plain, 'application/json')).status).toBe(200);
+    expect(await resultsOf('post_plan')).toMatchObject([{ status: 'running', message: 'half' }]);
+    const attributes = { 'outcome-id': 'P-1', description: 'a\nb', body: '# x\u0000', url: null, tags: {} };
+    const outcomes = { data: [{ type: 'task-result-outcomes', attributes }] };
+    const body = jsonApi({ status: 'failed', message: null }, { relationships: { outcomes } });
+    expect((await say(request, body, 'application/vnd.api+json; charset=utf-8')).status).toBe(200);
+    const { bytes } = await server.bridge('GET', `${pathOf('post_plan', 'scan')}/outcomes`);
+    expect(JSON.parse(bytes.toString())).toEqual([
+      { 'outcome-id': 'P-1', description: 'a b', body: '# x', url: null, tags: {} },
+    ]);
+    // The same outcomes in the other form are the same result.
+    const again = { status: 'failed', outcomes: [{ outcome_id: 'P-1', ...attributes }] };
+    expect((await say(request, JSON.stringify(again), 'application/json')).status).toBe(200);
+  });
+
+  it('with a token that is none, or another one’s, is 401; of no known result 404 [T2.3] [T10.4]', async () => {
+    const body = jsonApi({ status: 'passed' });
+    const other = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
+    const mine = run;
+    run = other;
+    const foreign = await call('pre_plan', 'scan');
+    run = mine;
+    const [head, , ...rest] = request.token.split('.');
+    const forged = [
+      '',
+      'drover1.task.x.y.z',
+      foreign.token,
+      [head, 'worker', ...rest].join('.'),
+      `${request.token}x`,
+    ];
+    for (const token of forged) expect((await say({ ...request, token }, body)).status).toBe(401);
+    expect((await ask(request.callbackUrl, { method: 'PATCH', body })).status).toBe(401);
+    const uncalled = { run, stage: 'pre_apply', task: 'scan' };
+    const token = await mintToken(server.ring, { purpose: 'task', id: tokenIdOf(uncalled) });
+    const id = taskResultId(uncalled);
+    const callbackUrl = `${server.publicUrl}/api/v2/task-results/${id}/callback`;
+    expect((await say({ callbackUrl, token }, body)).status).toBe(404);
+    expect(await resultsOf('post_plan')).toMatchObject([{ status: 'pending' }]);
+  });
+
+  it('of a wrong status, form or media type is 422 or 415, too large 413, and changes nothing [T10.4] [T1.6]', async () => {
+    const wrong = [
+      jsonApi({ status: 'errored' }),
+      jsonApi({ status: 'Passed' }),
+      jsonApi({}),
+      jsonApi({ status: 'passed', url: 'javascript:alert(1)' }),
+      JSON.stringify({ data: { type: 'other', attributes: { status: 'passed' } } }),
+      JSON.stringify({ data: null }),
+      '{"status":"passed"',
+      '[]',
+      '',
+    ];
+    for (const body of wrong) {
+      const { status, type, text } = await say(request, body);
+      expect([body, status, type]).toEqual([body, 422, 'application/vnd.api+json']);
+      expect(JSON.parse(text)).toMatchObject({ errors: [{ status: '422', code: 'InvalidCallback' }] });
+    }
+    expect((await say(request, jsonApi({ status: 'passed' }), 'text/plain')).status).toBe(415);
+    const body = 'x'.repeat(5 * 1024 ** 2);
+    const outcome = (n: number) => ({
+      type: 'task-result-outcomes',
+      attributes: { 'outcome-id': `P-${n}`, description: 'd', body },
+    });
+    const withOutcomes = (n: number) =>
+      jsonApi(
+        { status: 'passed' },
+        { relationships: { outcomes: { data: Array.from({ length: n }, (_, i) => outcome(i)) } } },
+      );
+    const large = jsonApi({ status: 'passed', message: 'x'.repeat(7 * 1024 ** 2) });
+    expect((await say(request, large)).status).toBe(413);
+    expect((await say(request, withOutcomes(2))).status).toBe(413);
+    expect(await resultsOf('post_plan')).toMatchObject([{ status: 'pending' }]);
+    expect((await say(request, withOutcomes(1))).status).toBe(200);
+  });
+
+  it('shows people no control characters and no endless text [T10.4]', async () => {
+    const message = `\u001b[31mred\u001b[0m\u0000 ${'m'.repeat(2000)}`;
+    expect((await say(request, jsonApi({ status: 'failed', message }))).status).toBe(200);
+    const [result] = await resultsOf('post_plan');
+    expect(result!.message).toBe(`red ${'m'.repeat(996)}…`);
+  });
+
+  it('keeps a task alive; silence and the whole time end it, whoever looks [T10.5]', async () => {
+    ahead = 9 * MINUTE_MS;
+    expect((await say(request, jsonApi({ status: 'running' }))).status).toBe(200);
+    ahead = 18 * MINUTE_MS;
+    expect(await resultsOf('post_plan')).toMatchObject([{ status: 'running' }]);
+    ahead = 20 * MINUTE_MS;
+    expect((await say(request, jsonApi({ status: 'passed' }))).status).toBe(410);
+    expect(await resultsOf('post_plan')).toMatchObject([
+      { status: 'timeout', message: expect.stringMatching(/^scan gave no sign of life for 600 s/) as string },
+    ]);
+  });
+});
+
+describe('what a task is asked about', () => {
+  it('is shown to the bearer of its token: the bare plan, changes, configuration; until ten minutes past the result [T2.2] [T10.5]', async () => {
+    run = await makeTaskRun([
+      taskOf('scan', { enforcementLevel: 'advisory', stages: ['pre_plan', 'post_plan'] }),
+    ]);
+    const early = await call('pre_plan', 'scan');
+    expect(early.planJsonUrl).toBeUndefined();
+    const configuration = await ask(early.configurationUrl, { token: early.token });
+    expect(configuration).toEqual({ status: 200, text: 'archive', type: 'application/gzip' });
+    await bringPlan(server, run, PLAN_OF_ONE);
+    const request = await call('post_plan', 'scan');
+    const read = (url: string | undefined, token = request.token) => ask(url ?? '', { token });
+    expect(await read(request.planJsonUrl)).toEqual({
+      ...{ status: 200, text: PLAN_JSON, type: 'application/json' },
+    });
+    const changes = await read(request.resourceChangesUrl);
+    expect(JSON.parse(changes.text)).toMatchObject({
+      plan_changes: { add: 1, change: 0, destroy: 0 },
+      resource_changes: [
+        { resource_address: 'm.a["x"]', resource_type: 'a', module_address: 'm', action: 'create' },
+      ],
+    });
+    for (const token of ['', early.token]) expect((await read(request.planJsonUrl, token)).status).toBe(401);
+    await say(request, jsonApi({ status: 'passed' }));
+    ahead = 9 * MINUTE_MS;
+    expect((await read(request.planJsonUrl)).status).toBe(200);
+    ahead = 10 * MINUTE_MS + 1000;
+    expect((await read(request.planJsonUrl)).status).toBe(410);
+    expect((await read(request.configurationUrl)).status).toBe(410);
+  });
+
+  it('comes before the engine: no plan begins while a mandatory one has not passed, whoever starts it [T4.1] [T10.6] [SEC15]', async () => {
+    run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
+    const { operation } = await preparePlan(server, run);
+    const { id, lineage, serial } = operation;
+    const own = server.as({ purpose: 'operation', id });
+    const begin = { nonce: randomBytes(32).toString('hex'), runner: RUNNER, engine: ENGINE, lineage, serial };
+    expect(await reasonOf(own('POST', `/ops/v1/${id}/begin`, begin))).toBe('TasksNotPassed');
+    await say(await call('pre_plan', 'scan'), jsonApi({ status: 'passed' }));
+    expect(await reasonOf(own('POST', `/ops/v1/${id}/begin`, begin))).toBe('done');
+  });
+
+  it('is all that its listener serves, and its token opens nothing else [T2.2] [T2.3]', async () => {
+    run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
+    const { token, id, callbackUrl } = await call('pre_plan', 'scan');
+    const worker = server.as({ purpose: 'worker', id: '' });
+    const { operation } = await preparePlan(server, run);
+    for (const path of [
+      `/runs/v1/${run}/pin`,
+      `/ops/v1/${operation.id}`,
+      '/tasks/v1',
+      `/state/v1/${operation.workspace}`,
+    ]) {
+      expect((await worker('GET', path)).status).toBeLessThan(300);
+      expect((await ask(`${server.publicUrl}${path}`, { token })).status).toBe(404);
+      expect((await server.withToken(token)('GET', path)).status).toBe(403);
+    }
+    expect((await ask(callbackUrl, { token })).status).toBe(404);
+    expect((await ask(`${server.url}/api/v2/task-results/${id}/configuration`, { token })).status).toBe(404);
+  });
+});
+
+describe('the protocol of workers and bridge', () => {
+  it('has what each may do, and nothing more [T2.3]', async () => {
+    run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'], overridable: true })]);
+    const of = pathOf('pre_plan', 'scan');
+    const cases: [method: string, path: string, body: unknown, allowed: string[]][] = [
+      ['GET', '/tasks/v1', undefined, ['bridge', 'worker']],
+      ['GET', pathOf('pre_plan'), undefined, ['bridge', 'worker']],
+      ['POST', `${of}/call`, {}, ['worker']],
+      ['POST', `${of}/sent`, { kind: 'acknowledged' }, ['worker']],
+      ['POST', `${pathOf('pre_plan')}/cancel`, {}, ['worker']],
+      ['POST', `${of}/override`, { by: 'ann', comment: '' }, ['bridge']],
+      ['GET', `${of}/outcomes`, undefined, ['bridge', 'worker']],
+    ];
+    for (const [method, path, body, allowed] of cases) {
+      const open: string[] = [];
+      for (const purpose of ['bridge', 'worker', 'pool', 'operation', 'task'] as const) {
+        const id = purpose === 'bridge' || purpose === 'worker' ? '' : 'x';
+        if ((await reasonOf(server.as({ purpose, id })(method, path, body))) !== 'Forbidden')
+          open.push(purpose);
+      }
+      expect([method, path, open]).toEqual([method, path, allowed]);
+    }
+    expect(await good(server.bridge('GET', '/tasks/v1'))).toEqual({ publicUrl: server.publicUrl });
+  });
+
+  it('calls five times at most, and then says who did not answer [T10.3]', async () => {
+    run = await makeTaskRun([taskOf('scan', { namespace: 'platform', stages: ['pre_plan'] })]);
+    const name = 'platform/scan';
+    const ids = new Set<string>();
+    for (let n = 1; n <= 5; n += 1) {
+      const { id, attempt } = await call('pre_plan', name);
+      expect(attempt).toBe(n);
+      ids.add(id);
+      const sent = { kind: 'again', message: 'it answered 500' };
+      await good(server.worker('POST', `${pathOf('pre_plan', name)}/sent`, sent));
+    }
+    expect(ids.size).toBe(1);
+    const [result] = await resultsOf('pre_plan');
+    expect(result).toMatchObject({ name, status: 'unreachable' });
+    expect(result!.message).toMatch(/^platform\/scan did not acknowledge 5 requests .* it answered 500$/);
+  });
+
+  it('calls nothing that is off, of another stage, or too early [T10.1] [T10.6]', async () => {
+    run = await makeTaskRun([
+      taskOf('off', { enabled: false, stages: ['pre_plan'] }),
+      taskOf('scan', { stages: ['post_plan', 'pre_apply'] }),
+    ]);
+    const reason = (stage: string, task: string) =>
+      reasonOf(server.worker('POST', `${pathOf(stage, task)}/call`, {}));
+    expect(await reason('pre_plan', 'off')).toBe('NotStored');
+    expect(await reason('pre_plan', 'scan')).toBe('NotStored');
+    expect(await resultsOf('pre_plan')).toEqual([]);
+    // What there is no plan of, and what nobody has permitted, is not asked about.
+    expect(await reason('post_plan', 'scan')).toBe('NotStored');
+    await bringPlan(server, run, PLAN_OF_ONE);
+    expect(await reason('pre_apply', 'scan')).toBe('NoPermit');
+    expect(await reason('post_plan', 'scan')).toBe('done');
+  });
+
+  it('without a public address calls nobody, and says so [T2.2] [T10.1]', async () => {
+    const quiet = await startOwnServer({ folder: await mkdtemp(join(folder, 'quiet-')), isPublic: false });
+    try {
+      const tasks = [taskOf('scan', { stages: ['pre_plan'] })];
+      const other = await makeRun(quiet, randomUUID(), { ...INPUTS, pin: { tasks } });
+      expect(await good(quiet.bridge('GET', '/tasks/v1'))).toEqual({});
+      const called = await good(quiet.worker('POST', `/runs/v1/${other}/tasks/pre_plan/scan/call`, {}));
+      expect(called).toEqual({
+        result: expect.objectContaining({
+          status: 'error',
+          message: expect.stringContaining('NoPublicUrl') as string,
+        }) as TaskResultView,
+      });
+    } finally {
+      await quiet.close();
+    }
+  });
+});
+
+describe('a mandatory task', () => {
+  const override = (stage: string, task: string) =>
+    reasonOf(server.bridge('POST', `${pathOf(stage, task)}/override`, { by: 'ann', comment: 'seen' }));
+
+  it('holds back the permit until it has passed or is overridden, where it says that it may be [T10.6] [T6.5]', async () => {
+    run = await makeTaskRun([
+      taskOf('before', { stages: ['pre_plan'] }),
+      taskOf('scan', { overridable: true }),
+      taskOf('advice', { enforcementLevel: 'advisory' }),
+    ]);
+    const permit = async () => {
+      const { planDigest } = await good(server.worker('GET', `/runs/v1/${run}/plan`));
+      return reasonOf(server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest, answers: [] }));
+    };
+    await say(await call('pre_plan', 'before'), jsonApi({ status: 'passed' }));
+    await bringPlan(server, run, PLAN_OF_ONE);
+    expect(await permit()).toBe('TasksNotPassed');
+    expect(await override('post_plan', 'scan')).toBe('NotStored');
+    const request = await call('post_plan', 'scan');
+    expect(await override('post_plan', 'scan')).toBe('BadRequest');
+    await say(request, jsonApi({ status: 'failed' }));
+    await say(await call('post_plan', 'advice'), jsonApi({ status: 'failed' }));
+    expect(await permit()).toBe('TasksNotPassed');
+    expect(await override('post_plan', 'scan')).toBe('done');
+    expect(await override('post_plan', 'advice')).toBe('done');
+    expect(await permit()).toBe('done');
+    expect(await resultsOf('post_plan')).toMatchObject([
+      { name: 'scan', status: 'overridden', overrideBy: 'ann' },
+      { name: 'advice', status: 'overridden' },
+    ]);
+  });
+
+  it('that nobody may override is not overridden, and holds back the apply [T10.6] [T8.2]', async () => {
+    run = await makeTaskRun([taskOf('gate', { stages: ['pre_apply'] })]);
+    await bringPlan(server, run, PLAN_OF_ONE);
+    const { operation } = await prepareApply(server, run);
+    const begin = () =>
+      reasonOf(
+        server.as({ purpose: 'operation', id: operation.id })('POST', `/ops/v1/${operation.id}/begin`, {
+          ...{ nonce: randomBytes(32).toString('hex'), runner: RUNNER, engine: ENGINE },
+          ...{ lineage: operation.lineage, serial: operation.serial },
+        }),
+      );
+    expect(await begin()).toBe('TasksNotPassed');
+    const request = await call('pre_apply', 'gate');
+    await say(request, jsonApi({ status: 'running' }));
+    expect(await begin()).toBe('TasksNotPassed');
+    expect(await override('pre_apply', 'gate')).toBe('Forbidden');
+    await say(request, jsonApi({ status: 'passed' }));
+    expect(await begin()).toBe('done');
+  });
+});

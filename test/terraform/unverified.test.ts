@@ -1,0 +1,79 @@
+/** Requests where no admission looks: what nobody vouches for counts only where the installation says so (T1.8). */
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import type { TerraformRun } from '../../api/terraform/schema/run.js';
+import { heal, kill, mend } from '../support/parts.js';
+import { openStack, poll, unique } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { iacObjects, type IacObjects } from './support/iac-objects.js';
+
+let stack: Stack;
+let iac: IacObjects;
+beforeAll(async () => {
+  stack = await openStack('tf-unverified', { admission: 'disabled' });
+  iac = iacObjects(stack.kube, stack.namespace);
+});
+afterEach(mend);
+afterAll(() => stack.close());
+
+async function start(workspace: object, metadata: object = {}, type = 'plan_and_apply'): Promise<string> {
+  const [of, name] = [unique('ws'), unique('run')];
+  await iac.create('Workspace', of, {
+    ...{ serviceAccountName: 'default', driftCheckEnabled: false },
+    configuration: { files: { 'main.tf': 'resource "terraform_data" "a" {}\n' } },
+    ...workspace,
+  });
+  await iac.create('TerraformRun', name, { workspaceRef: { name: of }, type }, metadata);
+  return name;
+}
+const reaches = async (name: string, phase: string): Promise<TerraformRun | undefined> =>
+  poll(
+    () => iac.get<TerraformRun>('TerraformRun', name),
+    (run) => run?.status?.phase === phase,
+  );
+const answersOf = (run: TerraformRun | undefined) => run?.status?.answers ?? [];
+
+it('a record that nobody has sealed cancels no run, before its start or after [T1.8]', async () => {
+  const record = {
+    id: 'forged',
+    verb: 'cancel',
+    text: 'true',
+    user: 'eve',
+    groups: [],
+    at: '2026-11-01T00:00:00Z',
+  };
+  const annotations = { 'iac.drover.dev/requests': JSON.stringify([record]) };
+  const name = await start({}, { annotations }, 'plan_only');
+  expect((await reaches(name, 'success'))?.status?.reason).toBe('Planned');
+  const waiting = await start({});
+  await reaches(waiting, 'apply_pending');
+  await iac.annotate('TerraformRun', waiting, annotations);
+  await poll(
+    () =>
+      stack.kube.list<{ reason?: string; regarding?: { name?: string } }>(
+        { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
+        { namespace: stack.namespace },
+      ),
+    ({ items }) =>
+      items.some(({ reason, regarding }) => reason === 'Unverified' && regarding?.name === waiting),
+  );
+  expect((await iac.get<TerraformRun>('TerraformRun', waiting))?.status?.phase).toBe('apply_pending');
+});
+
+it('where the installation lets them count, two approvals are two persons, in the same words too [T1.8] [T6.4]', async () => {
+  await kill('bridge');
+  await heal({ DROVER_UNVERIFIED_APPROVALS: 'true' });
+  const name = await start({ approval: { quorum: 2 } });
+  const digest = (await reaches(name, 'apply_pending'))?.status?.planDigest?.slice(0, 12) ?? '';
+  const approve = () => iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': digest });
+  await approve();
+  const once = await poll(
+    () => iac.get<TerraformRun>('TerraformRun', name),
+    (run) => answersOf(run).length === 1,
+  );
+  expect(once?.status?.phase).toBe('apply_pending');
+  // It was taken off, as admission does: the next one can say the same.
+  expect(once?.metadata.annotations).not.toHaveProperty('iac.drover.dev/approve');
+  await approve();
+  const applied = await reaches(name, 'applied');
+  expect(answersOf(applied).map(({ user }) => user)).toEqual(['(not verified)', '(not verified)']);
+});

@@ -1,0 +1,193 @@
+/** Cancel, interrupt and kill of a Terraform run, in each phase (T15). */
+import { CancelledFailure, Context } from '@temporalio/activity';
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import {
+  applyEnd,
+  begun,
+  pinnedTask,
+  planEnd,
+  startScriptedTerraform,
+  wholeOf,
+} from '../../support/scripted-terraform.js';
+import type { ScriptedTerraform, ScriptedTfRun } from '../../support/scripted-terraform.js';
+import { servers } from '../../support/servers.js';
+
+let scripted: ScriptedTerraform;
+beforeAll(async () => {
+  scripted = await startScriptedTerraform(servers.temporal, servers.temporalNamespace);
+});
+afterAll(() => scripted.close());
+
+const CANCEL = () => ({ kind: 'cancel', user: 'ann', interrupt: false }) as const;
+const isAt = (run: ScriptedTfRun, stage: string) =>
+  run.until(`it is at ${stage}`, ({ progress }) => progress?.stage === stage);
+
+describe.concurrent('a cancel', () => {
+  it('in the queue ends the run at once, and it leaves [T15.1]', async ({ expect }) => {
+    const run = await scripted.run({ turn: 'test' });
+    await run.until('it asks', () => run.recording.events.includes('enqueue'));
+    await run.handle.signal('cancel', { reason: 'wrong', requestedBy: 'ann' });
+    expect(await run.result()).toMatchObject({ phase: 'cancelled', message: 'cancelled by ann: wrong' });
+    expect(run.recording.events).toEqual(['enqueue', 'leave']);
+  });
+
+  it('while tasks are asked ends them, and the run [T15.1]', async ({ expect }) => {
+    const run = await scripted.run({
+      pin: { tasks: [pinnedTask('scan', 'pre_plan')] },
+      tasks: () => 'running',
+      confirm: CANCEL,
+    });
+    await isAt(run, 'pre_plan_run_tasks');
+    await run.until('the task is asked', () => run.recording.events.includes('ask scan pre_plan'));
+    expect(await run.request('1')).toMatchObject({ kind: 'done' });
+    expect(await run.result()).toMatchObject({ phase: 'cancelled', reason: 'Cancelled' });
+    expect(run.recording.events).toContain('cancel tasks pre_plan');
+    expect(wholeOf(run.recording).tasks).toMatchObject([{ name: 'scan', status: 'cancelled' }]);
+    expect(run.recording.events).not.toContain('start plan-1');
+  });
+
+  it('while it waits for an approval discards the plan [T15.1]', async ({ expect }) => {
+    const run = await scripted.run();
+    await isAt(run, 'apply_pending');
+    await run.handle.cancel();
+    expect(await run.result()).toMatchObject({ phase: 'cancelled' });
+    expect(run.recording.events).toContain('slot free');
+    expect(run.recording.events).not.toContain('start apply');
+  });
+
+  it('while it fetches lets go of that [T15.2]', async ({ expect }) => {
+    const run = await scripted.run({
+      fetch: async () => {
+        const { cancellationSignal, heartbeat } = Context.current();
+        while (!cancellationSignal.aborted) {
+          heartbeat();
+          await new Promise((resolve) => setTimeout(resolve, 50));
+        }
+        throw new CancelledFailure('let go');
+      },
+    });
+    await isAt(run, 'fetching');
+    await run.handle.signal('cancel');
+    expect(await run.result()).toMatchObject({ phase: 'cancelled' });
+  });
+
+  it('revokes a plan that has not begun [T15.2]', async ({ expect }) => {
+    const run = await scripted.run({ held: ['plan-1'] });
+    await run.operation('plan-1');
+    await run.handle.signal('cancel');
+    expect(await run.result()).toMatchObject({ phase: 'cancelled' });
+    expect(run.recording.events).toContain('revoke plan-1: revoked');
+    expect(run.recording.events).not.toContain('interrupt plan-1');
+  });
+
+  it('does not wait for a host that never takes the plan [T15.2]', async ({ expect }) => {
+    const run = await scripted.run({ start: () => ({ kind: 'full', message: 'two engines run here' }) });
+    const { progress } = await run.until(
+      'the host is full',
+      (whole) => whole.progress?.waiting?.reason === 'HostFull',
+    );
+    expect(progress?.waiting?.message).toBe('two engines run here');
+    await run.handle.signal('cancel');
+    expect(await run.result()).toMatchObject({ phase: 'cancelled' });
+  });
+
+  it('interrupts a plan that has begun, and kills it where it does not end [T15.2]', async ({ expect }) => {
+    const run = await scripted.run({ held: ['plan-1'] });
+    const plan = await run.operation('plan-1');
+    plan.say({ ...begun(), step: 'planning' });
+    await isAt(run, 'planning');
+    await run.handle.signal('cancel');
+    await run.until('a kill', () => run.recording.events.includes('kill plan-1'));
+    plan.end(planEnd({ phase: 'cancelled', reason: 'Cancelled', message: 'interrupted' }));
+    expect(await run.result()).toMatchObject({ phase: 'cancelled' });
+    const { events } = run.recording;
+    expect(events.filter((event) => event.endsWith('plan-1'))).toEqual([
+      'start plan-1',
+      'interrupt plan-1',
+      'kill plan-1',
+    ]);
+  });
+
+  it('revokes an apply that is only being prepared [T15.2]', async ({ expect }) => {
+    const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
+    const apply = await run.operation('apply');
+    apply.say({ step: 'restoring_plan' });
+    await isAt(run, 'restoring_plan');
+    await run.handle.signal('cancel');
+    expect(await run.result()).toMatchObject({ phase: 'cancelled' });
+    expect(run.recording.events).toContain('revoke apply: revoked');
+  });
+
+  it('that an apply has outrun is not carried out [T15.2] [T15.3]', async ({ expect }) => {
+    const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
+    const apply = await run.operation('apply');
+    apply.say({ ...begun(), step: 'restoring_plan' });
+    await isAt(run, 'restoring_plan');
+    await run.handle.signal('cancel');
+    await run.until(
+      'it says so',
+      ({ events }) => events?.some(({ reason }) => reason === 'CancelNeedsInterrupt') === true,
+    );
+    apply.end(applyEnd({ phase: 'applied' }));
+    expect(await run.result()).toMatchObject({ phase: 'applied' });
+  });
+
+  it('while the engine applies is not carried out; an interrupt is, and is told where it takes long [T15.3] [T7.7]', async ({
+    expect,
+  }) => {
+    const contexts: unknown[] = [];
+    const run = await scripted.run({
+      pin: { autoApply: true, notifications: [{ name: 'ops', events: ['attention_required'] }] },
+      held: ['apply'],
+      confirm: (id, context) => {
+        contexts.push(context);
+        return id === 'kill'
+          ? { kind: 'kill', user: 'ann', reason: 'it hangs' }
+          : { kind: 'cancel', user: 'ann', interrupt: id === 'interrupt' };
+      },
+    });
+    const apply = await run.operation('apply');
+    apply.say({ ...begun(), step: 'applying' });
+    await isAt(run, 'applying');
+    expect(await run.request('plain')).toMatchObject({ kind: 'refused', reason: 'CancelNeedsInterrupt' });
+    expect(await run.request('interrupt')).toMatchObject({ kind: 'done' });
+    apply.say({ isInterrupted: true });
+    await run.until('it is stuck', ({ progress }) => progress?.waiting?.reason === 'Stuck');
+    await run.until('somebody is told', () =>
+      run.recording.events.includes('tell ops attention_required Stuck'),
+    );
+    expect(await run.request('kill')).toMatchObject({ kind: 'done' });
+    expect(contexts.at(-1)).toMatchObject({
+      phase: 'running',
+      stage: 'applying',
+      operation: { id: `${run.uid}-apply`, interruptedAt: expect.any(String) },
+    });
+    apply.end(applyEnd({ phase: 'apply_unknown', reason: 'EngineKilled', message: 'killed' }));
+    expect(await run.result()).toMatchObject({ phase: 'apply_unknown' });
+    expect(run.recording.events.filter((event) => event.startsWith('tell ops'))).toHaveLength(1);
+  });
+
+  it('is not needed where applyTimeout has interrupted the engine: it is told where that takes long [T7.7]', async ({
+    expect,
+  }) => {
+    const run = await scripted.run({ pin: { autoApply: true, applyTimeoutMs: 300 }, held: ['apply'] });
+    const apply = await run.operation('apply');
+    apply.say({ ...begun(), step: 'applying' });
+    await run.until('it is stuck', ({ progress }) => progress?.waiting?.reason === 'Stuck');
+    apply.end(applyEnd({ phase: 'failed', reason: 'ApplyTimeout', message: 'too long' }));
+    expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
+  });
+
+  it('while the state is saved is only recorded [T15.4]', async ({ expect }) => {
+    const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'], confirm: CANCEL });
+    const apply = await run.operation('apply');
+    apply.say({ ...begun(), step: 'saving_state' });
+    const { stateSaved } = await isAt(run, 'saving_state');
+    expect(stateSaved).toBe(false);
+    expect(await run.request('1')).toMatchObject({ kind: 'refused', reason: 'CancelTooLate' });
+    await run.until('a reminder', ({ events }) => events?.some(({ reason }) => reason === 'Saving') === true);
+    apply.end(applyEnd({ phase: 'applied' }, { state: { serial: 1, lineage: 'l', resourceCount: 1 } }));
+    expect(await run.result()).toMatchObject({ phase: 'applied' });
+    expect(wholeOf(run.recording).stateSaved).toBe(true);
+  });
+});

@@ -1,0 +1,223 @@
+/** What persons and tasks decide about a Terraform run: approvals, gates, overrides. */
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import type { ConfirmedRequest } from '../../../workflows/terraform/contract-bridge.js';
+import { pinnedTask, planned, startScriptedTerraform, wholeOf } from '../../support/scripted-terraform.js';
+import type { ScriptedTerraform, ScriptedTfRun } from '../../support/scripted-terraform.js';
+import { servers } from '../../support/servers.js';
+
+let scripted: ScriptedTerraform;
+beforeAll(async () => {
+  scripted = await startScriptedTerraform(servers.temporal, servers.temporalNamespace);
+});
+afterAll(() => scripted.close());
+
+const said = (answer: 'approve' | 'reject', user: string, permitted: boolean): ConfirmedRequest => ({
+  kind: 'answer',
+  ...{ answer, user, at: 'now', comment: 'seen', permitted },
+});
+const isPending = (run: ScriptedTfRun) =>
+  run.until('it waits for an approval', ({ progress }) => progress?.phase === 'apply_pending');
+const short = { quorum: 1, timeoutMs: 4000 };
+
+describe.concurrent('an approval', () => {
+  it('counts once enough have approved [T6.4]', async ({ expect }) => {
+    const run = await scripted.run({
+      pin: { approval: { quorum: 2, timeoutMs: 120_000 } },
+      confirm: (id) => said('approve', id, id === 'cid'),
+    });
+    await isPending(run);
+    expect(await run.request('bob')).toMatchObject({
+      kind: 'done',
+      message: expect.stringContaining('others'),
+    });
+    await run.until('it is shown', ({ answers }) => answers?.[0]?.user === 'bob');
+    expect(run.recording.events).not.toContain('start apply');
+    // The bridge repeats a request until it has heard the answer.
+    expect(await run.request('bob')).toMatchObject({ kind: 'done' });
+    await run.request('cid');
+    expect(await run.result()).toMatchObject({ phase: 'applied' });
+    expect(wholeOf(run.recording).answers).toMatchObject([{ user: 'bob' }, { user: 'cid' }]);
+  });
+
+  it('of another plan moves nothing, nor does one that nobody has recorded [T6.5] [T1.8]', async ({
+    expect,
+  }) => {
+    const run = await scripted.run({
+      pin: { approval: short },
+      confirm: (id, { planDigest }) =>
+        id === 'other' && planDigest === 'd1gest'
+          ? { kind: 'refused', reason: 'PlanDigestMismatch', message: 'that is not the plan' }
+          : { kind: 'refused', reason: 'Unverified', message: 'no such record' },
+    });
+    await isPending(run);
+    expect(await run.request('other')).toMatchObject({ kind: 'refused', reason: 'PlanDigestMismatch' });
+    expect(await run.request('forged')).toMatchObject({ kind: 'refused', reason: 'Unverified' });
+    await expect(run.request('')).rejects.toThrow();
+    expect(await run.result()).toMatchObject({ phase: 'cancelled', reason: 'ApprovalTimeout' });
+    expect(run.recording.events).not.toContain('start apply');
+  });
+
+  it('is refused by one who rejects [T6.4]', async ({ expect }) => {
+    const run = await scripted.run({ confirm: () => said('reject', 'bob', false) });
+    await isPending(run);
+    await run.request('1');
+    expect(await run.result()).toMatchObject({
+      phase: 'cancelled',
+      reason: 'Rejected',
+      message: 'rejected by bob: seen',
+    });
+    expect(run.recording.events).toContain('slot free');
+  });
+
+  it('that nobody gives cancels the run, and is told [T6.4] [T11.1]', async ({ expect }) => {
+    const run = await scripted.run({
+      pin: {
+        approval: short,
+        notifications: [{ name: 'ops', events: ['approval_timeout', 'task_cancelled'] }],
+      },
+    });
+    expect(await run.result()).toMatchObject({ phase: 'cancelled', reason: 'ApprovalTimeout' });
+    await run.until(
+      'both are told',
+      () => run.recording.events.filter((event) => event.startsWith('tell')).length === 2,
+    );
+  });
+
+  it('that comes before the plan, or after the decision, does not count [T6.5]', async ({ expect }) => {
+    const run = await scripted.run({ turn: 'test', confirm: () => said('approve', 'bob', true) });
+    expect(await run.request('early')).toMatchObject({ kind: 'refused', reason: 'NotApplyPending' });
+    await run.handle.signal('granted', {});
+    await isPending(run);
+    expect(await run.request('now')).toMatchObject({ kind: 'done' });
+    expect(await run.result()).toMatchObject({ phase: 'applied' });
+    expect(wholeOf(run.recording).answers).toHaveLength(1);
+  });
+
+  it('is asked to acknowledge what the plan creates of that which is in doubt [T8.9]', async ({ expect }) => {
+    let doubted: string[] | undefined;
+    const run = await scripted.run({
+      pin: { inDoubt: ['a.one', 'a.two', 'a.gone'], approval: short },
+      confirm: (_, { inDoubtCreated }) => {
+        doubted = inDoubtCreated;
+        return { kind: 'refused', reason: 'Acknowledge', message: 'ack=InDoubt' };
+      },
+    });
+    await isPending(run);
+    expect(await run.request('1')).toMatchObject({ reason: 'Acknowledge' });
+    expect(doubted).toEqual(['a.one']);
+    await run.result();
+  });
+});
+
+describe.concurrent('a task', () => {
+  it('of each stage is asked before what it guards [T10.6]', async ({ expect }) => {
+    const run = await scripted.run({
+      pin: {
+        autoApply: true,
+        tasks: (['pre_plan', 'post_plan', 'pre_apply', 'post_apply'] as const).map((stage) =>
+          pinnedTask(stage, stage),
+        ),
+      },
+      tasks: (stage) => (stage === 'post_apply' ? 'failed' : 'passed'),
+    });
+    expect(await run.result()).toMatchObject({ phase: 'applied' });
+    const order = run.recording.events.filter(
+      (event) => event.startsWith('ask') || event.startsWith('start') || event === 'slot free',
+    );
+    expect(order).toEqual([
+      'ask pre_plan pre_plan',
+      'start plan-1',
+      'ask post_plan post_plan',
+      'ask pre_apply pre_apply',
+      'start apply',
+      'ask post_apply post_apply',
+      'slot free',
+    ]);
+    expect(wholeOf(run.recording)).toMatchObject({
+      progress: { stage: 'post_apply_run_tasks' },
+      tasks: [
+        { status: 'passed' },
+        { status: 'passed' },
+        { status: 'passed' },
+        { name: 'post_apply', status: 'failed' },
+      ],
+    });
+  });
+
+  it.for(['failed', 'error', 'timeout', 'unreachable', 'cancelled'] as const)(
+    'that is mandatory and %s ends the run [T10.6]',
+    async (status, { expect }) => {
+      const run = await scripted.run({
+        pin: { tasks: [pinnedTask('gate', 'pre_plan')] },
+        tasks: () => status,
+      });
+      expect(await run.result()).toMatchObject({
+        phase: 'failed',
+        reason: 'RunTaskFailed',
+        message: expect.stringContaining(`"gate" (${status}`),
+      });
+      expect(run.recording.events).not.toContain('start plan-1');
+    },
+  );
+
+  it('that is advisory is only shown; an override records who has seen it [T10.6]', async ({ expect }) => {
+    let level = '';
+    const run = await scripted.run({
+      pin: { tasks: [pinnedTask('hint', 'post_plan', { enforcementLevel: 'advisory' })], approval: short },
+      tasks: () => 'failed',
+      confirm: (_, { overridable }) => {
+        level = overridable?.join() ?? '';
+        return { kind: 'override', task: 'hint', user: 'ann', at: 'now', comment: 'known' };
+      },
+    });
+    await isPending(run);
+    expect(await run.request('1')).toMatchObject({ kind: 'done' });
+    expect(level).toBe('hint');
+    await run.result();
+    expect(wholeOf(run.recording).tasks).toMatchObject([
+      { name: 'hint', status: 'overridden', overrideBy: 'ann' },
+    ]);
+  });
+
+  it('that may be overridden holds the run until somebody does, or the time is up [T10.6]', async ({
+    expect,
+  }) => {
+    const gate = { tasks: [pinnedTask('gate', 'post_plan', { overridable: true })], autoApply: true };
+    const confirm = (_: string, { overridable }: { overridable?: string[] }): ConfirmedRequest =>
+      overridable?.includes('gate') === true
+        ? { kind: 'override', task: 'gate', user: 'ann', at: 'now', comment: 'known' }
+        : { kind: 'refused', reason: 'NotOverridable', message: 'no' };
+    const run = await scripted.run({ pin: gate, tasks: () => 'failed', confirm });
+    await run.until('it waits', ({ progress }) => progress?.waiting?.reason === 'RunTaskFailed');
+    expect(await run.request('1')).toMatchObject({ kind: 'done' });
+    expect(await run.result()).toMatchObject({ phase: 'applied' });
+    const never = await scripted.run({ pin: gate, tasks: () => 'failed', confirm });
+    expect(await never.result()).toMatchObject({ phase: 'failed', reason: 'RunTaskFailed' });
+    expect(never.recording.events).not.toContain('start apply');
+  });
+
+  it('that answers late is waited for, and a result made up by a signal counts for nothing [T10.6]', async ({
+    expect,
+  }) => {
+    let status: 'running' | 'passed' = 'running';
+    const run = await scripted.run({
+      pin: { type: 'plan_only', tasks: [pinnedTask('slow', 'pre_plan')] },
+      tasks: () => status,
+      ends: { 'plan-1': planned() },
+    });
+    await run.until('it is asked', ({ tasks }) => tasks?.[0]?.status === 'running');
+    const forged = {
+      name: 'slow',
+      stage: 'pre_plan',
+      enforcementLevel: 'mandatory',
+      status: 'overridden',
+      overrideBy: 'eve',
+    };
+    await run.handle.signal('tasks', [forged]);
+    await run.until('the forged one is seen', () => true);
+    expect(run.recording.events).not.toContain('start plan-1');
+    status = 'passed';
+    expect(await run.result()).toMatchObject({ phase: 'success' });
+    expect(wholeOf(run.recording).tasks).toMatchObject([{ name: 'slow', status: 'passed' }]);
+  });
+});

@@ -1,0 +1,168 @@
+/** Operations whose host, workflow or run is lost, and what is told meanwhile (T7, T16). */
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import {
+  applyEnd,
+  begun,
+  planEnd,
+  planned,
+  startScriptedTerraform,
+  wholeOf,
+} from '../../support/scripted-terraform.js';
+import type { ScriptedTerraform } from '../../support/scripted-terraform.js';
+import { servers } from '../../support/servers.js';
+
+let scripted: ScriptedTerraform;
+beforeAll(async () => {
+  scripted = await startScriptedTerraform(servers.temporal, servers.temporalNamespace);
+});
+afterAll(() => scripted.close());
+
+const old = (): string => new Date(Date.now() - 60_000).toISOString();
+const runs = async (workflowId: string): Promise<number> => {
+  let count = 0;
+  for await (const _ of scripted.client.workflow.list({ query: `WorkflowId = '${workflowId}'` })) count += 1;
+  return count;
+};
+
+describe.concurrent('an operation', () => {
+  it('whose host is full is tried again until it is taken [T2.5]', async ({ expect }) => {
+    let tried = 0;
+    const run = await scripted.run({
+      pin: { type: 'plan_only' },
+      start: () => ((tried += 1) < 4 ? { kind: 'full', message: 'four engines run here' } : undefined),
+    });
+    await run.until('it waits', ({ progress }) => progress?.waiting?.reason === 'HostFull');
+    expect(await run.result()).toMatchObject({ phase: 'success' });
+    expect(tried).toBe(4);
+  });
+
+  it('that is refused ends its run with the reason [T4.1]', async ({ expect }) => {
+    const run = await scripted.run({
+      start: () => ({ kind: 'refused', reason: 'EngineNotFound', message: 'no terraform here' }),
+    });
+    expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'EngineNotFound' });
+  });
+
+  it('whose runner is silent stays as it is: the phase and the slot too; it goes on when it is back [T7.5]', async ({
+    expect,
+  }) => {
+    const run = await scripted.run({
+      held: ['apply'],
+      pin: { autoApply: true, notifications: [{ name: 'ops', events: ['attention_required'] }] },
+    });
+    const apply = await run.operation('apply');
+    apply.say({ ...begun(), step: 'applying', heartbeatAt: old() });
+    const silent = await run.until(
+      'it is silent',
+      ({ progress }) => progress?.waiting?.reason === 'HostSilent',
+    );
+    expect(silent.progress).toMatchObject({
+      phase: 'running',
+      waiting: { message: expect.stringContaining('host "box"') },
+    });
+    const reminders = () =>
+      wholeOf(run.recording).events?.filter(({ reason }) => reason === 'HostSilent').length ?? 0;
+    await run.until('a reminder', () => reminders() > 1);
+    apply.say({ ...begun() });
+    await run.until(
+      'it is back',
+      ({ progress }) => progress?.stage === 'applying' && progress.waiting === undefined,
+    );
+    apply.end(applyEnd({ phase: 'applied' }));
+    expect(await run.result()).toMatchObject({ phase: 'applied' });
+    expect(run.recording.events.filter((event) => event.startsWith('tell ops'))).toEqual([
+      'tell ops attention_required HostSilent',
+    ]);
+  });
+
+  it('that was only prepared on a silent host is started again, anywhere [T16.2]', async ({ expect }) => {
+    const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
+    const plan = await run.operation('plan-1');
+    plan.say({ heartbeatAt: old() });
+    await run.until(
+      'another start',
+      () => run.recording.events.filter((event) => event === 'start plan-1').length > 1,
+    );
+    plan.say(begun());
+    plan.end(planned());
+    expect(await run.result()).toMatchObject({ phase: 'success' });
+  });
+
+  it('goes on in a further run of its workflow when its history is long [T17.1]', async ({ expect }) => {
+    const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
+    const plan = await run.operation('plan-1');
+    const busy = setInterval(() => {
+      plan.say(begun());
+    }, 5);
+    try {
+      await run.until('it goes on as new', () => plan.news.revision > 1);
+      for (let i = 0; i < 900 && (await runs(`${run.handle.workflowId}/plan-1`)) < 2; i += 1)
+        await new Promise((resolve) => setTimeout(resolve, 100));
+      expect(await runs(`${run.handle.workflowId}/plan-1`)).toBeGreaterThan(1);
+    } finally {
+      clearInterval(busy);
+    }
+    plan.end(planned());
+    expect(await run.result()).toMatchObject({ phase: 'success' });
+  });
+
+  it('whose workflow was ended from outside is followed by its record [T16.3]', async ({ expect }) => {
+    const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
+    const plan = await run.operation('plan-1');
+    plan.say(begun());
+    await run.until('it plans', ({ progress }) => progress?.host === 'box');
+    await scripted.client.workflow.getHandle(`${run.handle.workflowId}/plan-1`).terminate();
+    plan.say({ step: 'saving_plan' });
+    await run.until('it is seen', ({ progress }) => progress?.stage === 'saving_plan');
+    plan.end(planEnd({ phase: 'failed', reason: 'PlanFailed', message: 'no' }));
+    expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'PlanFailed' });
+  });
+
+  it('goes on while its run is reset, and is followed by it [T16.3]', async ({ expect }) => {
+    const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
+    const apply = await run.operation('apply');
+    apply.say({ ...begun(), step: 'applying' });
+    await run.until('it applies', ({ progress }) => progress?.stage === 'applying');
+    const { workflowService } = scripted.client;
+    const execution = { workflowId: run.handle.workflowId, runId: (await run.handle.describe()).runId };
+    const { history } = await workflowService.getWorkflowExecutionHistory({
+      namespace: servers.temporalNamespace,
+      execution,
+    });
+    const at = history?.events?.find((event) => Boolean(event.workflowTaskCompletedEventAttributes));
+    await workflowService.resetWorkflowExecution({
+      namespace: servers.temporalNamespace,
+      workflowExecution: execution,
+      reason: 'test',
+      requestId: run.uid,
+      workflowTaskFinishEventId: at?.eventId ?? null,
+    });
+    const again = scripted.client.workflow.getHandle(run.handle.workflowId);
+    const isFollowed = async (): Promise<boolean> =>
+      ((await again.describe()).raw.pendingActivities ?? []).some(
+        ({ activityType }) => activityType?.name === 'tfWatchRecord',
+      );
+    for (let i = 0; i < 900 && !(await isFollowed()); i += 1)
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    apply.end(applyEnd({ phase: 'applied' }));
+    expect(await again.result()).toMatchObject({ phase: 'applied' });
+    expect(run.recording.events.filter((event) => event === 'start apply')).toHaveLength(1);
+  });
+});
+
+it('whose host has no worker is watched from the main queue, and taken up when one is back [T16.1]', async ({
+  expect,
+}) => {
+  const run = await scripted.run({ held: ['apply'], pin: { autoApply: true } });
+  const apply = await run.operation('apply');
+  apply.say({ ...begun(), step: 'restoring_plan' });
+  await run.until('it prepares', ({ progress }) => progress?.stage === 'restoring_plan');
+  await scripted.stopHost();
+  apply.say({ ...begun(), step: 'applying' });
+  await run.until('the record is watched', ({ progress }) => progress?.stage === 'applying');
+  await scripted.startHost();
+  apply.say({ ...begun(), step: 'saving_state' });
+  await run.until('it goes on', ({ progress }) => progress?.stage === 'saving_state');
+  apply.end(applyEnd({ phase: 'applied' }));
+  expect(await run.result()).toMatchObject({ phase: 'applied' });
+});

@@ -1,0 +1,48 @@
+/** An agent: a worker of a pool, which runs engines on its host and does nothing else. It needs no Kubernetes (T2.5). */
+import { createDataConverter } from '../runtime/encryption/data-converter.js';
+import type { ProgramContext } from '../runtime/run-program.js';
+import { runWorkers } from '../runtime/run-worker.js';
+import { connectToTemporal } from '../runtime/temporal/connect.js';
+import { commonOptions } from './common-options.js';
+import type { WorkerConfig } from './config.js';
+import { createHostWorkers, keepSweeping, openIac } from './iac.js';
+import { serveProbes } from './probes.js';
+
+/** Serves a pool until it is told to stop. */
+export async function runAgent(
+  { config, log, stopped, tracing }: ProgramContext<WorkerConfig>,
+  pool: string,
+): Promise<void> {
+  const probes = await serveProbes(config, { log, tracing });
+  const iac = await openIac(config, { log, env: process.env });
+  const cluster = config['iac-cluster'];
+  if (iac?.host === undefined || cluster === undefined)
+    throw new Error('an agent needs --iac-server-url, --iac-work-dir and --iac-cluster');
+  const { deps, host } = iac;
+  const dataConverter = await createDataConverter({
+    keys: config['encryption-keys'],
+    onFault: (error) => {
+      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use');
+    },
+  });
+  const { connection, namespace } = await connectToTemporal();
+  const common = commonOptions(config, { connected: { connection, namespace, dataConverter }, tracing });
+  const workers = await createHostWorkers({ cluster, pool, iac: { deps, host }, common });
+  const endSweeping = keepSweeping({ deps, host });
+  void stopped().then(() => {
+    probes.notReady(['stopping']);
+    for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
+  });
+  probes.notReady([]);
+  log.info({ cluster, namespace, pool, host: host.id }, 'agent is ready');
+  try {
+    await runWorkers(workers);
+  } finally {
+    endSweeping();
+    deps.server.close();
+    await probes.close();
+    await connection.close().catch((error: unknown) => {
+      log.warn({ err: error }, 'cannot close the connection to Temporal');
+    });
+  }
+}

@@ -1,0 +1,39 @@
+/** Activities of placements (P16). While an API server is away they are tried again without end. */
+import { ActivityCancellationType, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
+import { taskQueues } from '../core/contract.js';
+import { cutSummary } from '../core/text.js';
+import type { PlacementActivities } from './contract-activities.js';
+
+const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '30s' } as const;
+const TIMES: Record<keyof PlacementActivities, number> = {
+  'placement.observe': 15_000,
+  'placement.observeCluster': 15_000,
+  'placement.store': 15_000,
+  'placement.write': 30_000,
+  'placement.remove': 30_000,
+  'placement.vouchResolve': 10_000,
+};
+
+/** One of them, for one call. */
+export function placementActivity<Name extends keyof PlacementActivities>(
+  { cluster }: { cluster: string },
+  name: Name,
+  summary: string,
+): PlacementActivities[Name] {
+  const activities = proxyActivities<PlacementActivities>({
+    taskQueue: taskQueues(cluster).worker,
+    startToCloseTimeout: TIMES[name],
+    cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+    retry: RETRY,
+    summary: cutSummary(summary),
+  });
+  return activities[name];
+}
+
+/** Whether the bridge has said what a person is said to have said. */
+export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchResolve'> =>
+  proxyLocalActivities<PlacementActivities>({
+    startToCloseTimeout: '10s',
+    cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+    retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
+  });

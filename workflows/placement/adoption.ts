@@ -1,0 +1,347 @@
+/** How a placement is taken over: first in every epoch, and when the hub was put back (P13.3). Pure. */
+import type { Desired } from '../core/contract-entity.js';
+import { isObject } from '../../api/core/json.js';
+import type { PlacementDesired, RecordedPlan, Token } from './contract.js';
+import type { Observation, StoreAnswer } from './contract-activities.js';
+import { answerOf, found, isPrimary, otherOf, workOf } from './facts.js';
+import { MAX_NUMBER, compareTokens, formatToken, parseToken } from '../../api/placement/token.js';
+import type { Paused } from './state.js';
+import { SEQUENCES } from './steps.js';
+import type { StepName } from './steps.js';
+import type { SequenceName } from './terms.js';
+
+const MAX_PLAN_TEXT = 2048;
+
+/** Reads `D/plan`; undefined where it is none, is cut, or numbers are out of bounds (P4.1). */
+export function parsePlan(text: string | undefined): RecordedPlan | undefined {
+  if (text === undefined || text.length > MAX_PLAN_TEXT) return undefined;
+  const said = parsed(text);
+  if (!isObject(said)) return undefined;
+  const isNumber = (key: string): boolean => {
+    const value = said[key];
+    return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_NUMBER;
+  };
+  const { clusters, before, decision, sequence, action, home, target } = said;
+  const isWhole =
+    ['uid', 'home', 'target', 'startedAt'].every((key) => typeof said[key] === 'string') &&
+    ['fence', 'plan', 'generation'].every(isNumber) &&
+    typeof said.dryRun === 'boolean' &&
+    ['Deploy', 'Failover', 'Relocate'].includes(action as string) &&
+    typeof sequence === 'string' &&
+    Object.hasOwn(SEQUENCES, sequence) &&
+    Array.isArray(clusters) &&
+    clusters.length === 2 &&
+    clusters.includes(home) &&
+    clusters.includes(target) &&
+    isObject(before) &&
+    typeof before.phase === 'string' &&
+    isObject(decision) &&
+    Array.isArray(decision.retained) &&
+    decision.retained.every((each) => clusters.includes(each)) &&
+    (decision.current === null || clusters.includes(decision.current));
+  return isWhole ? (said as unknown as RecordedPlan) : undefined;
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** What adoption looks at. */
+export interface AdoptionContext {
+  uid: string;
+  desired: Desired<PlacementDesired>;
+  /** Both asked anew. */
+  obs: Observation;
+  clusters: readonly [string, string];
+  /** Own history, or else `D/plan`. */
+  plan?: RecordedPlan;
+  /** Tokens that own history has written last, by cluster: a VRG behind them was put back. */
+  written?: Record<string, Token>;
+  /** Absent: not asked yet. */
+  store?: StoreAnswer;
+}
+
+/** What becomes of it. */
+export type Adoption =
+  /** The stores are asked first. */
+  | { kind: 'store' }
+  /** A known plan goes on, or is over. */
+  | { kind: 'plan'; plan: RecordedPlan; isOver: boolean; home: string | undefined }
+  | { kind: 'Continue'; row: AdoptionRow; home: string | undefined }
+  | { kind: 'AllowFailover' | 'Stop'; row: AdoptionRow; message: string; reason?: Paused['reason'] };
+
+/** The highest fence that anything shows (P13.3). */
+export function highestFence({ obs, clusters, plan }: AdoptionContext): number {
+  return Math.max(plan?.fence ?? 0, ...tokensOf(obs, clusters).map((token) => parseToken(token)?.fence ?? 0));
+}
+
+/** All tokens that hub and clusters show. */
+export function tokensOf(obs: Observation, clusters: readonly string[]): Token[] {
+  const all = clusters.flatMap((cluster) => {
+    const answer = answerOf(obs, cluster);
+    const seen = answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
+    return [seen?.token, workOf(obs, cluster)?.token];
+  });
+  return [...all, obs.hub.decision.token].filter((token) => token !== undefined);
+}
+
+/** Clusters whose VRG would be deleted by its agent, because it has no ManifestWork of ours (P13.3). */
+export const orphansOf = ({
+  obs,
+  clusters,
+  uid,
+}: Pick<AdoptionContext, 'obs' | 'clusters' | 'uid'>): string[] =>
+  clusters.filter((cluster) => {
+    const vrg = found(obs, cluster)?.vrg;
+    if (vrg === undefined || vrg.deleting || vrg.unsupported !== undefined) return false;
+    return vrg.drpcUid !== uid || workOf(obs, cluster) === undefined;
+  });
+
+/** Decides how to go on. */
+export function adopt(context: AdoptionContext): Adoption {
+  const known = knownPlan(context);
+  if (known !== undefined) return known;
+  return byTable(context);
+}
+
+/** The recorded plan, where it may be believed. */
+function knownPlan(context: AdoptionContext): Adoption | undefined {
+  const { plan, obs, clusters, store, written } = context;
+  if (plan === undefined || !plan.clusters.every((cluster) => clusters.includes(cluster))) return undefined;
+  const edge: Token = formatToken({ fence: plan.fence, plan: plan.plan, write: MAX_NUMBER });
+  if (tokensOf(obs, clusters).some((token) => compareTokens(token, edge) > 0)) return undefined;
+  // What own history has written is nowhere older, unless somebody has put the hub back.
+  const hasFallen = Object.entries(written ?? {}).some(([cluster, token]) => {
+    const vrg = found(obs, cluster)?.vrg;
+    return vrg !== undefined && compareTokens(vrg.token, token) < 0;
+  });
+  if (hasFallen) return undefined;
+  const places = placesOf(plan);
+  if (clusters.some((cluster) => answerOf(obs, cluster).kind === 'Unknown')) {
+    if (store === undefined) return { kind: 'store' };
+    if (store.kind === 'Unknown') return undefined;
+    if (store.kind === 'Found' && !places.includes(store.cluster) && store.at > plan.startedAt)
+      return undefined;
+  }
+  if (plan.done === undefined) return { kind: 'plan', plan, isOver: false, home: homeOfRunning(plan, obs) };
+  const [home] = places;
+  const answer = home === undefined ? undefined : answerOf(obs, home);
+  // A primary that is not where it ended is nothing that the plan explains.
+  if (answer?.kind !== 'Unknown' && (answer === undefined || !isPrimary(answer))) return undefined;
+  return { kind: 'plan', plan, isOver: true, home };
+}
+
+/** Where the application may be after a plan, or while it runs. */
+function placesOf({ done, home, target, sequence }: RecordedPlan): string[] {
+  if (done === undefined) return [home, target];
+  if (done === 'Dropped' || sequence === 'revert') return [home];
+  return [target];
+}
+
+const homeOfRunning = (plan: RecordedPlan, obs: Observation): string | undefined => {
+  if (plan.sequence === 'deploy') return undefined;
+  const isMoved =
+    !plan.dryRun && isPrimary(answerOf(obs, plan.target)) && !isPrimary(answerOf(obs, plan.home));
+  return isMoved ? plan.target : plan.home;
+};
+
+/**
+ * The step at which a recorded plan goes on: the last one that everything before it is known of by what clusters and manifests
+ * say. Steps that were done already find their own work.
+ */
+export function resumeAt(plan: RecordedPlan, obs: Observation): StepName {
+  const { home, target, sequence } = plan;
+  const says = (cluster: string, state: string): boolean =>
+    workOf(obs, cluster)?.replicationState === state || found(obs, cluster)?.vrg.replicationState === state;
+  const vrg = found(obs, home)?.vrg;
+  const work = workOf(obs, home);
+  switch (sequence) {
+    case 'failover':
+    case 'test':
+      if (found(obs, target)?.vrg.replicationState === 'primary') return 'F6';
+      if (says(target, 'primary')) return 'F5';
+      return obs.hub.decision.retained.includes(home) ? 'F4' : 'F2';
+    case 'relocate': {
+      const isRunning = vrg?.runFinalSync === true || work?.runFinalSync === true;
+      const isPrepared = vrg?.prepareForFinalSync === true || work?.prepareForFinalSync === true;
+      if (home === target) {
+        const isBack = vrg?.replicationState === 'primary' && work?.replicationState === 'primary';
+        return isBack && !isRunning && !isPrepared ? 'R6' : 'R5';
+      }
+      if (says(target, 'primary')) return 'R6';
+      if (says(home, 'secondary')) return 'R5';
+      return isRunning ? 'R4' : 'R2';
+    }
+    case 'deploy':
+    case 'failoverHome':
+    case 'relocateHome':
+    case 'promote':
+    case 'revert':
+      return firstOf(sequence);
+  }
+}
+
+const firstOf = (sequence: SequenceName): StepName => SEQUENCES[sequence][0];
+
+/**
+ * The decisions that a plan had passed, where they are lost: written again first. Undefined where there is nothing to mend.
+ */
+export function lostDecision(
+  plan: RecordedPlan,
+  at: StepName,
+  obs: Observation,
+): { current: string | null; retained: string[] } | undefined {
+  const { decision } = obs.hub;
+  if (decision.current !== undefined || decision.retained.length > 0) return undefined;
+  const { current, retained } = plan.decision;
+  const all = [...new Set([...retained, ...(current === null ? [] : [current])])];
+  if (all.length === 0) return undefined;
+  switch (at) {
+    case 'F5':
+    case 'F6': {
+      const old = otherOf(plan.clusters, plan.target);
+      const isLetGo = found(obs, old)?.vrg.replicationState === 'secondary';
+      return isLetGo ? undefined : { current: null, retained: all };
+    }
+    case 'F2':
+    case 'F4':
+    case 'FH':
+    case 'RH':
+      return { current, retained };
+    case 'R2': {
+      // With the flag on it is as if the decision had been taken on purpose: the way back is through Secondary.
+      const vrg = found(obs, plan.home)?.vrg;
+      return vrg !== undefined && !vrg.prepareForFinalSync && isPrimary(answerOf(obs, plan.home))
+        ? { current, retained }
+        : undefined;
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** The rows of P13.3, by answers and VRGs. */
+export type AdoptionRow = '0' | '2/0' | '1/0' | '1/1' | '2/≥1';
+
+interface Facts extends AdoptionContext {
+  dst: string | undefined;
+  primaries: string[];
+  secondaries: string[];
+  silent: string[];
+  isSameAction: boolean;
+  wasDeployed: boolean;
+}
+
+type Outcome = Adoption;
+
+/** What each row does: a table, so that docs and tests walk it. */
+export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts) => Outcome }> = {
+  '0': {
+    words: 'nobody answers: Stop',
+    judge: () => stop('0', 'neither cluster answers', 'ClusterUnreachable'),
+  },
+  '2/0': {
+    words:
+      '`action` empty and `R/last-app-deployment-cluster` absent or the destination: Continue (deploy). Else AllowFailover',
+    judge: ({ desired, obs, dst }) => {
+      const { lastCluster } = obs.hub.drpc ?? {};
+      const isNew = desired.spec.action === undefined && (lastCluster === undefined || lastCluster === dst);
+      return isNew ? go('2/0', undefined) : allow('2/0', 'neither cluster has a VolumeReplicationGroup');
+    },
+  },
+  '1/0': {
+    words:
+      'stores Unknown, or none although it was deployed: Stop. None: the silent cluster is the destination Stop, else Continue. Found: another action AllowFailover; destination = the primary known and it answers: Continue; else AllowFailover',
+    judge: (facts) => {
+      const { store, dst, silent, wasDeployed, isSameAction } = facts;
+      if (store === undefined) return { kind: 'store' };
+      switch (store.kind) {
+        case 'Unknown':
+          return stop('1/0', `no store answers: ${store.message}`, 'StoreUnknown');
+        case 'None':
+          if (wasDeployed)
+            return stop('1/0', 'the stores know nothing of it though it was deployed', 'StoreUnknown');
+          return dst === undefined || silent.includes(dst)
+            ? stop('1/0', `${silent.join(', ')} does not answer`, 'ClusterUnreachable')
+            : go('1/0', undefined);
+        case 'Found': {
+          if (!isSameAction) return allow('1/0', 'the spec asks for another action than was last done');
+          const isHere = store.cluster === dst && dst !== undefined && !silent.includes(dst);
+          return isHere ? go('1/0', dst) : allow('1/0', `the stores know a primary on ${store.cluster}`);
+        }
+      }
+    },
+  },
+  '1/1': {
+    words:
+      'primary on the destination: same action and the stores know no newer primary elsewhere Continue, else Stop. Otherwise AllowFailover',
+    judge: (facts) => {
+      const { store, dst, primaries, isSameAction, obs } = facts;
+      if (dst === undefined || !primaries.includes(dst))
+        return allow('1/1', 'the cluster that answers is not the primary that the spec asks for');
+      if (!isSameAction) return stop('1/1', 'the spec asks for another action than was last done');
+      if (store === undefined) return { kind: 'store' };
+      const synced = found(obs, dst)?.vrg.lastGroupSyncTime ?? '';
+      const isElsewhere = store.kind === 'Found' && store.cluster !== dst && store.at > synced;
+      if (store.kind === 'Unknown') return stop('1/1', `no store answers: ${store.message}`, 'StoreUnknown');
+      return isElsewhere
+        ? stop('1/1', `the stores know a newer primary on ${store.cluster}`)
+        : go('1/1', dst);
+    },
+  },
+  '2/≥1': {
+    words:
+      'two secondary Stop; two primary without dryRun Stop `TwoPrimaries`; primary on the destination and same action Continue; else AllowFailover',
+    judge: ({ primaries, secondaries, dst, isSameAction }) => {
+      if (secondaries.length === 2) return stop('2/≥1', 'both clusters say secondary');
+      if (primaries.length === 2) return stop('2/≥1', 'both clusters say primary', 'TwoPrimaries');
+      if (dst !== undefined && primaries.includes(dst) && isSameAction) return go('2/≥1', dst);
+      return allow(
+        '2/≥1',
+        `the primary is on ${primaries[0] ?? 'neither cluster'}, which the spec does not ask for`,
+      );
+    },
+  },
+};
+
+const go = (row: AdoptionRow, home: string | undefined): Outcome => ({ kind: 'Continue', row, home });
+const allow = (row: AdoptionRow, message: string): Outcome => ({ kind: 'AllowFailover', row, message });
+const stop = (row: AdoptionRow, message: string, reason?: Paused['reason']): Outcome => ({
+  ...{ kind: 'Stop', row, message },
+  ...(reason !== undefined && { reason }),
+});
+
+/** Where the spec wants the application. */
+export const destinationOf = ({
+  action,
+  failoverCluster,
+  preferredCluster,
+}: PlacementDesired): string | undefined => (action === 'Failover' ? failoverCluster : preferredCluster);
+
+function byTable(context: AdoptionContext): Adoption {
+  const { obs, clusters, desired, plan } = context;
+  const answers = clusters.filter((cluster) => answerOf(obs, cluster).kind !== 'Unknown');
+  const vrgs = answers.filter((cluster) => found(obs, cluster) !== undefined);
+  const { lastAction, lastCluster } = obs.hub.drpc ?? {};
+  const facts: Facts = {
+    ...context,
+    dst: destinationOf(desired.spec),
+    primaries: vrgs.filter((cluster) => isPrimary(answerOf(obs, cluster))),
+    secondaries: vrgs.filter((cluster) => found(obs, cluster)?.vrg.replicationState === 'secondary'),
+    silent: clusters.filter((cluster) => !answers.includes(cluster)),
+    isSameAction: (lastAction ?? '') === (desired.spec.action ?? ''),
+    wasDeployed: lastCluster !== undefined || plan !== undefined,
+  };
+  return ADOPTION[rowFor(answers.length, vrgs.length)].judge(facts);
+}
+
+/** The row for so many answers and VRGs. */
+export function rowFor(answers: number, vrgs: number): AdoptionRow {
+  if (answers === 0) return '0';
+  if (answers === 1) return vrgs === 0 ? '1/0' : '1/1';
+  return vrgs === 0 ? '2/0' : '2/≥1';
+}

@@ -1,0 +1,402 @@
+/**
+ * What gates and proofs ask, by name: words for people, which clusters they look at, and how they judge what was seen (P3.5,
+ * P5 to P8). Pure. Unknown is never taken for Absent, and no effect rests on it (P3.3).
+ */
+import { compareTokens } from '../../api/placement/token.js';
+import type { ReplicationId, StoreAnswer, Observation, VrgFacts } from './contract-activities.js';
+import {
+  answerOf,
+  found,
+  holds,
+  isPrimary,
+  isReady,
+  isSecondaryProven,
+  isSettled,
+  otherOf,
+  seenOf,
+  workOf,
+} from './facts.js';
+import type { PlacementState, RunningPlan } from './state.js';
+import type { Role, StuckReason } from './terms.js';
+
+/** What a check may look at. */
+export interface CheckContext {
+  plan: RunningPlan;
+  state: PlacementState;
+  obs: Observation;
+  /** What the stores have said, where that was asked for. */
+  store?: StoreAnswer;
+}
+
+/** What came of a check. */
+export type Verdict =
+  | { ok: true }
+  | {
+      ok: false;
+      reason: StuckReason;
+      /** Cluster that is waited for. */
+      cluster?: string;
+      /** What was last seen. */
+      seen: string;
+      /** The stores have to be asked first. */
+      needsStore?: true;
+      /** It is no trouble, however long it lasts. */
+      endless?: true;
+    };
+
+export interface Check {
+  /** What is awaited, with `{home}`, `{target}` and `{old}`. */
+  words: string;
+  /** Clusters whose view is read: a result that carries the plan's own token is fresh. */
+  reads: readonly Role[];
+  /** Clusters that are asked anew (P3.4). */
+  asks: readonly Role[];
+  judge: (context: CheckContext) => Verdict;
+}
+
+/** The cluster that a role stands for. */
+export function clusterOf({ record: { home, target, clusters } }: RunningPlan, role: Role): string {
+  switch (role) {
+    case 'home':
+      return home;
+    case 'target':
+      return target;
+    case 'old':
+      return otherOf(clusters, target);
+  }
+}
+
+const OK: Verdict = { ok: true };
+
+/** A refusal whose reason is what stands in the way first: silence, then a manifest that was not taken up. */
+function waits(context: CheckContext, role: Role, reason: StuckReason, seen?: string): Verdict {
+  const cluster = clusterOf(context.plan, role);
+  const answer = answerOf(context.obs, cluster);
+  const base = { ok: false as const, cluster, seen: seen ?? seenOf(answer) };
+  if (answer.kind === 'Unknown') return { ...base, reason: 'ClusterUnreachable', seen: seenOf(answer) };
+  const work = workOf(context.obs, cluster);
+  if (work?.deleting === true || work?.malformed === true)
+    return { ...base, reason: 'WorkConflict', seen: 'its ManifestWork is being deleted, or cannot be read' };
+  const written = context.state.written[cluster];
+  const isBehind =
+    written !== undefined && (answer.kind === 'Absent' || compareTokens(answer.vrg.token, written.token) < 0);
+  if (isBehind && isOfPlan(context, cluster))
+    return { ...base, reason: 'WorkNotApplied', seen: work?.notApplied ?? seenOf(answer) };
+  return { ...base, reason };
+}
+
+/** Whether the plan itself has written a cluster's manifest. */
+export function isOfPlan({ plan, state }: Pick<CheckContext, 'plan' | 'state'>, cluster: string): boolean {
+  const { fence } = state;
+  return state.written[cluster]?.token.startsWith(`${fence}.${plan.record.plan}.`) === true;
+}
+
+/** Whether the view of a cluster shows the manifest that was last written, at its generation. */
+export function showsOurs({ state, obs }: Pick<CheckContext, 'state' | 'obs'>, cluster: string): boolean {
+  const answer = found(obs, cluster);
+  const written = state.written[cluster];
+  if (answer === undefined || written === undefined || !answer.fresh) return false;
+  const { vrg } = answer;
+  return (
+    isSettled(vrg) &&
+    compareTokens(vrg.token, written.token) === 0 &&
+    vrg.replicationState === written.replicationState &&
+    vrg.prepareForFinalSync === written.prepareForFinalSync &&
+    vrg.runFinalSync === written.runFinalSync &&
+    vrg.dryRun === written.dryRun &&
+    (written.action === undefined || vrg.action === written.action)
+  );
+}
+
+/** Replication ids that the target has to be prepared for; undefined while nobody knows them (F3). */
+export function identifiersOf({ plan, state, obs, store }: CheckContext): ReplicationId[] | undefined {
+  const { home } = plan.record;
+  const answer = answerOf(obs, home);
+  const seen: VrgFacts | undefined =
+    answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
+  if (seen?.replicationState === 'primary') return seen.failoverIds;
+  const known = state.replicationIds[home];
+  if (known !== undefined) return known;
+  if (store === undefined) return undefined;
+  switch (store.kind) {
+    case 'Found':
+      return store.failoverIds;
+    case 'None':
+      return [];
+    case 'Unknown':
+      return undefined;
+  }
+}
+
+const isMetro = ({ obs }: CheckContext): boolean => obs.hub.policy?.isMetro === true;
+
+function homeIsFenced(context: CheckContext): Verdict {
+  const { plan, state, obs } = context;
+  const { home } = plan.record;
+  if (state.placed[home] === false || obs.hub.clusters[home]?.drCluster?.fenced === true) return OK;
+  return { ok: false, reason: 'NotFenced', cluster: home, seen: `DRCluster ${home} is not Fenced` };
+}
+
+function isActivated(context: CheckContext): Verdict {
+  const { plan, obs } = context;
+  const { target } = plan.record;
+  const { claims = [], drCluster } = obs.hub.clusters[target] ?? {};
+  const missing = (identifiersOf(context) ?? []).filter(
+    ({ replicationId }) =>
+      !claims.includes(replicationId) || drCluster?.activated.includes(replicationId) !== true,
+  );
+  if (missing.length === 0) return OK;
+  const ids = missing.map(({ replicationId }) => replicationId).join(', ');
+  return {
+    ok: false,
+    reason: 'MaintenanceModePending',
+    cluster: target,
+    seen: `not activated on ${target}: ${ids}`,
+  };
+}
+
+const isSkipped = ({ plan }: CheckContext, step: string): boolean => plan.skipped.includes(step);
+
+function isRestored(context: CheckContext): boolean {
+  const { target } = context.plan.record;
+  if (!showsOurs(context, target)) return false;
+  const answer = found(context.obs, target);
+  return answer !== undefined && (isSkipped(context, 'D2') || holds(answer.vrg, 'ClusterDataReady'));
+}
+
+function isSecondaryOf(context: CheckContext, role: Role): boolean {
+  const cluster = clusterOf(context.plan, role);
+  return showsOurs(context, cluster) && isSecondaryProven(answerOf(context.obs, cluster));
+}
+
+/** Why a cluster is not Secondary yet. */
+function notSecondary(context: CheckContext, role: Role, reason: StuckReason): Verdict {
+  const cluster = clusterOf(context.plan, role);
+  const vrg = found(context.obs, cluster)?.vrg;
+  if (vrg === undefined || !showsOurs(context, cluster)) return waits(context, role, reason);
+  if (vrg.holdingPvcs.length > 0)
+    return waits(
+      context,
+      role,
+      'VolumesInUse',
+      `PersistentVolumeClaims that are in use or that nobody deletes: ${vrg.holdingPvcs.join(', ')}`,
+    );
+  if (!holds(vrg, 'DataProtected'))
+    return waits(
+      context,
+      role,
+      'DataNotProtected',
+      vrg.conditions.DataProtected?.message ?? 'DataProtected is not True',
+    );
+  return waits(context, role, reason);
+}
+
+export const GATES = {
+  identifiersKnown: {
+    words: 'the storage of the volumes on {home} is known',
+    reads: ['home'],
+    asks: [],
+    judge: (context) =>
+      isMetro(context) || isSkipped(context, 'F3') || identifiersOf(context) !== undefined
+        ? OK
+        : {
+            ok: false,
+            reason: 'StorageIdentifiersUnknown',
+            cluster: context.plan.record.home,
+            needsStore: true,
+            seen:
+              context.store?.kind === 'Unknown' ? context.store.message : 'neither view nor store has told',
+          },
+  },
+  stillFenced: {
+    words: 'Metro: {home} is still fenced',
+    reads: [],
+    asks: [],
+    judge: (context) => (isMetro(context) ? homeIsFenced(context) : OK),
+  },
+  targetStillReady: {
+    words: '{old} shows our secondary, and {target}, asked anew, is Ready now (I4)',
+    reads: ['old'],
+    asks: ['target'],
+    judge: (context) => {
+      if (!showsOurs(context, clusterOf(context.plan, 'old'))) return waits(context, 'old', 'WorkNotApplied');
+      const target = answerOf(context.obs, context.plan.record.target);
+      return isReady(target) && isPrimary(target) ? OK : waits(context, 'target', 'RestorePending');
+    },
+  },
+  bothStillThere: {
+    words: '{home} and {target}, both asked anew: prepared for the final sync, and Secondary proven (P9.2)',
+    reads: [],
+    asks: ['home', 'target'],
+    judge: (context) => {
+      const { home, target } = context.plan.record;
+      if (!isSecondaryProven(answerOf(context.obs, target)))
+        return waits(context, 'target', 'TargetNotSecondary');
+      const isPrepared =
+        showsOurs(context, home) && found(context.obs, home)?.vrg.prepareForFinalSyncComplete === true;
+      return isPrepared ? OK : waits(context, 'home', 'FinalSyncPending');
+    },
+  },
+  oldSaysSecondary: {
+    words: 'the manifest of {old} says secondary (I2)',
+    reads: ['old'],
+    asks: [],
+    judge: (context) => {
+      const old = clusterOf(context.plan, 'old');
+      const work = workOf(context.obs, old);
+      const isSecondary =
+        work === undefined || (work.replicationState === 'secondary' && work.malformed !== true);
+      if (isSecondary && !isPrimary(answerOf(context.obs, old))) return OK;
+      return { ok: false, reason: 'TwoPrimaries', cluster: old, seen: seenOf(answerOf(context.obs, old)) };
+    },
+  },
+  onePrimary: {
+    words: '{target} is primary, and {old} is not, both asked anew',
+    reads: [],
+    asks: ['target', 'old'],
+    judge: (context) => {
+      const { target } = context.plan.record;
+      if (!isPrimary(answerOf(context.obs, target))) return waits(context, 'target', 'TargetNotSecondary');
+      const old = answerOf(context.obs, clusterOf(context.plan, 'old'));
+      if (old.kind === 'Unknown') return waits(context, 'old', 'ClusterUnreachable');
+      return isPrimary(old) ? waits(context, 'old', 'TwoPrimaries') : OK;
+    },
+  },
+} as const satisfies Record<string, Check>;
+
+export const PROOFS = {
+  nothing: { words: 'it is written', reads: [], asks: [], judge: () => OK },
+  never: {
+    words: 'the spec asks for something else',
+    reads: [],
+    asks: [],
+    judge: () => ({ ok: false, reason: 'WorkNotApplied', seen: 'the test runs', endless: true }),
+  },
+  decided: {
+    words: 'the decisions are read back as they were written',
+    reads: [],
+    asks: [],
+    judge: ({ state, obs: { hub } }) => {
+      const { decision } = state;
+      const is = hub.decision;
+      const isOurs =
+        decision === undefined ||
+        (!is.stray &&
+          (is.current ?? null) === decision.current &&
+          JSON.stringify([...is.retained].sort()) === JSON.stringify([...decision.retained].sort()));
+      if (isOurs) return OK;
+      const retained = is.retained.length === 0 ? '' : `, retained ${is.retained.join(', ')}`;
+      return { ok: false, reason: 'WorkConflict', seen: `decision ${is.current ?? 'none'}${retained}` };
+    },
+  },
+  targetRestored: {
+    words: '{target} shows our primary, ClusterDataReady',
+    reads: ['target'],
+    asks: [],
+    judge: (context) => (isRestored(context) ? OK : waits(context, 'target', 'RestorePending')),
+  },
+  homeWasAsked: {
+    words: '{home} was asked for at most 5 s',
+    reads: [],
+    asks: ['home'],
+    judge: () => OK,
+  },
+  fencedOrActivated: {
+    words: 'Metro: {home} is fenced. Regional: {target} has MaintenanceMode Failover for all its storage',
+    reads: ['home'],
+    asks: [],
+    judge: (context) => {
+      if (isMetro(context)) return homeIsFenced(context);
+      return isSkipped(context, 'F3') ? OK : isActivated(context);
+    },
+  },
+  targetShowsPrimary: {
+    words: 'the view of {target} shows our primary',
+    reads: ['target'],
+    asks: [],
+    judge: (context) =>
+      showsOurs(context, context.plan.record.target) ? OK : waits(context, 'target', 'WorkNotApplied'),
+  },
+  targetIsReady: {
+    words: '{target} is Ready: Primary, DataReady, ClusterDataReady',
+    reads: ['target'],
+    asks: [],
+    judge: (context) => {
+      const { target } = context.plan.record;
+      const isOurs = !isOfPlan(context, target) || showsOurs(context, target);
+      return isOurs && isReady(answerOf(context.obs, target))
+        ? OK
+        : waits(context, 'target', 'RestorePending');
+    },
+  },
+  oldShowsSecondary: {
+    words: 'the view of {old} shows our secondary at its generation; a silent one is waited for without end',
+    reads: ['old'],
+    asks: [],
+    judge: (context) => {
+      if (showsOurs(context, clusterOf(context.plan, 'old'))) return OK;
+      const waiting = waits(context, 'old', 'WorkNotApplied');
+      // The application runs on the target: it is normal that this lasts days.
+      return !waiting.ok && waiting.reason === 'ClusterUnreachable' ? { ...waiting, endless: true } : waiting;
+    },
+  },
+  oldIsSecondary: {
+    words: '{old} is Secondary proven',
+    reads: ['old'],
+    asks: [],
+    judge: (context) => (isSecondaryOf(context, 'old') ? OK : notSecondary(context, 'old', 'WorkNotApplied')),
+  },
+  homeIsPrepared: {
+    words: 'the view of {home} shows prepareForFinalSync at its generation, and that it is complete',
+    reads: ['home'],
+    asks: [],
+    judge: (context) => {
+      const { home } = context.plan.record;
+      return showsOurs(context, home) && found(context.obs, home)?.vrg.prepareForFinalSyncComplete === true
+        ? OK
+        : waits(context, 'home', 'FinalSyncPending');
+    },
+  },
+  homeIsSynced: {
+    words: 'the view of {home} shows runFinalSync, and that it is complete',
+    reads: ['home'],
+    asks: [],
+    judge: (context) => {
+      const { home } = context.plan.record;
+      const isComplete = isSkipped(context, 'R4') || found(context.obs, home)?.vrg.finalSyncComplete === true;
+      return showsOurs(context, home) && isComplete ? OK : waits(context, 'home', 'FinalSyncPending');
+    },
+  },
+  homeIsSecondary: {
+    words: '{home} is Secondary proven, DataProtected',
+    reads: ['home'],
+    asks: [],
+    judge: (context) => {
+      const vrg = found(context.obs, context.plan.record.home)?.vrg;
+      return vrg !== undefined && isSecondaryOf(context, 'home') && holds(vrg, 'DataProtected')
+        ? OK
+        : notSecondary(context, 'home', 'VolumesInUse');
+    },
+  },
+  targetShowsSecondary: {
+    words: 'the view of {target} shows our secondary',
+    reads: ['target'],
+    asks: [],
+    judge: (context) =>
+      showsOurs(context, context.plan.record.target) ? OK : waits(context, 'target', 'WorkNotApplied'),
+  },
+  targetIsSecondary: {
+    words: '{target} is Secondary proven',
+    reads: ['target'],
+    asks: [],
+    judge: (context) =>
+      isSecondaryOf(context, 'target') ? OK : notSecondary(context, 'target', 'WorkNotApplied'),
+  },
+} as const satisfies Record<string, Check>;
+
+export type GateName = keyof typeof GATES;
+export type ProofName = keyof typeof PROOFS;
+
+/** A check's entry, as every check has it. */
+export const gateOf = (name: GateName): Check => GATES[name];
+export const proofOf = (name: ProofName): Check => PROOFS[name];

@@ -1,0 +1,125 @@
+import { describe, expect, it } from 'vitest';
+import { clusterTurn } from './cluster-rules.js';
+import type { ClusterMemory, ClusterTurn } from './cluster-rules.js';
+import type { DrClusterDesired } from './contract.js';
+import type { DrClusterObservation } from './contract-activities.js';
+
+const FRESH: ClusterMemory = { wasFenced: false, told: [] };
+const observed = (more: Partial<DrClusterObservation> = {}): DrClusterObservation => ({
+  ...{ at: 'now', leaseHeld: false, deleting: false, generation: 3, policies: ['p'], peers: ['west'] },
+  ...{ store: { kind: 'Listed' }, clusterWork: { uid: 'w', deleting: false } },
+  ...{ fenceable: { ok: true }, maintenanceModes: [] },
+  ...more,
+});
+const turn = (
+  clusterFence: DrClusterDesired['clusterFence'],
+  more: Partial<DrClusterObservation> = {},
+  memory = FRESH,
+): ClusterTurn =>
+  clusterTurn(
+    observed(more),
+    {
+      generation: 3,
+      spec: { s3ProfileName: 's3', digest: 'd', ...(clusterFence !== undefined && { clusterFence }) },
+    },
+    memory,
+  );
+const mode = (claims: string[], staleClaims: string[] = []) => ({
+  ...{
+    storageProvisioner: 'csi',
+    targetID: 'rep-1',
+    state: 'Completed',
+    conditions: [],
+    claims,
+    staleClaims,
+  },
+});
+
+describe('a DRCluster', () => {
+  it('is Validated once its store is listed, and has its ManifestWork made [P14.2]', () => {
+    expect(turn(undefined)).toMatchObject({
+      writes: [],
+      update: { phase: 'Available', conditions: { Validated: { status: 'True', observedGeneration: 3 } } },
+    });
+    const missing = observed();
+    delete missing.clusterWork;
+    const spec = { s3ProfileName: 's3', digest: 'd' };
+    expect(clusterTurn(missing, { generation: 3, spec }, FRESH).writes).toEqual([{ kind: 'drCluster' }]);
+    expect(
+      turn(undefined, { store: { kind: 'Failed', message: '403' } }).update.conditions.Validated,
+    ).toMatchObject({ status: 'False', reason: 's3ListFailed', message: '403' });
+    // A look without a question keeps the last answer.
+    const unasked = observed();
+    delete unasked.store;
+    const later = clusterTurn(unasked, { generation: 3, spec }, { ...FRESH, store: { kind: 'Listed' } });
+    expect(later.update.conditions.Validated?.status).toBe('True');
+  });
+
+  it('is fenced by its peer, and says so once the view has seen it [P14.2]', () => {
+    const first = turn('Fenced');
+    expect(first.writes).toEqual([{ kind: 'fence', state: 'Fenced', peer: 'west' }]);
+    expect(first.update.conditions.Fenced?.status).toBe('False');
+    const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced' };
+    expect(turn('Fenced', { fence }).update.phase).toBe('Fencing');
+    expect(turn('Fenced', { fence: { ...fence, result: 'Succeeded' } }).update).toMatchObject({
+      phase: 'Fenced',
+      conditions: { Fenced: { status: 'True', observedGeneration: 3 } },
+    });
+    expect(
+      turn('Fenced', { fenceable: { ok: false, message: 'no cidrs' } }).update.conditions.Fenced,
+    ).toMatchObject({
+      status: 'False',
+      reason: 'FenceError',
+      message: 'no cidrs',
+    });
+  });
+
+  it('is fenced and unfenced at once by a word of a person [P14.2]', () => {
+    expect(turn('ManuallyFenced').update.conditions.Fenced?.status).toBe('True');
+    expect(turn('ManuallyUnfenced').update.conditions).toMatchObject({
+      Fenced: { status: 'False' },
+      Clean: { status: 'True' },
+    });
+    expect(turn('ManuallyFenced').writes).toEqual([]);
+  });
+
+  it('is unfenced step by step: the fence goes once the view has seen that it is open [P14.2]', () => {
+    const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced', result: 'Succeeded' };
+    expect(turn('Unfenced', { fence }).writes).toEqual([{ kind: 'fence', state: 'Unfenced', peer: 'west' }]);
+    const open = { ...fence, state: 'Unfenced' };
+    expect(turn('Unfenced', { fence: open }).removes).toEqual([
+      { kind: 'fenceWork', peer: 'west', uid: 'f' },
+    ]);
+    const after = turn('Unfenced', {}, { ...FRESH, wasFenced: true });
+    expect(after.update).toMatchObject({ phase: 'Unfenced', conditions: { Clean: { status: 'True' } } });
+  });
+
+  it('stays fenced while a failover from it may meet a second writer, and says so once [P14.2]', () => {
+    const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced', result: 'Succeeded' };
+    const held = turn('Unfenced', { fence, heldBy: 'app/app' });
+    expect(held.writes).toEqual([]);
+    expect(held.update.events).toMatchObject([{ reason: 'FenceHeld' }]);
+    expect(turn('Unfenced', { fence, heldBy: 'app/app' }, held.memory).update.events).toBeUndefined();
+  });
+
+  it('drops claims without an open plan, and shows the modes [P14.3]', () => {
+    const swept = turn(undefined, { maintenanceModes: [mode(['u1', 'u2'], ['u2'])] });
+    expect(swept.writes).toEqual([{ kind: 'sweepClaims', uids: ['u2'] }]);
+    expect(swept.update.maintenanceModes).toEqual([
+      { storageProvisioner: 'csi', targetID: 'rep-1', state: 'Completed', conditions: [] },
+    ]);
+    expect(swept.moves).toBe(true);
+  });
+
+  it('is held while a DRPolicy names it, then takes its own along [P14.1]', () => {
+    expect(turn(undefined, { deleting: true }).isFree).toBe(false);
+    const going = turn(undefined, { deleting: true, policies: [] });
+    expect(going.removes).toEqual([{ kind: 'clusterWork', uid: 'w' }]);
+    expect(going.isFree).toBe(false);
+    const gone: DrClusterObservation = observed({ deleting: true, policies: [] });
+    delete gone.clusterWork;
+    expect(
+      clusterTurn(gone, { generation: 3, spec: { s3ProfileName: 's3', digest: 'd' } }, FRESH).isFree,
+    ).toBe(true);
+  });
+});

@@ -1,0 +1,228 @@
+/** What a DRCluster's workflow does and shows, by what it sees (P14.2, P14.3). Pure. */
+import type { DrClusterDesired, DrClusterUpdate, PlacementCondition, PlacementEvent } from './contract.js';
+import type { DrClusterObservation, Mutation, RemoveTask } from './contract-activities.js';
+
+/** What is known of a DRCluster from one look to the next. */
+export interface ClusterMemory {
+  /** The last answer of its store, and when that was asked for. */
+  store?: NonNullable<DrClusterObservation['store']>;
+  storeAt?: number;
+  /** It was fenced, or is: unfencing has something to undo. */
+  wasFenced: boolean;
+  /** Events are told once. */
+  told: string[];
+}
+
+/** What is to be done now. */
+export interface ClusterTurn {
+  writes: Mutation[];
+  removes: RemoveTask['target'][];
+  update: DrClusterUpdate;
+  memory: ClusterMemory;
+  /** Something is on its way: it is looked at soon. */
+  moves: boolean;
+  /** It may go: nothing of it is left. */
+  isFree: boolean;
+}
+
+interface Fencing {
+  phase: NonNullable<DrClusterUpdate['phase']>;
+  fenced?: PlacementCondition;
+  clean?: PlacementCondition;
+  writes: Mutation[];
+  removes: RemoveTask['target'][];
+  moves: boolean;
+  event?: PlacementEvent;
+}
+
+/** Judges one look. */
+export function clusterTurn(
+  obs: DrClusterObservation,
+  { generation, spec }: { generation: number; spec: DrClusterDesired },
+  memory: ClusterMemory,
+): ClusterTurn {
+  const isRetiring = obs.deleting === true;
+  // It is held while a DRPolicy names it (P14.1).
+  const isHeld = obs.policies.length > 0;
+  if (isRetiring && !isHeld) return retiring(obs, generation, memory);
+  const store = obs.store ?? memory.store;
+  const fencing = fence(obs, spec, memory, generation);
+  const stale = [...new Set(obs.maintenanceModes.flatMap(({ staleClaims }) => staleClaims))];
+  const writes: Mutation[] = [
+    ...(obs.clusterWork === undefined ? [{ kind: 'drCluster' as const }] : []),
+    ...(stale.length > 0 ? [{ kind: 'sweepClaims' as const, uids: stale }] : []),
+    ...fencing.writes,
+  ];
+  const validated = validation(obs, store, generation);
+  const events = newEvents(memory, fencing.event);
+  return {
+    writes,
+    removes: fencing.removes,
+    update: {
+      phase: fencing.phase,
+      observedGeneration: generation,
+      conditions: {
+        Validated: validated,
+        ...(fencing.fenced !== undefined && { Fenced: fencing.fenced }),
+        ...(fencing.clean !== undefined && { Clean: fencing.clean }),
+      },
+      maintenanceModes: obs.maintenanceModes.map(({ storageProvisioner, targetID, state, conditions }) => ({
+        ...{ storageProvisioner, targetID, state, conditions },
+      })),
+      ...(events.length > 0 && { events }),
+    },
+    memory: {
+      ...memory,
+      ...(store !== undefined && { store }),
+      wasFenced: fencing.phase !== 'Available' && fencing.phase !== 'Unfenced',
+      told: fencing.event === undefined ? [] : [keyOf(fencing.event)],
+    },
+    moves: fencing.moves || obs.clusterWork === undefined || obs.maintenanceModes.some(isMoving),
+    isFree: false,
+  };
+}
+
+const isMoving = ({ conditions, claims }: DrClusterObservation['maintenanceModes'][number]): boolean =>
+  claims.length > 0 &&
+  !conditions.some(({ type, status }) => type === 'FailoverActivated' && status === 'True');
+
+const keyOf = ({ reason, message }: PlacementEvent): string => `${reason}: ${message}`;
+
+const newEvents = ({ told }: ClusterMemory, event: PlacementEvent | undefined): PlacementEvent[] =>
+  event === undefined || told.includes(keyOf(event)) ? [] : [event];
+
+function retiring(obs: DrClusterObservation, generation: number, memory: ClusterMemory): ClusterTurn {
+  const removes: RemoveTask['target'][] = [
+    ...(obs.fence === undefined
+      ? []
+      : [{ kind: 'fenceWork' as const, peer: obs.fence.peer, uid: obs.fence.uid }]),
+    ...(obs.clusterWork === undefined ? [] : [{ kind: 'clusterWork' as const, uid: obs.clusterWork.uid }]),
+  ];
+  return {
+    ...{ writes: [], removes, memory, moves: removes.length > 0, isFree: removes.length === 0 },
+    update: { observedGeneration: generation, conditions: {}, maintenanceModes: [] },
+  };
+}
+
+function validation(
+  obs: DrClusterObservation,
+  store: ClusterMemory['store'],
+  observedGeneration: number,
+): PlacementCondition {
+  const no = (reason: string, message: string): PlacementCondition => ({
+    ...{ status: 'False', reason, message, observedGeneration },
+  });
+  if (obs.clusterWork?.notApplied !== undefined)
+    return no('DrClustersDeployFailed', obs.clusterWork.notApplied);
+  switch (store?.kind) {
+    case undefined:
+      return no('Initializing', 'its store was not asked yet');
+    case 'Listed':
+    case 'NoS3':
+      return { status: 'True', reason: 'Succeeded', message: 'Validated the cluster', observedGeneration };
+    case 'UnknownProfile':
+      return no('s3ConnectionFailed', store.message);
+    case 'Failed':
+      return no('s3ListFailed', store.message);
+  }
+}
+
+function fence(
+  obs: DrClusterObservation,
+  { clusterFence }: DrClusterDesired,
+  { wasFenced }: ClusterMemory,
+  observedGeneration: number,
+): Fencing {
+  const condition = (status: 'True' | 'False', reason: string, message: string): PlacementCondition => ({
+    ...{ status, reason, message, observedGeneration },
+  });
+  const nothing = { writes: [], removes: [], moves: false };
+  switch (clusterFence) {
+    case 'ManuallyFenced':
+      return {
+        ...{ ...nothing, phase: 'Fenced' },
+        fenced: condition('True', 'Fenced', 'a person says that it is fenced'),
+        clean: condition('False', 'Fenced', 'it is fenced'),
+      };
+    case 'ManuallyUnfenced':
+      return {
+        ...{ ...nothing, phase: 'Unfenced' },
+        fenced: condition('False', 'Unfenced', 'a person says that it is not fenced'),
+        clean: condition('True', 'Clean', 'a person says that it is clean'),
+      };
+    case 'Fenced':
+      return fencing(obs, condition);
+    case 'Unfenced':
+    case undefined:
+      return unfencing(obs, condition, wasFenced);
+  }
+}
+
+type Conditioned = (status: 'True' | 'False', reason: string, message: string) => PlacementCondition;
+
+function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
+  const [peer] = obs.peers;
+  const fail = (message: string): Fencing => ({
+    ...{ phase: 'Fencing', writes: [], removes: [], moves: false },
+    fenced: condition('False', 'FenceError', message),
+  });
+  if (!obs.fenceable.ok) return fail(obs.fenceable.message);
+  if (peer === undefined) return fail('no DRPolicy names a peer that could fence it');
+  const at = obs.fence;
+  if (at?.state === 'Fenced' && at.result === 'Succeeded')
+    return {
+      ...{ phase: 'Fenced', writes: [], removes: [], moves: false },
+      fenced: condition('True', 'Fenced', 'fenced'),
+      clean: condition('False', 'Fenced', 'it is fenced'),
+    };
+  const mustWrite = at === undefined || (at.state !== 'Fenced' && !at.deleting);
+  return {
+    ...{ phase: 'Fencing', removes: [], moves: true },
+    writes: mustWrite ? [{ kind: 'fence', state: 'Fenced', peer: at?.peer ?? peer }] : [],
+    fenced: condition('False', 'Fencing', at?.message ?? 'it is being fenced'),
+  };
+}
+
+function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced: boolean): Fencing {
+  const at = obs.fence;
+  if (at === undefined) {
+    const nothing = { writes: [], removes: [], moves: false };
+    if (!wasFenced) return { ...nothing, phase: 'Available' };
+    return {
+      ...{ ...nothing, phase: 'Unfenced' },
+      fenced: condition('False', 'Clean', 'not fenced'),
+      clean: condition('True', 'Clean', 'it is clean'),
+    };
+  }
+  const base = {
+    phase: 'Unfencing' as const,
+    moves: true,
+    clean: condition('False', 'Unfencing', 'it is being unfenced'),
+  };
+  if (at.deleting)
+    return { ...base, writes: [], removes: [], fenced: condition('False', 'Unfenced', 'not fenced') };
+  if (at.state === 'Fenced') {
+    const fenced = condition('True', 'Fenced', 'still fenced');
+    // It would write beside the cluster that has taken over.
+    if (obs.heldBy !== undefined) {
+      const message = `it stays fenced while ${obs.heldBy} may still be writing there: two writers`;
+      return {
+        ...base,
+        writes: [],
+        removes: [],
+        fenced,
+        event: { type: 'Warning', reason: 'FenceHeld', message },
+      };
+    }
+    return { ...base, writes: [{ kind: 'fence', state: 'Unfenced', peer: at.peer }], removes: [], fenced };
+  }
+  const isDone = at.result === 'Succeeded';
+  return {
+    ...base,
+    writes: [],
+    removes: isDone ? [{ kind: 'fenceWork', peer: at.peer, uid: at.uid }] : [],
+    fenced: isDone
+      ? condition('False', 'Unfenced', 'not fenced')
+      : condition('True', 'Unfencing', 'not answered yet'),
+  };
+}

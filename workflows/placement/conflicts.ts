@@ -1,0 +1,143 @@
+/** Another spec while a plan runs (P9): the table, as data. */
+import { stepAt } from './steps.js';
+import type { RunningPlan } from './state.js';
+import type { StepName } from './steps.js';
+
+/** Where the running plan is. */
+export type ConflictRow =
+  | 'D1–D4'
+  | 'F1–F3'
+  | 'F4–F9'
+  | 'F9–F10'
+  | 'FH'
+  | 'R1–R2'
+  | 'R3–R5'
+  | 'R3–R5 turned'
+  | 'R6'
+  | 'R7–R8'
+  | 'RH'
+  | 'Test F1–F3'
+  | 'Test F4–F7'
+  | 'Test'
+  | 'Revert';
+
+/** What is asked for, seen from the running plan: to its target, or to the other cluster. */
+export type ConflictColumn =
+  | 'failoverTarget'
+  | 'failoverOther'
+  | 'relocateTarget'
+  | 'relocateOther'
+  | 'test'
+  | 'revert'
+  | 'delete';
+
+/** What becomes of it. */
+export type Cell =
+  /** It is what the plan does. */
+  | 'same'
+  /** A new plan begins once F1 lets it. */
+  | 'gate'
+  /** Likewise; a decision that was just written is read back first. */
+  | 'gateReadBack'
+  /** Likewise; home is the running plan's target. */
+  | 'gateExchanged'
+  | 'dropped'
+  /** Through R5, then R6 to R8 with home as target. */
+  | 'turn'
+  /** F8 and F9 are held and home's manifest is primary again; once home answers, at F1, roles exchanged. */
+  | 'back'
+  /** After the plan. */
+  | 'after'
+  /** Likewise; an Event names Failover as the quicker way. */
+  | 'afterEvent'
+  | 'promote'
+  | 'revert'
+  | 'refused';
+
+const cells = (
+  failoverTarget: Cell,
+  failoverOther: Cell,
+  relocateTarget: Cell,
+  relocateOther: Cell,
+  others: Partial<Record<'test' | 'revert' | 'delete', Cell>> = {},
+): Record<ConflictColumn, Cell> => ({
+  ...{ failoverTarget, failoverOther, relocateTarget, relocateOther },
+  ...{ test: 'after', revert: 'after', delete: 'after', ...others },
+});
+const DROPS = { delete: 'dropped' } as const;
+
+export const CONFLICTS: Record<ConflictRow, Record<ConflictColumn, Cell>> = {
+  // The target of a deploy is home; what the contract calls target here is the peer.
+  'D1–D4': cells('after', 'gateReadBack', 'after', 'after', DROPS),
+  'F1–F3': cells('same', 'dropped', 'after', 'dropped', DROPS),
+  'F4–F9': cells('same', 'back', 'after', 'afterEvent'),
+  'F9–F10': cells('same', 'gate', 'after', 'after'),
+  FH: cells('same', 'gate', 'after', 'after'),
+  'R1–R2': cells('gate', 'dropped', 'same', 'dropped', DROPS),
+  'R3–R5': cells('gate', 'turn', 'same', 'turn'),
+  'R3–R5 turned': cells('after', 'gate', 'same', 'after'),
+  R6: cells('after', 'gateExchanged', 'same', 'afterEvent'),
+  'R7–R8': cells('after', 'gateReadBack', 'same', 'after'),
+  RH: cells('after', 'gate', 'same', 'after', DROPS),
+  'Test F1–F3': cells('gate', 'refused', 'refused', 'refused', {
+    ...{ test: 'same', revert: 'dropped', delete: 'dropped' },
+  }),
+  'Test F4–F7': cells('after', 'refused', 'refused', 'refused', {
+    ...{ test: 'same', revert: 'revert', delete: 'revert' },
+  }),
+  Test: cells('promote', 'refused', 'refused', 'refused', {
+    ...{ test: 'same', revert: 'revert', delete: 'revert' },
+  }),
+  Revert: cells('after', 'after', 'after', 'after'),
+};
+
+const DROPPABLE: ReadonlySet<StepName> = new Set(['F2', 'F3']);
+
+/**
+ * The row of a running plan.
+ *
+ * @param cleared whether R3's decision went: the write was answered, or the decision is seen to be gone
+ */
+export function rowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
+  const name = stepAt(plan.sequence, plan.index);
+  const { home, target } = plan.record;
+  switch (plan.sequence) {
+    case 'deploy':
+      return 'D1–D4';
+    case 'failoverHome':
+      return 'FH';
+    case 'relocateHome':
+      return 'RH';
+    case 'revert':
+      return 'Revert';
+    case 'test':
+      if (name === 'T1') return 'Test';
+      return isBeforeRetaining(plan, name) ? 'Test F1–F3' : 'Test F4–F7';
+    case 'promote':
+    case 'failover':
+      if (isBeforeRetaining(plan, name)) return 'F1–F3';
+      return isLettingGo(plan, name) ? 'F9–F10' : 'F4–F9';
+    case 'relocate':
+      switch (name) {
+        case 'R2':
+          return cleared ? 'R3–R5' : 'R1–R2';
+        case 'R3':
+          return cleared || home === target ? (home === target ? 'R3–R5 turned' : 'R3–R5') : 'R1–R2';
+        case 'R4':
+        case 'R5':
+          return home === target ? 'R3–R5 turned' : 'R3–R5';
+        case 'R6':
+          // Before its write it is as if R5 had just been proven.
+          return plan.part === 'after' ? 'R7–R8' : 'R6';
+        default:
+          return 'R7–R8';
+      }
+  }
+}
+
+const isBeforeRetaining = ({ part }: RunningPlan, name: StepName | undefined): boolean =>
+  name !== undefined && (DROPPABLE.has(name) || (name === 'F4' && part === 'write'));
+
+/** Whether the retained decision may be gone. */
+const isLettingGo = ({ part }: RunningPlan, name: StepName | undefined): boolean =>
+  name === 'F10' || name === undefined || (name === 'F9' && part !== 'gate');

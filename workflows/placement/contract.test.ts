@@ -1,0 +1,16 @@
+import { describe, expect, it } from 'vitest';
+import { clusterIdPrefix, placementIdPrefix, PLACEMENT_WORKFLOWS, sealedResolve } from './contract.js';
+import * as workflows from '../index.js';
+
+describe('what programs agree on about placements', () => {
+  it('names workflows that a worker registers [P16.1]', () => {
+    for (const name of Object.values(PLACEMENT_WORKFLOWS)) expect(Object.keys(workflows)).toContain(name);
+  });
+
+  it('seals a word for one workflow, and all that it says [P16.1]', () => {
+    const said = { verb: 'retry' as const, plan: 3, step: 'F5', reason: 'agent restarted' };
+    const entity = { workflowId: `${placementIdPrefix('c1')}ns/app/12345678/1`, uid: 'u' };
+    expect(clusterIdPrefix('c1')).not.toBe(placementIdPrefix('c1'));
+    expect(sealedResolve(entity, { ...said, seal: 'x' })).toEqual({ ...entity, resolve: said });
+  });
+});

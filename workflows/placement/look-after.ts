@@ -1,0 +1,493 @@
+/** The life of a placement, look by look (P4.2, P9, P11). */
+import { adoptNow, giveWay, isHeldBack, pausedTurn } from './adopting.js';
+import type { Observation, ObserveTask } from './contract-activities.js';
+import { mend } from './drift.js';
+import {
+  clearWait,
+  isOverwritten,
+  isPutBack,
+  learn,
+  noteWait,
+  record,
+  show,
+  tell,
+  timesFor,
+  waitFor,
+  write,
+} from './life.js';
+import type { Life } from './life.js';
+import { isPrimary, answerOf, otherOf, found } from './facts.js';
+import { awaitedOf, boundOf, checkOf, lookOf, next, stepNameOf, summaryOf, worded, written } from './plan.js';
+import { begin, BEGINS, drop, end, enter, followTest, goBack, goOn, shows, turn } from './planning.js';
+import { showsOurs } from './checks.js';
+import { asksOf, decide } from './requests.js';
+import type { Decision } from './requests.js';
+import { retire } from './retire.js';
+import type { RunningPlan } from './state.js';
+import { stepOf } from './steps.js';
+import { paceOf, pollAfter } from './waits.js';
+import { heed } from './words.js';
+
+/** Looks after a placement until its object is gone. */
+export async function lookAfter(life: Life): Promise<void> {
+  while (!(await look(life)));
+}
+
+/** One look; true once it has retired. */
+export async function look(life: Life): Promise<boolean> {
+  const { state, effects } = life;
+  if (life.mustAdopt && !(await adoptNow(life))) return false;
+  await heedWords(life);
+  if (life.mustAdopt) return false;
+  if (effects.retiring() !== undefined && state.running === undefined) {
+    delete state.paused;
+    await retire(life);
+    return true;
+  }
+  if (state.paused !== undefined) {
+    await pausedTurn(life);
+    return false;
+  }
+  const obs = await observe(life);
+  if (obs.hub.leaseHeld) {
+    life.waiting = {
+      reason: 'OriginalControllerRunning',
+      since: effects.now(),
+      message: 'the original runs',
+    };
+    show(life);
+    await effects.wait(pollAfter(120_000, timesFor(life)));
+    return false;
+  }
+  if (isOverwritten(life, obs)) giveWay(life);
+  else if (isPutBack(life, obs)) life.mustAdopt = true;
+  else if (!isPlacementGone(obs) || state.running !== undefined) {
+    if (await judge(life, obs)) await goOnWith(life, obs);
+  } else await idle(life);
+  return false;
+}
+
+const isPlacementGone = ({ hub }: Observation): boolean => hub.drpc === undefined;
+
+async function heedWords(life: Life): Promise<void> {
+  for (const said of life.effects.words()) await heed(life, said);
+}
+
+/** Looks at what the plan, the newest request and the manifests need. */
+async function observe(life: Life): Promise<Observation> {
+  const { state, effects } = life;
+  const { running, clusters = [] } = state;
+  const desired = effects.desired();
+  const now = effects.now();
+  const times = timesFor(life);
+  const isHeld = running !== undefined && isHeldBack(running);
+  const planned = running === undefined || isHeld ? undefined : lookOf(state, running);
+  const isAskDue = life.askedAt === undefined || now - life.askedAt >= 1000 * times.pollScale;
+  const asked = asksOf(state, desired, effects.retiring() !== undefined);
+  const isPending = desired.generation > state.handled;
+  const asks = isAskDue ? (asked ?? []) : [];
+  if (asks.length > 0) life.askedAt = now;
+  const pace = running === undefined ? 'slow' : paceOf(now - running.since, times);
+  const both = running === undefined ? [...clusters] : [];
+  const all = [...new Set([...(planned?.clusters ?? []), ...asks, ...both])];
+  const task: Omit<ObserveTask, 'authority' | 'site'> = {
+    clusters: all,
+    fresh: [...new Set([...(planned?.fresh ?? []), ...asks])],
+    awaited: { ...awaitedOf(state, all), ...planned?.awaited },
+    pace,
+    ...(isPending && {
+      judge: { deployed: state.home !== undefined, ...(state.home !== undefined && { home: state.home }) },
+    }),
+  };
+  const name = running === undefined ? undefined : stepNameOf(running);
+  const summary = running === undefined || name === undefined ? 'look' : `look: ${summaryOf(name, running)}`;
+  const obs = await effects.observe(task, summary);
+  learn(life, obs);
+  if (running === undefined) delete life.lookedFor;
+  else life.lookedFor = placeOf(running);
+  // What was not asked cannot have been judged.
+  life.judged = asked !== undefined && asks.length < asked.length ? state.handled : desired.generation;
+  return obs;
+}
+
+const placeOf = ({ record: { plan }, index, part, write: n }: RunningPlan): string =>
+  `${plan}/${index}/${part}/${n}`;
+
+/** Judges the newest request, and does what it asks of the running plan; false where a new look comes first. */
+async function judge(life: Life, obs: Observation): Promise<boolean> {
+  const { state, effects } = life;
+  const desired = effects.desired();
+  const retiring = effects.retiring() !== undefined;
+  const isPending = desired.generation > state.handled;
+  if (isPending && !isAccepted(life, obs)) {
+    withdraw(life);
+    return true;
+  }
+  if (isPending && life.judged < desired.generation) return true;
+  const decision = decide({ state, desired, obs, retiring });
+  if (isPending) await obey(life, decision, obs);
+  else if (retiring && decision.kind !== 'handled') await obey(life, decision, obs);
+  return (
+    state.running === undefined ||
+    life.lookedFor === placeOf(state.running) ||
+    checkOf(state.running) === undefined
+  );
+}
+
+/** P2: whether the newest spec may ask for anything. */
+function isAccepted(life: Life, { hub: { judgement } }: Observation): boolean {
+  const { state, effects } = life;
+  const { generation } = effects.desired();
+  // The hub is newer than what was said, or older: what counts is still on its way.
+  if (judgement === undefined || judgement.generation !== generation) return judgement === undefined;
+  const isNews = state.observed < generation;
+  state.observed = Math.max(state.observed, generation);
+  switch (judgement.kind) {
+    case 'Accepted':
+      if (isNews)
+        for (const { reason, message } of judgement.warnings) tell(life, 'Warning', reason, message);
+      restoreAvailable(life);
+      return true;
+    case 'Awaited':
+      refuse(life, 'Error', judgement.message);
+      return false;
+    case 'Refused':
+      refuse(life, 'ValidationFailed', judgement.message);
+      return false;
+  }
+}
+
+function refuse(life: Life, reason: string, message: string): void {
+  const { state, effects } = life;
+  const { generation } = effects.desired();
+  const isSame = state.refused?.generation === generation && state.refused.message === message;
+  if (!isSame && reason === 'ValidationFailed') tell(life, 'Warning', 'DRPCRequestRefused', message);
+  const available = state.refused?.available ?? state.shown.available;
+  state.refused = { generation, message, ...(available !== undefined && { available }) };
+  if (state.running !== undefined) return;
+  state.shown = {
+    ...state.shown,
+    phase: state.shown.phase ?? 'Initiating',
+    available: { status: 'False', reason, message, observedGeneration: generation },
+  };
+}
+
+function restoreAvailable({ state }: Life): void {
+  const { refused } = state;
+  if (refused === undefined) return;
+  delete state.refused;
+  if (state.running !== undefined) return;
+  const { available: _, ...shown } = state.shown;
+  state.shown = { ...shown, ...(refused.available !== undefined && { available: refused.available }) };
+}
+
+/** A request that waited is not asked for any more. */
+function withdraw(life: Life): void {
+  delete life.request;
+  goOn(life);
+}
+
+async function obey(life: Life, decision: Decision, obs: Observation): Promise<void> {
+  const { state, effects } = life;
+  const { generation } = effects.desired();
+  switch (decision.kind) {
+    case 'handled':
+      state.handled = Math.max(state.handled, generation);
+      if (decision.settled !== undefined) state.settled = decision.settled;
+      withdraw(life);
+      return;
+    case 'begin': {
+      const event = BEGINS[decision.sequence];
+      if (event !== undefined) tell(life, 'Normal', event, `to ${decision.wish.to}`);
+      showPreferred(life);
+      await begin(life, decision);
+      return;
+    }
+    case 'drop':
+      await drop(life);
+      return;
+    case 'turn':
+      await turn(life, decision.wish);
+      return;
+    case 'back':
+      await goBack(life);
+      return;
+    case 'revert':
+      followTest(life, 'revert', Math.max(decision.generation, state.handled));
+      return;
+    case 'promote':
+      followTest(life, 'promote', generation, decision.wish);
+      return;
+    case 'refused':
+      refuse(life, 'ValidationFailed', decision.message);
+      withdraw(life);
+      return;
+    case 'wait':
+      await holdRequest(life, decision, obs);
+  }
+}
+
+function showPreferred({ state, effects }: Life): void {
+  const { preferredCluster } = effects.desired().spec;
+  if (preferredCluster === undefined || state.shown.preferredDecision !== undefined) return;
+  state.shown = {
+    ...state.shown,
+    preferredDecision: { clusterName: preferredCluster, clusterNamespace: preferredCluster },
+  };
+}
+
+async function holdRequest(
+  life: Life,
+  { wish, wait, names, provision, isBack }: Extract<Decision, { kind: 'wait' }>,
+  obs: Observation,
+): Promise<void> {
+  const { effects } = life;
+  if (isBack !== true) goOn(life);
+  const same = life.request?.generation === wish.generation ? life.request : undefined;
+  life.request = {
+    generation: wish.generation,
+    action: wish.dryRun ? 'Test' : wish.action,
+    target: wish.to,
+    until: wait.seen,
+    since: same?.since ?? effects.now(),
+    ...(same?.told !== undefined && { told: same.told }),
+  };
+  if (names !== undefined && same?.told === undefined) {
+    tell(life, 'Normal', 'DRPCClusterSwitchFailed', wait.seen);
+    life.request.told = names;
+  }
+  // A target that has nothing yet is given its copy, as D4 would (F1).
+  if (provision === undefined || obs.hub.clusters[provision]?.work !== undefined) return;
+  const want = {
+    ...{
+      replicationState: 'secondary' as const,
+      prepareForFinalSync: false,
+      runFinalSync: false,
+      dryRun: false,
+    },
+    action: '' as const,
+  };
+  const summary = `F1 set up ${provision}`;
+  const namespace = await write(life, { kind: 'namespace', cluster: provision }, summary);
+  if (namespace.kind === 'done') await write(life, { kind: 'vrg', cluster: provision, want }, summary);
+}
+
+/** Mends, goes on with the plan, and waits where there is nothing else to do. */
+async function goOnWith(life: Life, obs: Observation): Promise<void> {
+  const { state } = life;
+  if ((await mend(life, obs)) === 'adopt') {
+    giveWay(life);
+    return;
+  }
+  if (state.running === undefined) await idle(life);
+  else await carryOut(life);
+}
+
+/** The plan's steps, until something has to be looked at or waited for. */
+async function carryOut(life: Life): Promise<void> {
+  const { state, effects } = life;
+  for (;;) {
+    const plan = state.running;
+    const { obs } = life;
+    if (plan === undefined || obs === undefined) return;
+    if (isHeldBack(plan)) return holdBack(life, plan);
+    if (checkOf(plan) !== undefined && life.lookedFor !== placeOf(plan)) return;
+    const context = { plan, state, obs, ...(life.store !== undefined && { store: life.store }) };
+    const step = next(context, effects.now());
+    switch (step.kind) {
+      case 'move':
+        if (stepNameOf(step.plan) !== stepNameOf(plan) || step.plan.part === 'end')
+          moveOn(life, plan, step.plan);
+        else moveIn(life, plan, step.plan);
+        break;
+      case 'store':
+        life.store = await effects.store(`ask the stores: ${summaryOf(stepNameOf(plan) ?? 'F3', plan)}`);
+        break;
+      case 'proven':
+        proven(life, plan, step.plan);
+        break;
+      case 'done':
+        end(life);
+        await effects.rest(state, true);
+        return;
+      case 'wait':
+        return waitStep(life, plan, step);
+      case 'record':
+        if (isUnjudged(life)) return;
+        state.last = step.record.done === undefined ? state.last : step.record;
+        if (state.last === undefined) delete state.last;
+        await record(life, step.annotations);
+        state.running = written(plan);
+        break;
+      case 'write': {
+        if (isUnjudged(life)) return;
+        const name = stepNameOf(plan);
+        const summary = name === undefined ? 'write' : summaryOf(name, plan);
+        const result = await write(life, step.mutation, summary);
+        if (result.kind === 'done') state.running = written(plan, step.mutation);
+        else if (result.kind === 'adopt') return giveWay(life);
+        else {
+          const waiting = { reason: result.reason, awaited: 'the hub takes it', seen: result.message };
+          await waitFor(life, {
+            ...{ ...waiting, since: plan.since, step: name ?? '', plan: plan.record.plan },
+            ...{ bound: 'answer', isFinal: result.reason === 'Forbidden' },
+          });
+          return;
+        }
+      }
+    }
+  }
+}
+
+/** A newer spec, or a deletion, is judged before anything else is written (P4.2). */
+const isUnjudged = ({ effects, judged, state }: Life): boolean =>
+  effects.desired().generation > Math.max(judged, state.handled);
+
+function moveIn(life: Life, before: RunningPlan, after: RunningPlan): void {
+  life.state.running = after;
+  if (before.part === 'gate') clearWait(life);
+  if (before.part === 'write' && after.part === 'proof') shows(life, after, 'written');
+}
+
+function moveOn(life: Life, before: RunningPlan, after: RunningPlan): void {
+  const { effects } = life;
+  const last = before.steps.at(-1);
+  const name = stepNameOf(before);
+  if (last !== undefined && name !== undefined) {
+    life.ended.push({
+      action: before.record.dryRun ? 'Test' : before.record.action,
+      step: name,
+      seconds: (effects.now() - Date.parse(last.startedAt)) / 1000,
+    });
+  }
+  enter(life, after);
+}
+
+/** What a proof tells. */
+function proven(life: Life, before: RunningPlan, after: RunningPlan): void {
+  const { state, obs } = life;
+  const name = stepNameOf(before);
+  const { home, target, dryRun } = before.record;
+  state.running = after;
+  clearWait(life);
+  switch (name) {
+    case 'D2':
+    case 'R6':
+      state.home = target;
+      break;
+    case 'F6':
+      if (before.sequence !== 'test') state.home = target;
+      break;
+    case 'F2':
+      if (obs !== undefined && !dryRun) tellOfOldHome(life, obs, home);
+      break;
+    default:
+      break;
+  }
+  shows(life, before, 'proven');
+}
+
+function tellOfOldHome(life: Life, obs: Observation, home: string): void {
+  if (isPrimary(answerOf(obs, home)))
+    tell(
+      life,
+      'Warning',
+      'OldHomeReachable',
+      `${home} answers and is primary: what it writes from now on is lost`,
+    );
+  const synced =
+    found(obs, home)?.vrg.lastGroupSyncTime ?? life.state.running?.record.before.lastGroupSyncTime;
+  const message =
+    synced === undefined
+      ? `${home} has not synced since it was last promoted`
+      : `data of ${home} up to ${synced}`;
+  tell(life, 'Normal', 'DRPCFailingOver', message);
+}
+
+async function waitStep(
+  life: Life,
+  plan: RunningPlan,
+  {
+    verdict,
+    awaited,
+  }: {
+    verdict: {
+      reason: Parameters<typeof waitFor>[1]['reason'];
+      cluster?: string;
+      seen: string;
+      endless?: true;
+    };
+    awaited: string;
+  },
+): Promise<void> {
+  const name = stepNameOf(plan);
+  const { obs } = life;
+  const shown = lastWrittenOf(plan);
+  if (
+    plan.part === 'proof' &&
+    obs !== undefined &&
+    shown !== undefined &&
+    showsOurs({ state: life.state, obs }, shown)
+  )
+    shows(life, plan, 'seen');
+  await waitFor(life, {
+    ...{ reason: verdict.reason, cluster: verdict.cluster, awaited, seen: verdict.seen },
+    ...{ bound: boundOf(plan), since: plan.since, step: name ?? '', plan: plan.record.plan },
+    ...(verdict.endless === true && { endless: true }),
+  });
+  // What the stores say may have changed by the next look.
+  delete life.store;
+}
+
+/** The cluster whose manifest a step has written. */
+function lastWrittenOf(plan: RunningPlan): string | undefined {
+  const name = stepNameOf(plan);
+  if (name === undefined) return undefined;
+  const write = stepOf(name).writes.findLast(({ kind }) => kind === 'vrg' || kind === 'refresh');
+  if (write === undefined || !('on' in write)) return undefined;
+  return worded(`{${write.on}}`, plan);
+}
+
+/** F8 and F9 are held: home is waited for (P9). */
+async function holdBack(life: Life, plan: RunningPlan): Promise<void> {
+  const { clusters, target, home } = plan.record;
+  const old = otherOf(clusters, target);
+  await waitFor(life, {
+    ...{ reason: 'ClusterUnreachable', cluster: old, bound: 'none', endless: true },
+    awaited: `${home} answers, Secondary or primary, so that it can take over again`,
+    seen: life.request?.until ?? 'nothing',
+    ...{ since: plan.since, step: 'F1', plan: plan.record.plan },
+  });
+}
+
+/** No plan runs: a request waits for its gate, or for nothing at all. */
+async function idle(life: Life): Promise<void> {
+  const { effects, state, request } = life;
+  if (request !== undefined) {
+    const step = request.action === 'Relocate' ? 'R1' : 'F1';
+    const age = effects.now() - request.since;
+    noteWait(
+      life,
+      {
+        ...{
+          reason: 'TargetNotSecondary',
+          cluster: request.target,
+          bound: 'gate',
+          since: request.since,
+          step,
+        },
+        ...{ awaited: `${request.target} may take over`, seen: request.until, plan: state.plan },
+      },
+      age,
+    );
+    show(life);
+    await effects.rest(state, false);
+    await effects.wait(pollAfter(age, timesFor(life)));
+    return;
+  }
+  clearWait(life);
+  show(life);
+  await effects.rest(state, false);
+  const isAwaiting = effects.desired().generation > state.handled && state.refused === undefined;
+  await effects.wait(isAwaiting ? pollAfter(0, timesFor(life)) : undefined);
+}

@@ -1,0 +1,231 @@
+import {
+  ApplicationFailure,
+  CancellationScope,
+  condition,
+  defineQuery,
+  defineSignal,
+  defineUpdate,
+  setHandler,
+  upsertSearchAttributes,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { defineSearchAttributeKey } from '@temporalio/common';
+import { isObject } from '../../api/core/json.js';
+import { bridgeActivities } from '../core/bridge-activities.js';
+import { listenForCancel } from '../core/cancel.js';
+import type { EntityBridgeActivities, EntityEnd, EntityInput } from '../core/contract-entity.js';
+import { openEntity } from '../core/entity.js';
+import type { Entity } from '../core/entity.js';
+import { placementActivity, vouchActivities } from './activities.js';
+import { PLACEMENT_PROGRESS_QUERY, PLACEMENT_SIGNALS } from './contract.js';
+import type {
+  PlacementAuthority,
+  PlacementDesired,
+  PlacementProgress,
+  PlacementUpdate,
+  Resolve,
+  ResolveOutcome,
+} from './contract.js';
+import type { Site } from './contract-activities.js';
+import { NotSealedError, openLife, tell } from './life.js';
+import type { Effects, Life } from './life.js';
+import { lookAfter } from './look-after.js';
+import { progressOf } from './progress.js';
+import { startPump } from './pump.js';
+import type { Pump } from './pump.js';
+import { unknownPlacement } from './state.js';
+import type { PlacementState } from './state.js';
+import { refusalOf } from './words.js';
+
+/** What one run of the workflow hands to the next. */
+export interface PlacementCarried {
+  state: PlacementState;
+  /** What persons have said meanwhile. */
+  words: Resolve[];
+}
+
+type PlacementEntity = Entity<PlacementDesired, PlacementCarried, PlacementUpdate>;
+
+const DEFAULT_MAX_EVENTS = 2000;
+/** While the bridge is away status is carried along only where the history cannot grow any more. */
+const MAX_EVENTS_UNSAID = 20_000;
+
+const resolveUpdate = defineUpdate<ResolveOutcome, [Resolve]>(PLACEMENT_SIGNALS.resolve);
+const resolveSignal = defineSignal<[unknown]>(PLACEMENT_SIGNALS.resolve);
+const progressQuery = defineQuery<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY);
+
+/**
+ * Looks after one DRPlacementControl (P16). A cancel changes nothing: only its spec says what is to happen (P9.1). An idle run
+ * has no timer.
+ */
+export async function drPlacement(
+  input: EntityInput<PlacementDesired, PlacementCarried>,
+): Promise<EntityEnd> {
+  const opened: { life?: Life } = {};
+  const words: Resolve[] = [...(input.carried?.state.words ?? [])];
+  listenForWords(input, words, opened);
+  listenForCancel(CancellationScope.current(), () => {
+    ignoreCancel(opened);
+  });
+  return CancellationScope.nonCancellable(async () => {
+    const entity: PlacementEntity = await openEntity<PlacementDesired, PlacementCarried, PlacementUpdate>(
+      input,
+      {
+        mirror: { debounceMs: 1000, intervalMs: 1000 },
+        // Every step is said by itself, in order: see the pump.
+        collect: () => undefined,
+      },
+    );
+    const state = input.carried?.state.state ?? unknownPlacement();
+    const life = openLife(
+      effectsOf(entity, words, () => opened.life),
+      entity.identity,
+      state,
+    );
+    opened.life = life;
+    try {
+      await lookAfter(life);
+    } catch (error) {
+      if (error instanceof NotSealedError) throw ApplicationFailure.nonRetryable(error.message, 'NotSealed');
+      throw error;
+    }
+    return { kind: 'retired' };
+  });
+}
+
+function listenForWords(
+  { entity }: EntityInput<PlacementDesired, PlacementCarried>,
+  words: Resolve[],
+  opened: { life?: Life },
+): void {
+  const take = async (said: unknown): Promise<ResolveOutcome> => {
+    if (!isResolve(said)) return { kind: 'refused', message: 'neither retry, skip nor abandon' };
+    const vouched = await vouchActivities()['placement.vouchResolve']({ entity, resolve: said });
+    if (vouched.kind === 'refused') return { kind: 'refused', message: vouched.message };
+    const { life } = opened;
+    const refusal =
+      life === undefined ? undefined : refusalOf(life.state, said, life.effects.retiring() !== undefined);
+    // It is refused aloud, too: who wrote an annotation reads Events.
+    words.push(said);
+    return refusal === undefined
+      ? { kind: 'done', message: 'taken up' }
+      : { kind: 'refused', message: refusal };
+  };
+  setHandler(resolveSignal, async (said) => {
+    await take(said);
+  });
+  setHandler(resolveUpdate, (said) => CancellationScope.nonCancellable(() => take(said)));
+  setHandler(progressQuery, () => (opened.life === undefined ? undefined : progressOf(opened.life)));
+}
+
+const isResolve = (said: unknown): said is Resolve => {
+  if (!isObject(said) || typeof said.seal !== 'string') return false;
+  if (said.verb === 'abandon') return typeof said.what === 'string';
+  return (
+    (said.verb === 'retry' || said.verb === 'skip') &&
+    typeof said.plan === 'number' &&
+    typeof said.step === 'string'
+  );
+};
+
+function ignoreCancel({ life }: { life?: Life }): void {
+  if (life === undefined) return;
+  const { lastAction } = life.state.running?.record.before ?? {};
+  const back =
+    life.state.running === undefined
+      ? 'nothing runs'
+      : `to go back write ${lastAction === undefined ? 'an action' : `action: ${lastAction}`} with home "${life.state.running.record.home}" into its spec`;
+  tell(life, 'Warning', 'CancelIgnored', `a cancel changes nothing: ${back}`);
+}
+
+/** What it does to the world, by activities. */
+function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life | undefined): Effects {
+  const { identity } = entity;
+  const pump = startPump();
+  const bridge = bridgeActivities<EntityBridgeActivities>(identity, 'status');
+  const indexed = indexing(entity, lifeOf);
+  const authority = (): PlacementAuthority => {
+    const retire = entity.retiring();
+    return { entity: identity, desired: entity.desired(), ...(retire !== undefined && { retire }) };
+  };
+  const site = (): Site => {
+    const { vrgNamespace, clusters } = lifeOf()?.state ?? {};
+    return {
+      ...(vrgNamespace !== undefined && { vrgNamespace }),
+      ...(clusters !== undefined && { clusters }),
+    };
+  };
+  const who = (): { authority: PlacementAuthority; site: Site } => ({ authority: authority(), site: site() });
+  return {
+    now: () => Date.now(),
+    observe: (task, summary) =>
+      placementActivity(identity, 'placement.observe', summary)({ ...who(), ...task }),
+    write: (mutation, token, summary) =>
+      placementActivity(
+        identity,
+        'placement.write',
+        summary,
+      )({
+        ...who(),
+        mutation,
+        ...(token !== undefined && { token }),
+      }),
+    remove: (target, summary) =>
+      placementActivity(identity, 'placement.remove', summary)({ ...who(), target }),
+    store: (summary) => placementActivity(identity, 'placement.store', summary)(who()),
+    record: (annotations, status) => {
+      indexed();
+      return pump.alone(() => entity.record({ annotations, status }));
+    },
+    mirror: (update) => {
+      indexed();
+      pump.put(async () => {
+        await bridge.mirror(entity.say(update));
+      });
+    },
+    release: () => pump.alone(() => entity.release()),
+    wait: (ms) => entity.news(ms, () => words.length > 0),
+    rest: (state, ended) => carryOn(entity, { state, words, pump, ended }),
+    desired: entity.desired,
+    retiring: entity.retiring,
+    words: () => words.splice(0),
+  };
+}
+
+async function carryOn(
+  entity: PlacementEntity,
+  { state, words, pump, ended }: { state: PlacementState; words: Resolve[]; pump: Pump; ended: boolean },
+): Promise<void> {
+  const { historyLength } = workflowInfo();
+  const { maxEvents = DEFAULT_MAX_EVENTS } = entity.desired().spec;
+  const isDue = ended || historyLength >= maxEvents || entity.isLong();
+  if (!isDue || words.length > 0) return;
+  if (!pump.isEmpty() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
+  await pump.drained();
+  await condition(pump.isEmpty);
+  // The very list: what is said until the end goes along.
+  await entity.carryOn({ state, words });
+}
+
+/** Finds it in the Web UI by policy, action and phase. */
+function indexing(entity: PlacementEntity, lifeOf: () => Life | undefined): () => void {
+  let shown = '';
+  return () => {
+    const { policy, searchAttributes, action } = entity.desired().spec;
+    const life = lifeOf();
+    if (searchAttributes !== true || life === undefined) return;
+    const values = {
+      DrPlan: policy ?? '',
+      DrOperation: life.state.running?.record.action ?? action ?? 'Deploy',
+      DrPhase: life.state.shown.phase ?? '',
+    };
+    const text = JSON.stringify(values);
+    if (text === shown) return;
+    shown = text;
+    upsertSearchAttributes(
+      Object.entries(values)
+        .filter(([, value]) => value !== '')
+        .map(([name, value]) => ({ key: defineSearchAttributeKey(name, 'KEYWORD'), value })),
+    );
+  };
+}

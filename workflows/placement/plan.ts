@@ -1,0 +1,300 @@
+/** What comes next in a plan: a pure function of where it is and what was seen (P4.2). */
+import { GATES, gateOf, clusterOf, identifiersOf, isOfPlan, PROOFS, proofOf } from './checks.js';
+import type { Check, CheckContext, Verdict } from './checks.js';
+import type { RecordedPlan, Token } from './contract.js';
+import type { Mutation, ObserveTask, VrgWant } from './contract-activities.js';
+import { answerOf, workOf } from './facts.js';
+import type { PlacementState, RunningPlan, WrittenDecision } from './state.js';
+import { stepAt, stepOf } from './steps.js';
+import type { DecisionWrite, Step, StepName, StepWrite } from './steps.js';
+import type { Role } from './terms.js';
+
+/** What is to be done for a plan. */
+export type Next =
+  /** Nothing happens but that it is elsewhere now. */
+  | { kind: 'move'; plan: RunningPlan }
+  | { kind: 'write'; mutation: Mutation }
+  /** `null` removes. */
+  | { kind: 'record'; record: RecordedPlan; annotations: Record<string, string | null> }
+  /** The stores are asked. */
+  | { kind: 'store' }
+  | { kind: 'proven'; plan: RunningPlan }
+  | { kind: 'wait'; verdict: Extract<Verdict, { ok: false }>; awaited: string }
+  | { kind: 'done' };
+
+/** Prefix of the annotations that are the original's. */
+const R = 'drplacementcontrol.ramendr.openshift.io/';
+/** Annotations that a placement's workflow has recorded (P1.5). */
+export const ANNOTATIONS = {
+  plan: 'dr.bkbcs.tencent.com/plan',
+  lastAction: `${R}last-action`,
+  lastCluster: `${R}last-app-deployment-cluster`,
+  appNamespace: `${R}app-namespace`,
+  test: `${R}test-failover-dryrun`,
+} as const;
+
+/** The step that a plan is at; undefined at its end. */
+export const stepNameOf = ({ sequence, index }: RunningPlan): StepName | undefined => stepAt(sequence, index);
+
+/** A turned relocate goes home, and has no final sync to run (P9). */
+const isPassedOver = (name: StepName, { record: { home, target }, sequence }: RunningPlan): boolean =>
+  sequence === 'relocate' && home === target && name === 'R4';
+
+/** A plan at the begin of its next step, or at its end. */
+export function atStep(plan: RunningPlan, index: number, now: number): RunningPlan {
+  const name = stepAt(plan.sequence, index);
+  if (name === undefined) return { ...plan, index, part: 'end', write: 0, since: now };
+  if (isPassedOver(name, plan)) return atStep(plan, index + 1, now);
+  const step = stepOf(name);
+  const entry = { step: name, summary: summaryOf(name, plan), startedAt: new Date(now).toISOString() };
+  return {
+    ...plan,
+    index,
+    part: step.gate === undefined ? 'write' : 'gate',
+    write: 0,
+    since: now,
+    steps: [...plan.steps, entry],
+  };
+}
+
+/** `F5 promote west`. */
+export const summaryOf = (name: StepName, plan: RunningPlan): string =>
+  `${name} ${worded(stepOf(name).title, plan)}`;
+
+/** A text with the names of a plan's clusters. */
+export const worded = (text: string, plan: RunningPlan): string =>
+  text.replace(/\{(home|target|old)\}/g, (_, role: Role) => clusterOf(plan, role));
+
+/** The check that a plan waits for; undefined while it writes. */
+export function checkOf(plan: RunningPlan): Check | undefined {
+  const name = stepNameOf(plan);
+  if (name === undefined) return undefined;
+  const step = stepOf(name);
+  if (plan.part === 'gate') return step.gate === undefined ? undefined : gateOf(step.gate);
+  return plan.part === 'proof' ? proofOf(step.proof) : undefined;
+}
+
+/** Which answers a check needs: what the plan has written itself is known by its token, all else is asked anew (P3.4). */
+export function lookOf(
+  state: PlacementState,
+  plan: RunningPlan,
+): Pick<ObserveTask, 'clusters' | 'fresh' | 'awaited'> | undefined {
+  const check = checkOf(plan);
+  if (check === undefined) return undefined;
+  const asks = check.asks.map((role) => clusterOf(plan, role));
+  const reads = check.reads.map((role) => clusterOf(plan, role));
+  const isKnown = (cluster: string): boolean => isOfPlan({ plan, state }, cluster);
+  const needsFresh = reads.filter((cluster) => !isKnown(cluster) && !READ_AS_THEY_ARE.has(check));
+  const clusters = [...new Set([...asks, ...reads])];
+  return { clusters, fresh: [...new Set([...asks, ...needsFresh])], awaited: awaitedOf(state, clusters) };
+}
+
+/** Nothing rests on these answers being new. */
+const READ_AS_THEY_ARE: ReadonlySet<Check> = new Set<Check>([
+  GATES.identifiersKnown,
+  GATES.oldSaysSecondary,
+  PROOFS.fencedOrActivated,
+]);
+
+/** The tokens that clusters are expected to show. */
+export function awaitedOf(state: PlacementState, clusters: readonly string[]): Record<string, Token> {
+  return Object.fromEntries(
+    clusters.flatMap((cluster) => {
+      const token = state.written[cluster]?.token;
+      return token === undefined ? [] : [[cluster, token]];
+    }),
+  );
+}
+
+/** What comes next. The observation must have been made for where the plan is, if `lookOf` asks for one. */
+export function next(context: CheckContext, now: number): Next {
+  const { plan } = context;
+  const name = stepNameOf(plan);
+  if (name === undefined || plan.part === 'end') return { kind: 'done' };
+  const step = stepOf(name);
+  switch (plan.part) {
+    case 'gate':
+      return judged(context, step.gate === undefined ? undefined : gateOf(step.gate), () => ({
+        kind: 'move',
+        plan: { ...plan, part: 'write', write: 0, since: now },
+      }));
+    case 'write':
+      return writing(context, step.writes, { ...plan, part: 'proof', write: 0, since: now });
+    case 'proof':
+      return judged(context, proofOf(step.proof), () => ({
+        kind: 'proven',
+        plan: { ...plan, part: 'after', write: 0, since: now, steps: provenSteps(plan, now) },
+      }));
+    case 'after':
+      return writing(context, step.after ?? [], atStep(plan, plan.index + 1, now));
+  }
+}
+
+function provenSteps({ steps }: RunningPlan, now: number): RunningPlan['steps'] {
+  const last = steps.at(-1);
+  if (last === undefined) return steps;
+  return [...steps.slice(0, -1), { ...last, provenAt: new Date(now).toISOString() }];
+}
+
+function judged(context: CheckContext, check: Check | undefined, passed: () => Next): Next {
+  if (check === undefined) return passed();
+  const verdict = check.judge(context);
+  if (verdict.ok) return passed();
+  if (verdict.needsStore === true && context.store === undefined) return { kind: 'store' };
+  return { kind: 'wait', verdict, awaited: worded(check.words, context.plan) };
+}
+
+function writing(context: CheckContext, writes: readonly StepWrite[], then: RunningPlan): Next {
+  const { plan } = context;
+  const write = writes[plan.write];
+  if (write === undefined) return { kind: 'move', plan: then };
+  return expand(context, write) ?? { kind: 'move', plan: { ...plan, write: plan.write + 1 } };
+}
+
+/** A plan whose last write is done. Claims go on until all are made. */
+export function written(plan: RunningPlan, mutation?: Mutation): RunningPlan {
+  if (mutation?.kind === 'claim')
+    return { ...plan, claimed: [...new Set([...plan.claimed, mutation.replicationId])] };
+  return { ...plan, write: plan.write + 1 };
+}
+
+/** A write of the table as it is for this plan; undefined where there is nothing to write. */
+function expand(context: CheckContext, write: StepWrite): Next | undefined {
+  const { plan, obs } = context;
+  switch (write.kind) {
+    case 'record':
+      return recording(plan, write.test);
+    case 'last':
+      return plan.record.dryRun ? undefined : lastAnnotations(plan);
+    case 'placement':
+      return { kind: 'write', mutation: { kind: 'placement' } };
+    case 'namespace':
+      return { kind: 'write', mutation: { kind: 'namespace', cluster: clusterOf(plan, write.on) } };
+    case 'vrg': {
+      const cluster = clusterOf(plan, write.on);
+      return {
+        kind: 'write',
+        mutation: { kind: 'vrg', cluster, want: wantOf(context, cluster, write.want) },
+      };
+    }
+    case 'refresh': {
+      const cluster = clusterOf(plan, write.on);
+      return { kind: 'write', mutation: { kind: 'vrg', cluster, want: lastWant(context, cluster) } };
+    }
+    case 'decision': {
+      const wanted = decisionOf(context, write.to);
+      return wanted === undefined ? undefined : { kind: 'write', mutation: { kind: 'decision', ...wanted } };
+    }
+    case 'claims':
+      return claiming(context, write.on);
+    case 'release': {
+      const { clusters } = plan.record;
+      const isClaimed =
+        plan.claimed.length > 0 ||
+        clusters.some((cluster) => (obs.hub.clusters[cluster]?.claims.length ?? 0) > 0);
+      return isClaimed ? { kind: 'write', mutation: { kind: 'release', clusters } } : undefined;
+    }
+  }
+}
+
+function recording(plan: RunningPlan, test: 'on' | 'off' | undefined): Next {
+  const record: RecordedPlan = plan.part === 'after' ? { ...plan.record, done: 'Completed' } : plan.record;
+  return {
+    kind: 'record',
+    record,
+    annotations: {
+      [ANNOTATIONS.plan]: JSON.stringify(record),
+      ...(test === 'on' && record.dryRun && { [ANNOTATIONS.test]: 'true' }),
+      ...(test === 'off' && { [ANNOTATIONS.test]: null }),
+    },
+  };
+}
+
+function lastAnnotations({ record }: RunningPlan): Next {
+  const { action, target } = record;
+  return {
+    kind: 'record',
+    record,
+    annotations: {
+      [ANNOTATIONS.lastAction]: action === 'Deploy' ? null : action,
+      [ANNOTATIONS.lastCluster]: target,
+    },
+  };
+}
+
+/** A test promotes a copy, and says so; no manifest whose data is to be kept says that it is one (P4.4e). */
+function wantOf({ plan, state, obs }: CheckContext, cluster: string, want: VrgWant): VrgWant {
+  if (plan.sequence === 'test' && want.replicationState === 'primary')
+    return { ...want, dryRun: true, test: 'true' };
+  if (want.test !== undefined) return want;
+  const answer = answerOf(obs, cluster);
+  const isMarked =
+    state.written[cluster]?.test === 'true' ||
+    workOf(obs, cluster)?.test === 'true' ||
+    (answer.kind === 'Found' && answer.vrg.test === 'true');
+  return isMarked ? { ...want, test: 'false' } : want;
+}
+
+function lastWant(context: CheckContext, cluster: string): VrgWant {
+  const { state, obs } = context;
+  const last = state.written[cluster];
+  if (last !== undefined) {
+    const { token: _, ...want } = last;
+    return wantOf(context, cluster, want);
+  }
+  const work = workOf(obs, cluster);
+  const want: VrgWant = {
+    replicationState: work?.replicationState === 'primary' ? 'primary' : 'secondary',
+    prepareForFinalSync: work?.prepareForFinalSync ?? false,
+    runFinalSync: work?.runFinalSync ?? false,
+    dryRun: work?.dryRun ?? false,
+  };
+  return wantOf(context, cluster, want);
+}
+
+type Decision = Omit<WrittenDecision, 'token'>;
+
+/** The decisions as they were written last, or else as they are. */
+export function knownDecision({ state, obs }: Pick<CheckContext, 'state' | 'obs'>): Decision {
+  const { decision } = state;
+  if (decision !== undefined) return { current: decision.current, retained: decision.retained };
+  return { current: obs.hub.decision.current ?? null, retained: obs.hub.decision.retained };
+}
+
+function decisionOf(context: CheckContext, to: DecisionWrite): Decision | undefined {
+  const { plan, state } = context;
+  const { home, target } = plan.record;
+  const known = knownDecision(context);
+  const all = [...new Set([...known.retained, ...(known.current === null ? [] : [known.current])])];
+  switch (to) {
+    case 'target':
+      return { current: target, retained: all.filter((cluster) => cluster !== target) };
+    case 'retain':
+      return all.length === 0 ? undefined : { current: null, retained: all };
+    case 'retainOld': {
+      const old = clusterOf(plan, 'old');
+      if (state.placed[old] !== true || known.retained.includes(old)) return undefined;
+      return { current: known.current, retained: [...known.retained, old] };
+    }
+    case 'clear':
+      return { current: null, retained: [] };
+    case 'dropRetained':
+      return { current: target, retained: [] };
+    case 'home':
+      return { current: home, retained: [] };
+  }
+}
+
+function claiming(context: CheckContext, on: Role): Next | undefined {
+  const { plan, obs } = context;
+  if (obs.hub.policy?.isMetro === true || plan.skipped.includes('F3')) return undefined;
+  const cluster = clusterOf(plan, on);
+  const open = identifiersOf(context)?.find(({ replicationId }) => !plan.claimed.includes(replicationId));
+  return open === undefined ? undefined : { kind: 'write', mutation: { kind: 'claim', cluster, ...open } };
+}
+
+/** The bound of what a plan waits for, by its step. */
+export const boundOf = (plan: RunningPlan): Step['bound'] => {
+  const name = stepNameOf(plan);
+  return name === undefined ? 'none' : stepOf(name).bound;
+};

@@ -1,0 +1,48 @@
+/** What the query `progress` answers. Pure. */
+import type { PlacementProgress, PlanView } from './contract.js';
+import type { ClusterAnswer } from './contract-activities.js';
+import type { Life } from './life.js';
+import type { RunningPlan } from './state.js';
+
+/** A placement for people. */
+export function progressOf({ state, request, obs }: Life): PlacementProgress {
+  const { observed, home, running, past, paused, stuck } = state;
+  return {
+    generation: observed,
+    ...(home !== undefined && { home }),
+    ...(running !== undefined && { plan: viewOf(running) }),
+    past,
+    ...(request !== undefined && {
+      waiting: {
+        ...{ generation: request.generation, action: request.action },
+        ...{ target: request.target, until: request.until },
+      },
+    }),
+    ...(paused !== undefined && { paused: { answer: paused.answer, message: paused.message } }),
+    ...(stuck !== undefined && {
+      stuck: { reason: stuck.reason, message: stuck.message, since: stuck.since },
+    }),
+    answers: Object.fromEntries(
+      Object.entries(obs?.clusters ?? {}).map(([cluster, answer]) => [cluster, answerFor(answer)]),
+    ),
+  };
+}
+
+function viewOf({ record, steps }: RunningPlan): PlanView {
+  const { plan, fence, generation, action, dryRun, home, target, startedAt } = record;
+  return { plan, fence, generation, action, dryRun, home, target, startedAt, steps };
+}
+
+function answerFor(answer: ClusterAnswer): PlacementProgress['answers'][string] {
+  const at = answer.at === undefined ? {} : { at: answer.at };
+  switch (answer.kind) {
+    case 'Found': {
+      const { replicationState, state } = answer.vrg;
+      return { kind: 'Found', ...at, state: `${replicationState}, ${state === '' ? 'none' : state}` };
+    }
+    case 'Absent':
+      return { kind: 'Absent', ...at };
+    case 'Unknown':
+      return { kind: 'Unknown', ...at, message: answer.message };
+  }
+}

@@ -1,0 +1,386 @@
+/** What becomes of the newest request (P2, P8.2, P8.3, P9). Pure. */
+import { CONFLICTS, rowOf } from './conflicts.js';
+import type { Cell, ConflictColumn } from './conflicts.js';
+import type { Desired } from '../core/contract-entity.js';
+import type { PlacementAction, PlacementDesired } from './contract.js';
+import type { Observation } from './contract-activities.js';
+import { answerOf, found, holds, isPrimary, isSecondaryProven, otherOf, seenOf, workOf } from './facts.js';
+import { knownDecision, stepNameOf } from './plan.js';
+import type { PlacementState, RunningPlan, Wish } from './state.js';
+import type { SequenceName, StuckReason } from './terms.js';
+
+/** What was decided about the newest request. */
+export type Decision =
+  /** Nothing is asked for that is not done, or being done. */
+  | { kind: 'handled'; settled?: Wish }
+  /** A new plan, instead of the running one. */
+  | { kind: 'begin'; sequence: SequenceName; wish: Wish; home: string }
+  | { kind: 'drop' }
+  | { kind: 'turn'; wish: Wish }
+  | { kind: 'back' }
+  | { kind: 'revert'; generation: number }
+  | { kind: 'promote'; wish: Wish }
+  | { kind: 'refused'; message: string }
+  /** It waits for the running plan, or for its gate. */
+  | {
+      kind: 'wait';
+      wish: Wish;
+      wait: GateVerdict & { ok: false };
+      names?: 'Failover';
+      provision?: string;
+      isBack?: true;
+    };
+
+/** Whether a request may begin (F1, R1, P8.1). */
+export type GateVerdict =
+  | { ok: true }
+  | { ok: false; reason: StuckReason; cluster: string; seen: string; provision?: true };
+
+/** What is looked at. */
+export interface RequestContext {
+  state: PlacementState;
+  desired: Desired<PlacementDesired>;
+  obs: Observation;
+  retiring: boolean;
+}
+
+/** What a spec asks for; undefined = nothing that a plan would do. */
+export function wishOf(
+  { generation, spec }: Desired<PlacementDesired>,
+  state: PlacementState,
+): Wish | undefined {
+  const { action, failoverCluster, preferredCluster, dryRun } = spec;
+  switch (action) {
+    case 'Failover':
+      return named(failoverCluster) === undefined
+        ? undefined
+        : { generation, action, to: failoverCluster ?? '', dryRun: dryRun === true };
+    case 'Relocate':
+      return named(preferredCluster) === undefined
+        ? undefined
+        : { generation, action, to: preferredCluster ?? '', dryRun: false };
+    case undefined:
+      // An emptied action asks for nothing, once it was deployed.
+      return state.home !== undefined || state.settled !== undefined || named(preferredCluster) === undefined
+        ? undefined
+        : { generation, action: 'Deploy', to: preferredCluster ?? '', dryRun: false };
+  }
+}
+
+const named = (cluster: string | undefined): string | undefined => (cluster === '' ? undefined : cluster);
+
+const isSame = (a: Wish | undefined, b: Wish): boolean =>
+  a?.action === b.action && a.to === b.to && a.dryRun === b.dryRun;
+
+/** Clusters that must be asked anew before the newest request can be judged; undefined where none is waiting. */
+export function asksOf(
+  state: PlacementState,
+  desired: Desired<PlacementDesired>,
+  retiring: boolean,
+): string[] | undefined {
+  if (retiring || desired.generation <= state.handled) return undefined;
+  const wish = wishOf(desired, state);
+  const { running, clusters } = state;
+  if (wish === undefined || clusters === undefined || !clusters.includes(wish.to)) return [];
+  if (running !== undefined && !WITH_GATE.has(cellOf(state, running, wish, desired, false))) return [];
+  switch (wish.action) {
+    case 'Deploy':
+      return [];
+    case 'Failover':
+      if (running === undefined && wish.to === state.home) return [];
+      return wish.dryRun ? [...clusters] : [wish.to];
+    case 'Relocate':
+      return wish.to === state.home ? [] : [...clusters];
+  }
+}
+
+const WITH_GATE: ReadonlySet<Cell> = new Set(['gate', 'gateReadBack', 'gateExchanged', 'back']);
+
+/** Judges the newest request. The observation must have asked what {@link asksOf} says. */
+export function decide(context: RequestContext): Decision {
+  const { state, desired, retiring } = context;
+  const { running } = state;
+  if (retiring) return running === undefined ? { kind: 'handled' } : deleteWhile(context, running);
+  if (desired.generation <= state.handled) return { kind: 'handled' };
+  if (running !== undefined && isTestOf(running)) {
+    const test = whileTesting(context, running);
+    if (test !== undefined) return test;
+  }
+  const wish = wishOf(desired, state);
+  if (wish === undefined) return { kind: 'handled' };
+  if (running !== undefined) return conflict(context, running, wish);
+  if (isSame(state.settled, wish)) return { kind: 'handled', settled: wish };
+  return idle(context, wish);
+}
+
+function idle(context: RequestContext, wish: Wish): Decision {
+  const { state } = context;
+  switch (wish.action) {
+    case 'Deploy':
+      return { kind: 'begin', sequence: 'deploy', wish, home: wish.to };
+    case 'Failover': {
+      if (wish.to === state.home) return { kind: 'begin', sequence: 'failoverHome', wish, home: wish.to };
+      return gated(context, wish, wish.dryRun ? 'test' : 'failover', homeOf(context, wish.to));
+    }
+    case 'Relocate': {
+      if (wish.to === state.home) return { kind: 'begin', sequence: 'relocateHome', wish, home: wish.to };
+      return gated(context, wish, 'relocate', homeOf(context, wish.to));
+    }
+  }
+}
+
+/** Home: as recorded, else by the decision, else as the annotation says, else the peer (F2). */
+export function homeOf({ state, obs }: RequestContext, target: string): string {
+  const [a, b] = state.clusters ?? [target, target];
+  const candidates = [state.home, obs.hub.decision.current, obs.hub.drpc?.lastCluster];
+  const known = candidates.find(
+    (cluster) => cluster !== undefined && [a, b].includes(cluster) && cluster !== target,
+  );
+  return known ?? otherOf([a, b], target);
+}
+
+function gated(context: RequestContext, wish: Wish, sequence: SequenceName, home: string): Decision {
+  const verdict = gateFor(context, wish, home);
+  if (verdict.ok) return { kind: 'begin', sequence, wish, home };
+  return { kind: 'wait', wish, wait: verdict, ...(verdict.provision === true && { provision: wish.to }) };
+}
+
+/** The gate of a request: F1, R1, and P8.1 for a test. */
+export function gateFor(context: RequestContext, wish: Wish, home: string): GateVerdict {
+  switch (wish.action) {
+    case 'Deploy':
+      return { ok: true };
+    case 'Failover': {
+      const target = failoverGate(context, wish.to);
+      return target.ok && wish.dryRun ? testGate(context, home) : target;
+    }
+    case 'Relocate':
+      return relocateGate(context, home, wish.to);
+  }
+}
+
+/** F1: the target, asked anew, is Secondary proven, or primary already. */
+function failoverGate({ state, obs }: RequestContext, target: string): GateVerdict {
+  const answer = answerOf(obs, target);
+  const refuse = (reason: StuckReason, seen = seenOf(answer)): GateVerdict => ({
+    ...{ ok: false, reason, cluster: target, seen },
+  });
+  const { policy, clusters } = obs.hub;
+  if (answer.kind === 'Unknown') return refuse('ClusterUnreachable');
+  if (policy?.isMetro === true && clusters[target]?.drCluster?.fenced === true)
+    return refuse('TargetNotSecondary', `DRCluster ${target} is fenced`);
+  if (answer.kind === 'Absent')
+    return {
+      ...{ ok: false, reason: 'TargetNotSecondary', cluster: target, seen: seenOf(answer) },
+      ...(answer.fresh && workOf(obs, target) === undefined && { provision: true as const }),
+    };
+  if (isSecondaryProven(answer)) return { ok: true };
+  const { prepareForFinalSync, runFinalSync } = answer.vrg;
+  const { current, retained } = knownDecision({ state, obs });
+  // A primary whose decision went may be losing its volumes (P4.4b); the way back is through Secondary.
+  const isStanding = current === target || retained.includes(target);
+  const isFlagged = prepareForFinalSync || runFinalSync;
+  if (answer.fresh && isPrimary(answer) && isStanding && !isFlagged) return { ok: true };
+  return refuse('TargetNotSecondary');
+}
+
+/** R1: both, asked anew, are there; one primary; the target Secondary proven now; home protected. */
+function relocateGate({ obs }: RequestContext, home: string, target: string): GateVerdict {
+  const there = answerOf(obs, target);
+  const here = answerOf(obs, home);
+  const refuse = (reason: StuckReason, cluster: string, seen: string): GateVerdict => ({
+    ...{ ok: false, reason, cluster, seen },
+  });
+  if (here.kind === 'Unknown' || !here.fresh)
+    return refuse('ClusterUnreachable', home, `${seenOf(here)}: to leave a dead cluster use Failover`);
+  if (there.kind === 'Unknown') return refuse('ClusterUnreachable', target, seenOf(there));
+  if (isPrimary(here) && isPrimary(there)) return refuse('TwoPrimaries', target, 'both say primary');
+  if (!isSecondaryProven(there)) return refuse('TargetNotSecondary', target, seenOf(there));
+  if (!isPrimary(here) || here.kind !== 'Found') return refuse('DataNotProtected', home, seenOf(here));
+  const missing = ['DataReady', 'ClusterDataProtected'].find((type) => !holds(here.vrg, type));
+  if (missing !== undefined)
+    return refuse(
+      'DataNotProtected',
+      home,
+      here.vrg.conditions[missing]?.message ?? `${missing} is not True`,
+    );
+  if (obs.hub.policy?.isMetro === true && obs.hub.clusters[target]?.drCluster?.fenced === true)
+    return refuse('TargetNotSecondary', target, `DRCluster ${target} is fenced`);
+  return { ok: true };
+}
+
+/** P8.1: home is primary and protected now, and was synced not long ago. */
+function testGate({ obs }: RequestContext, home: string): GateVerdict {
+  const vrg = found(obs, home)?.vrg;
+  const answer = answerOf(obs, home);
+  const refuse = (reason: StuckReason, seen: string): GateVerdict => ({
+    ok: false,
+    reason,
+    cluster: home,
+    seen,
+  });
+  if (vrg === undefined || answer.kind !== 'Found' || !answer.fresh)
+    return refuse('ClusterUnreachable', seenOf(answer));
+  if (!isPrimary(answer)) return refuse('DataNotProtected', seenOf(answer));
+  if (!vrg.protected.ok) return refuse('DataNotProtected', vrg.protected.message);
+  const interval = obs.hub.policy?.schedulingIntervalMs ?? 0;
+  const synced = Date.parse(vrg.lastGroupSyncTime ?? '');
+  // Without a schedule there is no last sync to be old.
+  if (interval > 0 && !(Date.parse(obs.at) - synced <= 3 * interval))
+    return refuse('DataNotProtected', `the last sync was at ${vrg.lastGroupSyncTime ?? 'no time'}`);
+  return { ok: true };
+}
+
+function columnOf(wish: Wish, plan: RunningPlan): ConflictColumn {
+  if (wish.dryRun) return 'test';
+  const isTarget = wish.to === plan.record.target;
+  if (wish.action === 'Failover') return isTarget ? 'failoverTarget' : 'failoverOther';
+  return isTarget ? 'relocateTarget' : 'relocateOther';
+}
+
+/** The cell of P9 that counts. */
+function cellOf(
+  state: PlacementState,
+  plan: RunningPlan,
+  wish: Wish,
+  desired: Desired<PlacementDesired>,
+  cleared: boolean,
+): Cell {
+  const column =
+    isTestOf(plan) && isRevertOf(desired.spec, plan) && !isTestWish(wish, plan)
+      ? 'revert'
+      : columnOf(wish, plan);
+  const row = rowOf(plan, cleared);
+  const cell = CONFLICTS[row][column];
+  if (cell !== 'back') return cell;
+  // Only where home's decision stood all the time may it become primary again at once (P4.4c).
+  const decision = state.decision;
+  return decision === undefined || decision.retained.includes(plan.record.home) ? 'back' : 'gateExchanged';
+}
+
+function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decision {
+  const { state, desired } = context;
+  const cell = cellOf(state, plan, wish, desired, isCleared(context, plan));
+  const waitFor = (seen: string): Decision => ({
+    ...{
+      kind: 'wait',
+      wish,
+      wait: { ok: false, reason: 'WorkNotApplied', cluster: plan.record.target, seen },
+    },
+  });
+  switch (cell) {
+    case 'same':
+      return { kind: 'handled', settled: wish };
+    case 'gate':
+      return gated(context, wish, sequenceFor(wish), otherHome(state, plan, wish));
+    case 'gateReadBack':
+      if (isReadingBack(plan)) return waitFor('the decision that was just written is read back first');
+      return gated(context, wish, sequenceFor(wish), otherHome(state, plan, wish));
+    case 'gateExchanged':
+      return gated(context, wish, sequenceFor(wish), plan.record.target);
+    case 'dropped':
+      return { kind: 'drop' };
+    case 'turn':
+      return { kind: 'turn', wish };
+    case 'back':
+      return goingBack(context, plan, wish);
+    case 'after':
+      return waitFor(`plan ${plan.record.plan} goes on first`);
+    case 'afterEvent':
+      return {
+        ...{ kind: 'wait', wish, names: 'Failover' },
+        wait: {
+          ...{ ok: false, reason: 'WorkNotApplied', cluster: plan.record.target },
+          seen: `plan ${plan.record.plan} goes on first; Failover to ${wish.to} is taken at once`,
+        },
+      };
+    case 'promote':
+      return { kind: 'promote', wish };
+    case 'revert':
+      return { kind: 'revert', generation: wish.generation };
+    case 'refused':
+      return { kind: 'refused', message: TEST_WAYS };
+  }
+}
+
+const TEST_WAYS =
+  'a test failover runs: either keep it, with dryRun: false, or end it, by the action and cluster of before';
+
+/** What F4 to F9 go back from: first home's manifest, then, once home answers, a plan with roles exchanged. */
+function goingBack(context: RequestContext, plan: RunningPlan, wish: Wish): Decision {
+  if (plan.isBack !== true) return { kind: 'back' };
+  const decision = gated(context, wish, 'failover', plan.record.target);
+  return decision.kind === 'wait' ? { ...decision, isBack: true } : decision;
+}
+
+const sequenceFor = (wish: Wish): SequenceName =>
+  wish.action === 'Relocate' ? 'relocate' : wish.dryRun ? 'test' : 'failover';
+
+/** Home of a plan that takes over from another. */
+const otherHome = (state: PlacementState, { record }: RunningPlan, wish: Wish): string => {
+  const home = state.home ?? record.home;
+  return home === wish.to ? otherOf(record.clusters, wish.to) : home;
+};
+
+/** A decision is on its way, or was not read back yet. */
+function isReadingBack(plan: RunningPlan): boolean {
+  const name = stepNameOf(plan);
+  return (name === 'D3' || name === 'R7') && plan.part === 'proof';
+}
+
+/** Whether R3's decision is gone, whoever took it: nothing of ours is under way when this is asked. */
+function isCleared({ obs }: RequestContext, plan: RunningPlan): boolean {
+  const name = stepNameOf(plan);
+  if (plan.sequence !== 'relocate') return false;
+  if (name === 'R3' && plan.part === 'proof') return true;
+  return obs.hub.decision.current !== plan.record.home;
+}
+
+/* Tests of a failover (P8). */
+
+const isTestOf = ({ sequence }: RunningPlan): boolean => sequence === 'test';
+const isTestWish = (wish: Wish, plan: RunningPlan): boolean => wish.dryRun && wish.to === plan.record.target;
+
+/** Whether a spec is that of before the test. */
+function isRevertOf(spec: PlacementDesired, { record: { before, home } }: RunningPlan): boolean {
+  if (spec.dryRun === true) return false;
+  const last: PlacementAction | undefined = before.lastAction;
+  if (spec.action !== last) return false;
+  const cluster = before.lastCluster ?? home;
+  switch (spec.action) {
+    case 'Failover':
+      return spec.failoverCluster === cluster;
+    case 'Relocate':
+      return spec.preferredCluster === cluster;
+    case undefined:
+      return true;
+  }
+}
+
+function whileTesting(context: RequestContext, plan: RunningPlan): Decision | undefined {
+  const { desired, state } = context;
+  const row = rowOf(plan, false);
+  if (isRevertOf(desired.spec, plan))
+    return CONFLICTS[row].revert === 'dropped'
+      ? { kind: 'drop' }
+      : { kind: 'revert', generation: desired.generation };
+  return wishOf(desired, state) === undefined ? { kind: 'refused', message: TEST_WAYS } : undefined;
+}
+
+/** The object is being deleted while a plan runs (P9). */
+function deleteWhile(context: RequestContext, plan: RunningPlan): Decision {
+  const cell = CONFLICTS[rowOf(plan, isCleared(context, plan))].delete;
+  switch (cell) {
+    case 'dropped':
+      return { kind: 'drop' };
+    case 'revert':
+      return { kind: 'revert', generation: plan.record.generation };
+    default: {
+      // By any edit that P9 knows it ends sooner.
+      const { desired, state } = context;
+      if (desired.generation <= state.handled) return { kind: 'handled' };
+      const wish = wishOf(desired, state);
+      return wish === undefined ? { kind: 'handled' } : conflict(context, plan, wish);
+    }
+  }
+}

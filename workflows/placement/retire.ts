@@ -1,0 +1,165 @@
+/** The end of a placement (P12): protection goes, workload and decision stay. */
+import type { Observation, RemoveTask } from './contract-activities.js';
+import { answerOf, otherOf, seenOf } from './facts.js';
+import { learn, NotSealedError, show, tell, waitFor, write } from './life.js';
+import type { Life } from './life.js';
+
+/** Steps of a deletion, in order; docs/placement-steps.md is made from this. */
+export const DELETE_STEPS = {
+  X1: {
+    title: 'end the copy',
+    words: 'the ManifestWork of the secondary answers 404, and its view, asked anew, is Absent (P12.2)',
+  },
+  X2: {
+    title: 'end the protection of the primary',
+    words: 'likewise of the primary: its VRG empties its copies in the stores',
+  },
+  X3: {
+    title: 'clear up',
+    words: 'views, ManifestWorks of namespaces, claims, finalizer and annotations of the Placement are gone',
+  },
+} as const;
+
+/** Deletes; the object is free when this returns. */
+export async function retire(life: Life): Promise<void> {
+  const { state, effects } = life;
+  begin(life);
+  const [a, b] = state.clusters ?? [];
+  if (a !== undefined && b !== undefined) {
+    const home = state.home ?? a;
+    await endCopy(life, 'X1', otherOf([a, b], home));
+    await endCopy(life, 'X2', home);
+    await clearUp(life, [a, b]);
+  } else await clearUp(life, undefined);
+  state.shown = { ...state.shown, progression: 'Deleted' };
+  tell(life, 'Normal', 'DRPCDeleted', remains(life));
+  show(life);
+  await effects.release();
+}
+
+function begin(life: Life): void {
+  const { state } = life;
+  state.shown = { ...state.shown, phase: 'Deleting', progression: 'Deleting' };
+  show(life);
+}
+
+const remains = ({ state, obs }: Life): string => {
+  const { current, retained = [] } = obs?.hub.decision ?? {};
+  const decision = current === undefined ? 'no decision' : `the decision on ${current}`;
+  const kept = retained.length === 0 ? '' : `, retained decisions on ${retained.join(', ')}`;
+  const given =
+    state.abandoned.length === 0
+      ? ''
+      : `; abandoned: ${state.abandoned.join(', ')}, whose agents remove the VolumeReplicationGroup when they return`;
+  return `workload and ${decision}${kept} stay${given}`;
+};
+
+async function look(life: Life, clusters: string[], summary: string): Promise<Observation> {
+  for (;;) {
+    heedAbandon(life);
+    const obs = await life.effects.observe({ clusters, fresh: clusters, awaited: {}, pace: 'fast' }, summary);
+    learn(life, obs);
+    if (!obs.hub.leaseHeld) return obs;
+    await life.effects.wait(5000);
+  }
+}
+
+/** Only abandoning counts while it is being deleted. */
+function heedAbandon({ effects, state }: Life): void {
+  for (const said of effects.words()) {
+    const isNew = said.verb === 'abandon' && state.clusters?.includes(said.what) === true;
+    if (isNew && !state.abandoned.includes(said.what)) state.abandoned.push(said.what);
+  }
+}
+
+/** Requests the deletion of a cluster's VRG, and waits until it is gone. */
+async function endCopy(life: Life, step: 'X1' | 'X2', cluster: string): Promise<void> {
+  const { state, effects } = life;
+  const since = effects.now();
+  for (;;) {
+    const obs = await look(life, [cluster], `${step} ${DELETE_STEPS[step].title} on ${cluster}`);
+    const work = obs.hub.clusters[cluster]?.work;
+    const answer = answerOf(obs, cluster);
+    let refused: string | undefined;
+    if (work !== undefined && !work.deleting) {
+      const target = { kind: 'vrgWork' as const, cluster, uid: work.uid };
+      refused = await remove(life, target, `${step} ${DELETE_STEPS[step].title} on ${cluster}`);
+      if (refused === undefined) continue;
+    }
+    const wasNever = state.plan === 0 && work === undefined;
+    const isGone = work === undefined && answer.kind === 'Absent' && answer.fresh;
+    if (isGone || wasNever) return;
+    // Its deletion is requested; its agent finishes it on return.
+    if (state.abandoned.includes(cluster) && refused === undefined) return;
+    await waitFor(life, {
+      reason:
+        refused !== undefined
+          ? 'Forbidden'
+          : answer.kind === 'Unknown'
+            ? 'ClusterUnreachable'
+            : 'WorkNotApplied',
+      ...{ cluster, since, step, plan: state.plan },
+      awaited: `the VolumeReplicationGroup on ${cluster} is gone`,
+      seen: refused ?? seenOf(answer),
+      bound: 'delete',
+      isFinal: refused !== undefined,
+    });
+  }
+}
+
+async function remove(
+  life: Life,
+  target: RemoveTask['target'],
+  summary: string,
+): Promise<string | undefined> {
+  const result = await life.effects.remove(target, summary);
+  switch (result.kind) {
+    case 'Requested':
+    case 'Gone':
+      return undefined;
+    case 'Forbidden':
+    case 'LeaseHeld':
+      return result.message;
+    case 'NotSealed':
+      throw new NotSealedError(result.message);
+  }
+}
+
+async function clearUp(life: Life, clusters: [string, string] | undefined): Promise<void> {
+  const { state, effects } = life;
+  const since = effects.now();
+  for (;;) {
+    const obs = await look(life, [], `X3 ${DELETE_STEPS.X3.title}`);
+    const refusals: string[] = [];
+    const has = clusters?.some((cluster) => (obs.hub.clusters[cluster]?.claims.length ?? 0) > 0) ?? false;
+    if (clusters !== undefined && has) {
+      const result = await write(life, { kind: 'release', clusters }, 'X3 let go of MaintenanceModes');
+      if (result.kind === 'failed') refusals.push(result.message);
+    }
+    for (const target of leftovers(obs, clusters ?? [])) {
+      const refused = await remove(life, target, `X3 remove ${target.kind}`);
+      if (refused !== undefined) refusals.push(refused);
+    }
+    if (refusals.length === 0) return;
+    await waitFor(life, {
+      ...{ reason: 'Forbidden', since, step: 'X3', plan: state.plan, bound: 'delete', isFinal: true },
+      ...{ awaited: DELETE_STEPS.X3.words, seen: refusals.join('; ') },
+    });
+  }
+}
+
+function leftovers(obs: Observation, clusters: readonly string[]): RemoveTask['target'][] {
+  const { placement } = obs.hub;
+  return [
+    ...clusters.flatMap((cluster): RemoveTask['target'][] => {
+      const { view, namespaceWork } = obs.hub.clusters[cluster] ?? {};
+      return [
+        ...(view === undefined ? [] : [{ kind: 'view' as const, cluster, uid: view }]),
+        ...(namespaceWork === undefined
+          ? []
+          : [{ kind: 'namespaceWork' as const, cluster, uid: namespaceWork }]),
+      ];
+    }),
+    ...(placement === undefined ? [] : [{ kind: 'placement' as const, uid: placement.uid }]),
+  ];
+}

@@ -1,0 +1,132 @@
+/** What status shows of a plan (P10). Pure. */
+import type { PlacementCondition, PlacementUpdate } from './contract.js';
+import type { RunningPlan, Shown } from './state.js';
+import { stepOf } from './steps.js';
+import type { Showing, StepName } from './steps.js';
+import { stepNameOf, summaryOf } from './plan.js';
+
+/** When in a step something is shown. */
+export type Moment = Showing['at'];
+
+/** What a step's moment shows; the same object where nothing changes (P10.1, P10.2). */
+export function showMoment(
+  shown: Shown,
+  plan: RunningPlan,
+  at: Moment,
+  { isDiscovered, isMetro }: { isDiscovered: boolean; isMetro: boolean },
+): Shown {
+  const name = stepNameOf(plan);
+  if (name === undefined) return shown;
+  const step = stepOf(name);
+  let now = shown;
+  for (const showing of step.shows) {
+    if (showing.at !== at) continue;
+    const progression =
+      (isDiscovered ? showing.discovered : undefined) ??
+      (isMetro ? showing.metro : undefined) ??
+      showing.progression;
+    now = {
+      ...now,
+      ...(showing.phase !== undefined && { phase: showing.phase }),
+      ...(progression !== undefined && { progression }),
+    };
+    if (showing.phase !== undefined) now = { ...now, ...availableIn(now, showing.phase, plan) };
+  }
+  if (at === 'enter' && step.peer !== undefined)
+    now = { ...now, peerReady: condition('False', step.peer, summaryOf(name, plan), plan) };
+  if (at === 'proven') now = provenIn(now, name, plan);
+  return JSON.stringify(now) === JSON.stringify(shown) ? shown : now;
+}
+
+const condition = (
+  status: PlacementCondition['status'],
+  reason: string,
+  message: string,
+  { record: { generation } }: RunningPlan,
+): PlacementCondition => ({ status, reason, message, observedGeneration: generation });
+
+/** Available by phase (P10.2). */
+function availableIn(
+  shown: Shown,
+  phase: NonNullable<Showing['phase']>,
+  plan: RunningPlan,
+): Pick<Shown, 'available'> {
+  switch (phase) {
+    case 'Initiating':
+      return { ...(shown.available !== undefined && { available: shown.available }) };
+    case 'Deploying':
+    case 'FailingOver':
+    case 'Relocating':
+      return { available: condition('False', phase, phase, plan) };
+    case 'FailedOver':
+      // A test is over its restore when it comes here again.
+      return plan.sequence === 'test' && stepNameOf(plan) === 'T1'
+        ? { ...(shown.available !== undefined && { available: shown.available }) }
+        : { available: condition('False', phase, 'the target is not ready yet', plan) };
+    case 'Deployed':
+    case 'Relocated':
+      return { available: condition('True', phase, 'Completed', plan) };
+  }
+}
+
+/** What a proof makes true. */
+function provenIn(shown: Shown, name: StepName, plan: RunningPlan): Shown {
+  const { record } = plan;
+  switch (name) {
+    case 'D2':
+    case 'R6':
+      return { ...shown, project: record.target };
+    case 'F6':
+      return { ...shown, available: condition('True', 'FailedOver', 'Completed', plan) };
+    case 'F7':
+      return { ...shown, project: record.dryRun ? record.home : record.target };
+    case 'D4':
+    case 'F10':
+    case 'R8':
+    case 'V4':
+      return { ...shown, peerReady: condition('True', 'Success', 'Ready', plan) };
+    default:
+      return shown;
+  }
+}
+
+/** Status as a whole, as it is sent. */
+export function updateOf(
+  shown: Shown,
+  observed: number,
+  more: Pick<PlacementUpdate, 'step' | 'ended' | 'events'> & {
+    stuck: PlacementCondition;
+    progressing: PlacementCondition;
+    since?: string | undefined;
+  },
+): PlacementUpdate {
+  const { phase, progression, preferredDecision, actionStartTime, actionDuration } = shown;
+  const { available, peerReady, project } = shown;
+  const { step, ended, events, stuck, progressing } = more;
+  return {
+    ...(phase !== undefined && { phase }),
+    ...(progression !== undefined && { progression }),
+    ...(preferredDecision !== undefined && { preferredDecision }),
+    observedGeneration: observed,
+    actionStartTime: actionStartTime ?? null,
+    actionDuration: actionDuration ?? null,
+    conditions: {
+      ...(available !== undefined && { Available: available }),
+      ...(peerReady !== undefined && { PeerReady: peerReady }),
+      ...(project === null && {
+        Protected: {
+          status: 'Unknown' as const,
+          reason: 'Unknown',
+          message: 'not known while it moves',
+          observedGeneration: observed,
+        },
+      }),
+      Stuck: stuck,
+      Progressing: progressing,
+    },
+    project,
+    ...(step !== undefined && { step }),
+    ...(ended !== undefined && ended.length > 0 && { ended }),
+    ...(events !== undefined && events.length > 0 && { events }),
+  };
+}

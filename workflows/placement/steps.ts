@@ -1,0 +1,425 @@
+/**
+ * The steps of every action, as one table (P5 to P8): the code runs it, docs/placement-steps.md is made from it, and tests walk
+ * it. Steps run one after another: gate, writes, proof, what follows (P4.2).
+ */
+import type { GateName, ProofName } from './checks.js';
+import type { PlacementTimes } from './contract.js';
+import type { VrgWant } from './contract-activities.js';
+import type { Role, SequenceName, StuckReason } from './terms.js';
+
+/** What a step writes. */
+export type StepWrite =
+  /** `D/plan`, awaited; of a test also `R/test-failover-dryrun` (P4.1). `without`: takes that annotation off. */
+  | { kind: 'record'; test?: 'on' | 'off' }
+  /** `R/last-*`: not of a test. */
+  | { kind: 'last' }
+  | { kind: 'placement' }
+  | { kind: 'namespace'; on: Role }
+  | { kind: 'vrg'; on: Role; want: VrgWant }
+  /** The manifest as it was last written, with today's content. */
+  | { kind: 'refresh'; on: Role }
+  | { kind: 'decision'; to: DecisionWrite }
+  | { kind: 'claims'; on: Role }
+  | { kind: 'release' };
+
+/** How decisions change. */
+export type DecisionWrite =
+  /** The target's alone is unretained; one of another cluster stays, or becomes, retained. */
+  | 'target'
+  /** What is there is kept as RetainedForFailover. */
+  | 'retain'
+  /** The target keeps its own, and the peer that was once home gets a retained one, unless it is Secondary proven. */
+  | 'retainOld'
+  | 'clear'
+  | 'dropRetained'
+  /** Home alone, unretained. */
+  | 'home';
+
+/** What status shows from a moment on. */
+export interface Showing {
+  at: 'enter' | 'written' | 'seen' | 'proven';
+  phase?: 'Initiating' | 'Deploying' | 'Deployed' | 'FailingOver' | 'FailedOver' | 'Relocating' | 'Relocated';
+  progression?: string;
+  /** Instead, for an application of which a person clears up. */
+  discovered?: string;
+  /** Instead, for Metro. */
+  metro?: string;
+}
+
+export interface Step {
+  /** What it does, for summaries: `F5 promote west`. `{target}`, `{home}` and `{old}` are clusters. */
+  title: string;
+  shows: readonly Showing[];
+  gate?: GateName;
+  writes: readonly StepWrite[];
+  proof: ProofName;
+  /** What follows the proof. */
+  after?: readonly StepWrite[];
+  /** Time after which the wait is stuck; `none` waits without end (P11.2). */
+  bound: 'answer' | 'applied' | 'gate' | 'secondary' | 'finalSync' | 'restore' | 'none';
+  /** Why it is stuck where nothing better is known. */
+  stuck: StuckReason;
+  /** PeerReady from its start on (P10.2); absent: as it was. */
+  peer?: 'NotStarted' | 'Cleaning' | 'Progressing';
+  /** A person may let go of it (P11.3). */
+  skippable?: true;
+}
+
+/** A bound's key in the times. */
+export type BoundName = Exclude<Step['bound'], 'none'> & keyof PlacementTimes;
+
+const PRIMARY: VrgWant = {
+  replicationState: 'primary',
+  prepareForFinalSync: false,
+  runFinalSync: false,
+  dryRun: false,
+};
+const SECONDARY: VrgWant = { ...PRIMARY, replicationState: 'secondary' };
+
+const FAILED_OVER_TAIL = {
+  F8: {
+    title: 'demote {old}',
+    shows: [{ at: 'enter', progression: 'Cleaning Up' }],
+    writes: [{ kind: 'vrg', on: 'old', want: { ...SECONDARY, action: 'Failover' } }],
+    proof: 'oldShowsSecondary',
+    bound: 'none',
+    stuck: 'WorkNotApplied',
+    peer: 'Cleaning',
+  },
+  F9: {
+    title: 'let go of {old}',
+    shows: [{ at: 'enter', progression: 'Cleaning Up', discovered: 'WaitOnUserToCleanUp' }],
+    gate: 'targetStillReady',
+    writes: [{ kind: 'decision', to: 'dropRetained' }],
+    proof: 'oldIsSecondary',
+    bound: 'secondary',
+    stuck: 'VolumesInUse',
+    peer: 'Cleaning',
+  },
+  F10: {
+    title: 'protect {target}',
+    shows: [
+      { at: 'enter', progression: 'EnsuringVolSyncSetup' },
+      { at: 'written', progression: 'SettingUpVolSyncDest' },
+      { at: 'proven', progression: 'Completed' },
+    ],
+    writes: [{ kind: 'refresh', on: 'old' }],
+    proof: 'oldIsSecondary',
+    after: [{ kind: 'record' }],
+    bound: 'secondary',
+    stuck: 'WorkNotApplied',
+    peer: 'Progressing',
+  },
+} as const satisfies Record<string, Step>;
+
+/** Every step, by its name. */
+export const STEPS = {
+  D1: {
+    title: 'begin',
+    shows: [{ at: 'enter', phase: 'Initiating' }],
+    writes: [{ kind: 'record' }],
+    proof: 'nothing',
+    bound: 'answer',
+    stuck: 'Forbidden',
+    peer: 'Progressing',
+  },
+  D2: {
+    title: 'create on {target}',
+    shows: [{ at: 'enter', phase: 'Deploying', progression: 'CreatingMW' }],
+    writes: [
+      { kind: 'placement' },
+      { kind: 'namespace', on: 'target' },
+      { kind: 'vrg', on: 'target', want: { ...PRIMARY, action: '' } },
+    ],
+    proof: 'targetRestored',
+    bound: 'restore',
+    stuck: 'RestorePending',
+    skippable: true,
+  },
+  D3: {
+    title: 'place on {target}',
+    shows: [
+      { at: 'enter', progression: 'UpdatingPlRule' },
+      { at: 'proven', phase: 'Deployed' },
+    ],
+    writes: [{ kind: 'decision', to: 'target' }],
+    proof: 'decided',
+    after: [{ kind: 'last' }],
+    bound: 'answer',
+    stuck: 'WorkConflict',
+  },
+  D4: {
+    title: 'set up {old}',
+    shows: [
+      { at: 'enter', progression: 'EnsuringVolSyncSetup' },
+      { at: 'written', progression: 'SettingUpVolSyncDest' },
+      { at: 'proven', progression: 'Completed' },
+    ],
+    writes: [
+      { kind: 'namespace', on: 'old' },
+      { kind: 'vrg', on: 'old', want: { ...SECONDARY, action: '' } },
+    ],
+    proof: 'oldIsSecondary',
+    after: [{ kind: 'record' }],
+    bound: 'secondary',
+    stuck: 'WorkNotApplied',
+    peer: 'Progressing',
+  },
+
+  F2: {
+    title: 'begin the failover to {target}',
+    shows: [
+      { at: 'enter', phase: 'Initiating', progression: 'CheckingFailoverPrerequisites' },
+      { at: 'written', phase: 'FailingOver' },
+    ],
+    writes: [{ kind: 'record', test: 'on' }],
+    proof: 'homeWasAsked',
+    bound: 'answer',
+    stuck: 'ClusterUnreachable',
+    peer: 'NotStarted',
+  },
+  F3: {
+    title: 'make sure of {home}',
+    shows: [{ at: 'enter', progression: 'WaitForStorageMaintenanceActivation', metro: 'WaitForFencing' }],
+    gate: 'identifiersKnown',
+    writes: [{ kind: 'claims', on: 'target' }],
+    proof: 'fencedOrActivated',
+    bound: 'gate',
+    stuck: 'MaintenanceModePending',
+    skippable: true,
+  },
+  F4: {
+    title: 'retain the decision on {home}',
+    shows: [{ at: 'enter', progression: 'FailingOverToCluster' }],
+    writes: [{ kind: 'decision', to: 'retain' }],
+    proof: 'decided',
+    bound: 'answer',
+    stuck: 'WorkConflict',
+  },
+  F5: {
+    title: 'promote {target}',
+    shows: [{ at: 'written', progression: 'WaitingForResourceRestore' }],
+    writes: [
+      { kind: 'namespace', on: 'target' },
+      { kind: 'vrg', on: 'target', want: { ...PRIMARY, action: 'Failover' } },
+    ],
+    proof: 'targetShowsPrimary',
+    bound: 'applied',
+    stuck: 'WorkNotApplied',
+  },
+  F6: {
+    title: 'restore on {target}',
+    shows: [{ at: 'enter', phase: 'FailedOver', progression: 'WaitForReadiness' }],
+    writes: [],
+    proof: 'targetIsReady',
+    after: [{ kind: 'release' }],
+    bound: 'restore',
+    stuck: 'RestorePending',
+  },
+  F7: {
+    title: 'place on {target}',
+    shows: [{ at: 'enter', progression: 'UpdatedPlacement' }],
+    gate: 'stillFenced',
+    writes: [{ kind: 'decision', to: 'target' }],
+    proof: 'decided',
+    after: [{ kind: 'last' }],
+    bound: 'gate',
+    stuck: 'NotFenced',
+  },
+  ...FAILED_OVER_TAIL,
+
+  FH: {
+    title: 'stay on {target}',
+    shows: [
+      { at: 'enter', phase: 'Initiating', progression: 'CheckingFailoverPrerequisites' },
+      { at: 'written', phase: 'FailingOver' },
+    ],
+    writes: [{ kind: 'record' }, { kind: 'decision', to: 'retainOld' }],
+    proof: 'nothing',
+    bound: 'answer',
+    stuck: 'WorkConflict',
+    peer: 'NotStarted',
+  },
+
+  R2: {
+    title: 'prepare the final sync on {home}',
+    shows: [{ at: 'enter', phase: 'Initiating', progression: 'PreparingFinalSync' }],
+    writes: [
+      { kind: 'record' },
+      { kind: 'vrg', on: 'home', want: { ...PRIMARY, action: 'Relocate', prepareForFinalSync: true } },
+    ],
+    proof: 'homeIsPrepared',
+    bound: 'finalSync',
+    stuck: 'FinalSyncPending',
+  },
+  R3: {
+    title: 'take the decision from {home}',
+    shows: [
+      {
+        at: 'enter',
+        phase: 'Relocating',
+        progression: 'ClearingPlacement',
+        discovered: 'WaitOnUserToCleanUp',
+      },
+    ],
+    gate: 'bothStillThere',
+    writes: [{ kind: 'decision', to: 'clear' }],
+    proof: 'decided',
+    bound: 'gate',
+    stuck: 'TargetNotSecondary',
+    peer: 'NotStarted',
+  },
+  R4: {
+    title: 'run the final sync on {home}',
+    shows: [
+      { at: 'enter', progression: 'RunningFinalSync' },
+      { at: 'proven', progression: 'FinalSyncComplete' },
+    ],
+    writes: [{ kind: 'vrg', on: 'home', want: { ...PRIMARY, action: 'Relocate', runFinalSync: true } }],
+    proof: 'homeIsSynced',
+    bound: 'finalSync',
+    stuck: 'FinalSyncPending',
+    skippable: true,
+  },
+  R5: {
+    title: 'demote {home}',
+    shows: [{ at: 'enter', phase: 'Relocating', progression: 'EnsuringVolumesAreSecondary' }],
+    writes: [{ kind: 'vrg', on: 'home', want: { ...SECONDARY, action: 'Relocate' } }],
+    proof: 'homeIsSecondary',
+    bound: 'secondary',
+    stuck: 'VolumesInUse',
+    peer: 'NotStarted',
+  },
+  R6: {
+    title: 'promote {target}',
+    shows: [
+      { at: 'enter', phase: 'Relocating', progression: 'WaitingForResourceRestore' },
+      { at: 'seen', progression: 'WaitForReadiness' },
+    ],
+    gate: 'oldSaysSecondary',
+    writes: [{ kind: 'vrg', on: 'target', want: { ...PRIMARY, action: 'Relocate' } }],
+    proof: 'targetIsReady',
+    bound: 'restore',
+    stuck: 'RestorePending',
+    peer: 'NotStarted',
+  },
+  R7: {
+    title: 'place on {target}',
+    shows: [{ at: 'enter', phase: 'Relocated', progression: 'UpdatedPlacement' }],
+    writes: [{ kind: 'decision', to: 'target' }],
+    proof: 'decided',
+    after: [{ kind: 'last' }],
+    bound: 'answer',
+    stuck: 'WorkConflict',
+  },
+  R8: {
+    title: 'protect {target}',
+    shows: [
+      { at: 'enter', progression: 'Cleaning Up' },
+      { at: 'written', progression: 'EnsuringVolSyncSetup' },
+      { at: 'seen', progression: 'SettingUpVolSyncDest' },
+      { at: 'proven', progression: 'Completed' },
+    ],
+    writes: [{ kind: 'refresh', on: 'old' }],
+    proof: 'oldIsSecondary',
+    after: [{ kind: 'record' }],
+    bound: 'secondary',
+    stuck: 'WorkNotApplied',
+    peer: 'Progressing',
+  },
+
+  RH: {
+    title: 'stay on {target}',
+    shows: [{ at: 'enter', phase: 'Initiating', progression: 'PreparingFinalSync' }],
+    gate: 'onePrimary',
+    writes: [{ kind: 'record' }],
+    proof: 'nothing',
+    bound: 'gate',
+    stuck: 'TargetNotSecondary',
+  },
+
+  T1: {
+    title: 'test on {target}',
+    shows: [{ at: 'enter', phase: 'FailedOver', progression: 'TestingFailover' }],
+    writes: [],
+    proof: 'never',
+    bound: 'none',
+    stuck: 'WorkNotApplied',
+  },
+  P1: {
+    title: 'keep {target}',
+    shows: [{ at: 'enter', phase: 'FailingOver', progression: 'FailingOverToCluster' }],
+    writes: [
+      { kind: 'record', test: 'off' },
+      { kind: 'vrg', on: 'target', want: { ...PRIMARY, action: 'Failover', test: 'false' } },
+    ],
+    proof: 'targetShowsPrimary',
+    bound: 'applied',
+    stuck: 'WorkNotApplied',
+    peer: 'NotStarted',
+  },
+  V1: {
+    title: 'demote {target}',
+    shows: [{ at: 'enter', progression: 'Cleaning Up' }],
+    writes: [
+      { kind: 'record' },
+      { kind: 'vrg', on: 'target', want: { ...SECONDARY, action: 'Failover', test: 'true' } },
+    ],
+    proof: 'targetShowsSecondary',
+    bound: 'applied',
+    stuck: 'WorkNotApplied',
+    peer: 'Cleaning',
+  },
+  V2: {
+    title: 'leave the decision to {home}',
+    shows: [],
+    writes: [{ kind: 'release' }, { kind: 'decision', to: 'home' }],
+    proof: 'decided',
+    bound: 'answer',
+    stuck: 'WorkConflict',
+    peer: 'Cleaning',
+  },
+  V3: {
+    title: 'resync {target}',
+    shows: [],
+    writes: [],
+    proof: 'targetIsSecondary',
+    bound: 'secondary',
+    stuck: 'VolumesInUse',
+    peer: 'Cleaning',
+  },
+  V4: {
+    title: 'end the test',
+    shows: [{ at: 'proven', progression: 'Completed' }],
+    writes: [
+      { kind: 'vrg', on: 'target', want: { ...SECONDARY, action: 'Failover', test: 'false' } },
+      { kind: 'record', test: 'off' },
+    ],
+    proof: 'targetIsSecondary',
+    after: [{ kind: 'record' }],
+    bound: 'secondary',
+    stuck: 'WorkNotApplied',
+    peer: 'Progressing',
+  },
+} as const satisfies Record<string, Step>;
+
+export type StepName = keyof typeof STEPS;
+
+/** What plans are made of. F1 and R1 are what a request waits for before its plan begins: see `requests.ts`. */
+export const SEQUENCES = {
+  deploy: ['D1', 'D2', 'D3', 'D4'],
+  failover: ['F2', 'F3', 'F4', 'F5', 'F6', 'F7', 'F8', 'F9', 'F10'],
+  failoverHome: ['FH', 'F6', 'F7', 'F8', 'F9', 'F10'],
+  relocate: ['R2', 'R3', 'R4', 'R5', 'R6', 'R7', 'R8'],
+  relocateHome: ['RH', 'R6', 'R7', 'R8'],
+  test: ['F2', 'F3', 'F4', 'F5', 'F6', 'F7', 'T1'],
+  promote: ['P1', 'F6', 'F7', 'F8', 'F9', 'F10'],
+  revert: ['V1', 'V2', 'V3', 'V4'],
+} as const satisfies Record<SequenceName, readonly StepName[]>;
+
+/** A step by its place; undefined past the end. */
+export const stepAt = (sequence: SequenceName, index: number): StepName | undefined =>
+  (SEQUENCES[sequence] as readonly StepName[])[index];
+
+/** A step's entry, as every step has it. */
+export const stepOf = (name: StepName): Step => STEPS[name];

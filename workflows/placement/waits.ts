@@ -1,0 +1,116 @@
+/** How long things are waited for, and what to do about those that last too long (P11). Pure. */
+import { PLACEMENT_TIMES } from './contract.js';
+import type { PlacementTimes } from './contract.js';
+import type { Step } from './steps.js';
+import type { StuckReason } from './terms.js';
+
+/** Polls by the age of a wait: those before the first bound come every so many milliseconds (P11.1). */
+const POLLS: readonly [before: number, every: number][] = [
+  [60_000, 2000],
+  [600_000, 10_000],
+  [3_600_000, 60_000],
+];
+const LAST_POLL = 600_000;
+
+/** Times with what a workflow was given. */
+export const timesOf = (given: Partial<PlacementTimes> | undefined): PlacementTimes => ({
+  ...PLACEMENT_TIMES,
+  ...given,
+});
+
+/** How long a wait of this age waits for the next look, if no signal comes before. */
+export function pollAfter(ageMs: number, { pollScale }: Pick<PlacementTimes, 'pollScale'>): number {
+  const age = ageMs / pollScale;
+  const [, every] = POLLS.find(([before]) => age < before) ?? [0, LAST_POLL];
+  return Math.max(1, Math.round(every * pollScale));
+}
+
+/** Whether views are asked every second for a wait of this age (P3.6). */
+export const paceOf = (ageMs: number, { pollScale }: Pick<PlacementTimes, 'pollScale'>): 'fast' | 'slow' =>
+  ageMs / pollScale < 3_600_000 ? 'fast' : 'slow';
+
+/** When a wait is stuck; undefined = never. */
+export const boundMs = (bound: Step['bound'] | 'delete', times: PlacementTimes): number | undefined =>
+  bound === 'none' ? undefined : times[bound];
+
+/** What each reason of `Stuck` means, and what a person does about it. `{cluster}`, `{name}`, `{step}`, `{plan}` are filled in. */
+export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
+  ClusterUnreachable: {
+    means: 'a cluster does not answer: its agents, or the cluster, are away',
+    todo: 'bring {cluster} back, and it goes on by itself; if it is lost: while relocating, ask for a Failover; while deleting or cleaning up, `drover placement abandon {name} {cluster}`',
+  },
+  WorkNotApplied: {
+    means: 'an agent has not taken a manifest up',
+    todo: 'look at the ManifestWork of {name} in namespace {cluster} of the hub and at the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry` drives it again',
+  },
+  WorkConflict: {
+    means: 'somebody holds or changes what was written: a foreign finalizer, a hand, another controller',
+    todo: 'find out who writes the ManifestWork or PlacementDecision of {name}, and let it be; it is written again once a minute',
+  },
+  TargetNotSecondary: {
+    means: 'the target has no copy that is Secondary, so it cannot take over',
+    todo: 'look at the VolumeReplicationGroup on {cluster}: the conditions say what is missing',
+  },
+  NotFenced: {
+    means: 'Metro: the old home may still write',
+    todo: 'set `clusterFence: Fenced` (or, once it is off for sure, `ManuallyFenced`) in DRCluster {cluster}',
+  },
+  MaintenanceModePending: {
+    means: 'the storage of the target is not ready for a failover',
+    todo: 'look at the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip` goes on without',
+  },
+  StorageIdentifiersUnknown: {
+    means: 'nobody knows which storage the volumes are on: neither view nor store answers',
+    todo: 'make one of the S3 stores reachable; `drover placement resolve {name} {plan}/{step}/skip` goes on without MaintenanceMode',
+  },
+  FinalSyncPending: {
+    means: 'the old home has not finished its final sync; the application is stopped from R3 on',
+    todo: 'look at the VolumeReplicationGroup on {cluster}; `drover placement resolve {name} {plan}/R4/skip` leaves the sync to the demotion',
+  },
+  VolumesInUse: {
+    means: 'volumes are in use, or their PersistentVolumeClaims are not deleted',
+    todo: 'end what uses them on {cluster}; delete the PersistentVolumeClaims of StatefulSets and of discovered applications by hand',
+  },
+  DataNotProtected: {
+    means: 'the last writes of the old home have not reached its peer',
+    todo: 'look at the storage replication between the clusters; if the peer is lost for good see "By hand" in docs/placement.md',
+  },
+  RestorePending: {
+    means: 'the target has not restored the objects or the volumes yet',
+    todo: 'look at the VolumeReplicationGroup on {cluster}, conditions DataReady and ClusterDataReady, and at its S3 stores',
+  },
+  StoreUnknown: {
+    means: 'no S3 store answers, and what it knows decides',
+    todo: 'make one of the S3 stores reachable',
+  },
+  Forbidden: {
+    means: 'the hub refuses what is to be written',
+    todo: 'give the account of --placement-service-account what the message names; nothing is lost meanwhile',
+  },
+  Superseded: {
+    means:
+      'somebody else writes under a higher number: another hub, or another Drover, looks after the same clusters',
+    todo: 'end the other one; then `drover placement resolve {name} pause/retry`',
+  },
+  TwoPrimaries: {
+    means: 'both clusters say primary',
+    todo: 'decide by hand which copy counts: see "Two primaries" in docs/placement.md',
+  },
+};
+
+/** A reason's advice for an object. */
+export const adviceOf = (
+  reason: StuckReason,
+  names: { cluster: string; name: string; step: string; plan: number },
+): string =>
+  STUCK[reason].todo.replace(/\{(cluster|name|step|plan)\}/g, (_, key: keyof typeof names) =>
+    String(names[key]),
+  );
+
+/** A Go duration with milliseconds, such as `1m2.5s`. */
+export function goDuration(ms: number): string {
+  const hours = Math.floor(ms / 3_600_000);
+  const minutes = Math.floor((ms % 3_600_000) / 60_000);
+  const seconds = (ms % 60_000) / 1000;
+  return `${hours > 0 ? `${hours}h` : ''}${hours > 0 || minutes > 0 ? `${minutes}m` : ''}${seconds}s`;
+}

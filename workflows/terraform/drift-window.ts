@@ -1,0 +1,78 @@
+/** When a workspace is next checked for drift (T13.1). Pure: what it says depends on its arguments and on the zones that Node knows. */
+
+/** When checks may begin, and how often. */
+export interface DriftSchedule {
+  intervalMs: number;
+  /** Times of day, `HH:MM` or `HH:MM:SS`. An end before the start is on the next day. */
+  startTime: string;
+  endTime: string;
+  timeZone: string;
+}
+
+const DAY_MS = 86_400_000;
+const HOUR_MS = 3_600_000;
+
+/**
+ * The time of the next check: an interval after the last one, moved into the window. One that is more than an hour late is
+ * left out. What is moved is spread over the window by the uid, so that workspaces of one schedule do not begin at once.
+ *
+ * @param last when the last check was; undefined before the first, which comes somewhere in the first interval
+ * @returns milliseconds since the epoch
+ */
+export function nextDriftCheck(
+  schedule: DriftSchedule,
+  { now, last, uid }: { now: number; last?: number; uid: string },
+): number {
+  const { intervalMs } = schedule;
+  let due = last === undefined ? now + Math.floor(intervalMs * phaseOf(uid)) : last + intervalMs;
+  if (now - due > HOUR_MS) due += Math.ceil((now - due) / intervalMs) * intervalMs;
+  return intoWindow(schedule, Math.max(due, now), phaseOf(uid));
+}
+
+function intoWindow({ startTime, endTime, timeZone }: DriftSchedule, at: number, phase: number): number {
+  const start = timeOfDay(startTime);
+  const end = timeOfDay(endTime);
+  const length = (end - start + DAY_MS) % DAY_MS || DAY_MS;
+  const local = at + offsetOf(at, timeZone);
+  const sinceStart = (((local - start) % DAY_MS) + DAY_MS) % DAY_MS;
+  if (sinceStart < length) return at;
+  const moved = local + (DAY_MS - sinceStart) + Math.floor(length * phase);
+  return toUtc(moved, timeZone);
+}
+
+/** A moment of a zone's own clock. One that the clock leaves out is taken as if it were not. */
+function toUtc(local: number, timeZone: string): number {
+  const guess = local - offsetOf(local, timeZone);
+  return local - offsetOf(guess, timeZone);
+}
+
+/** How far the clock of a zone is ahead of UTC at a moment. */
+function offsetOf(at: number, timeZone: string): number {
+  const format = new Intl.DateTimeFormat('en-US', {
+    ...{ timeZone, hourCycle: 'h23', year: 'numeric', month: 'numeric', day: 'numeric' },
+    ...{ hour: 'numeric', minute: 'numeric', second: 'numeric' },
+  });
+  const parts = new Map(format.formatToParts(at).map(({ type, value }) => [type, Number(value)]));
+  const part = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0;
+  const shown = Date.UTC(
+    part('year'),
+    part('month') - 1,
+    part('day'),
+    part('hour'),
+    part('minute'),
+    part('second'),
+  );
+  return shown - Math.floor(at / 1000) * 1000;
+}
+
+function timeOfDay(text: string): number {
+  const [hours = 0, minutes = 0, seconds = 0] = text.split(':').map(Number);
+  return ((hours * 60 + minutes) * 60 + seconds) * 1000;
+}
+
+/** A number from 0 to below 1 that is always the same for a uid. */
+function phaseOf(uid: string): number {
+  let hash = 2_166_136_261;
+  for (let i = 0; i < uid.length; i += 1) hash = Math.imul(hash ^ uid.charCodeAt(i), 16_777_619);
+  return (hash >>> 0) / 2 ** 32;
+}

@@ -1,0 +1,85 @@
+import { CancellationScope, condition, continueAsNew } from '@temporalio/workflow';
+import { parseOperationId } from '../../api/terraform/operation-terms.js';
+import { startActivities, startQueue } from './activities.js';
+import type { TfOperationInput } from './contract.js';
+import type { OperationEndNews, Refused } from './contract-activities.js';
+import { checkOperationOrigin } from './origin.js';
+import { createTeller } from './operation-teller.js';
+import type { Teller } from './operation-teller.js';
+import { watchOperation } from './operation-watch.js';
+
+/**
+ * One plan or apply of a run: hands it to a host, and watches it to its end. It outlives its run, and gives nothing up: a
+ * host that is silent is waited for (T7.5).
+ */
+export async function tfOperation(input: TfOperationInput): Promise<OperationEndNews> {
+  checkOperationOrigin(input);
+  const teller = createTeller(input);
+  let hostId = input.carried?.hostId;
+  let revision = input.carried?.revision ?? 0;
+  for (;;) {
+    if (hostId === undefined) {
+      const started = await startSomewhere(input, teller);
+      if (started.kind === 'refused') return notStarted(input, started);
+      ({ hostId } = started);
+    }
+    const place = { hostId, revision };
+    // What has begun is watched to its end, whoever cancels its workflow.
+    const seen = await CancellationScope.nonCancellable(() => watchOperation(input, place, teller));
+    switch (seen.kind) {
+      case 'ended':
+        await CancellationScope.nonCancellable(teller.last);
+        return seen.end;
+      case 'long':
+        await CancellationScope.nonCancellable(teller.last);
+        return continueAsNew<typeof tfOperation>({ ...input, carried: { hostId, revision: seen.revision } });
+      case 'elsewhere':
+        hostId = undefined;
+        revision = seen.revision;
+    }
+  }
+}
+
+/** Asks hosts until one has taken it, or it is refused for good. */
+async function startSomewhere(
+  input: TfOperationInput,
+  teller: Teller,
+): Promise<{ kind: 'started'; hostId: string } | Refused> {
+  const { run, operation, place, times } = input;
+  for (;;) {
+    const scope = new CancellationScope();
+    void scope
+      .run(async () => {
+        await condition(() => false, times.hostQueue, { summary: 'waits for a host' });
+        teller.waits({
+          reason: 'NoHost',
+          message: `no worker takes what is on queue "${startQueue(input.cluster, place)}"; it goes on as soon as one does`,
+        });
+      })
+      .catch(() => undefined);
+    const answer = await startActivities(input, `start ${operation}`)
+      .tfStartOperation({ run, operation, place })
+      .finally(() => {
+        scope.cancel();
+      });
+    if (answer.kind !== 'full') {
+      teller.waits(undefined);
+      return answer.kind === 'started' ? { kind: 'started', hostId: answer.hostId } : answer;
+    }
+    teller.waits({ reason: 'HostFull', message: answer.message });
+    await condition(() => false, times.hostFull, { summary: 'the host is full' });
+  }
+}
+
+function notStarted({ operation }: TfOperationInput, refused: Refused): OperationEndNews {
+  const { reason, message } = refused;
+  const verdict = { phase: 'failed', reason, message } as const;
+  return {
+    verdict:
+      parseOperationId(operation)?.kind === 'apply'
+        ? { kind: 'apply', verdict: { ...verdict, hasNoEffect: true } }
+        : { kind: 'plan', verdict },
+    inDoubt: [],
+    inDoubtCount: 0,
+  };
+}

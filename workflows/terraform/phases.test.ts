@@ -1,0 +1,106 @@
+import { describe, expect, it } from 'vitest';
+import { RUN_PHASES, RUN_STAGES } from '../../api/terraform/schema/run.js';
+import { isEnd } from '../../api/terraform/run-ends.js';
+import {
+  afterPlan,
+  asksTasks,
+  cancelEffect,
+  endAt,
+  enter,
+  FIRST,
+  stageOfStep,
+  stageOfTasks,
+  STAGES,
+} from './phases.js';
+import type { Place, Stage } from './phases.js';
+
+const walk = (...stages: Stage[]): Place[] => {
+  const places: Place[] = [FIRST];
+  for (const stage of stages) places.push(enter(places.at(-1) ?? FIRST, stage));
+  return places;
+};
+const at = (stage: Stage): Place => enter(FIRST, stage);
+
+describe('phases and stages', () => {
+  it('are those of the definition [T4.1]', () => {
+    expect([...STAGES]).toEqual([...RUN_STAGES]);
+    expect(RUN_PHASES.filter(isEnd)).toEqual([
+      'success',
+      'planned_and_finished',
+      'applied',
+      'failed',
+      'cancelled',
+      'apply_unknown',
+    ]);
+  });
+
+  it('follow each other from the queue to the state [T4.1]', () => {
+    const whole = STAGES.slice(1, -1);
+    expect(walk(...whole).map(({ stage }) => stage)).toEqual(['pending', ...whole]);
+    expect(at('apply_pending').phase).toBe('apply_pending');
+    expect(at('planning').phase).toBe('running');
+  });
+
+  it('go back only to prepare the folder of an apply, and to plan again [T4.1]', () => {
+    expect(walk('pre_apply_run_tasks', 'fetching', 'init', 'restoring_plan', 'applying').at(-1)?.stage).toBe(
+      'applying',
+    );
+    expect(walk('planning', 'init').at(-1)?.stage).toBe('init');
+    expect(walk('applying', 'fetching').at(-1)?.stage).toBe('applying');
+    expect(walk('post_plan_run_tasks', 'planning').at(-1)?.stage).toBe('post_plan_run_tasks');
+    expect(walk('saving_state', 'apply_pending').at(-1)?.stage).toBe('saving_state');
+  });
+
+  it('end once, and keep the stage reached [T4.1]', () => {
+    const failed = endAt(at('planning'), { phase: 'failed' });
+    expect(failed).toEqual({ phase: 'failed', stage: 'planning' });
+    expect(endAt(failed, { phase: 'applied' })).toBe(failed);
+    expect(enter(failed, 'applying')).toBe(failed);
+    expect(endAt(at('post_plan_run_tasks'), { phase: 'success' }).stage).toBe('completed');
+  });
+
+  it('show a plan that unpacks what was fetched as init', () => {
+    expect(stageOfStep('plan', 'fetching')).toBe('init');
+    expect(stageOfStep('apply', 'fetching')).toBe('fetching');
+  });
+});
+
+describe('a cancel', () => {
+  it.each([
+    'pending',
+    'pre_plan_run_tasks',
+    'post_plan_run_tasks',
+    'apply_pending',
+    'pre_apply_run_tasks',
+  ] as const)('ends a run at once in %s [T15.1]', (stage) => {
+    expect(cancelEffect(at(stage), undefined)).toBe('atOnce');
+  });
+
+  it.each(['fetching', 'init', 'planning', 'saving_plan', 'restoring_plan'] as const)(
+    'stops the operation in %s [T15.2]',
+    (stage) => {
+      expect(cancelEffect(at(stage), 'plan')).toBe('stopsOperation');
+    },
+  );
+
+  it('needs an interrupt while the engine applies, and comes too late after it [T15.3] [T15.4]', () => {
+    expect(cancelEffect(at('applying'), 'apply')).toBe('needsInterrupt');
+    expect(cancelEffect(at('saving_state'), 'apply')).toBe('recorded');
+    expect(cancelEffect(at('post_apply_run_tasks'), undefined)).toBe('recorded');
+    expect(cancelEffect(endAt(at('planning'), { phase: 'failed' }), undefined)).toBe('recorded');
+  });
+});
+
+it('a plan is decided on only where there is something to apply [T4.1] [T6.1]', () => {
+  expect(afterPlan('plan_and_apply', true)).toBe('decide');
+  expect(afterPlan('plan_and_apply', false)).toMatchObject({ phase: 'planned_and_finished' });
+  expect(afterPlan('plan_only', true)).toMatchObject({ phase: 'success' });
+  expect(afterPlan('drift_check', true)).toMatchObject({ phase: 'success', reason: 'Drifted' });
+  expect(afterPlan('drift_check', false)).toMatchObject({ phase: 'success', reason: 'NoDrift' });
+});
+
+it('tasks have stages of their own, and are not asked about drift [T4.1]', () => {
+  expect(STAGES).toContain(stageOfTasks('pre_apply'));
+  expect(asksTasks('plan_only')).toBe(true);
+  expect(asksTasks('drift_check')).toBe(false);
+});

@@ -1,0 +1,117 @@
+import { ActivityFailure, isCancellation } from '@temporalio/workflow';
+import { canonicalJson } from '../../api/core/json.js';
+import { sha256 } from '../../api/core/sha256.js';
+import { doubtedCreations } from '../../api/terraform/plan-facts.js';
+import type { PlanFacts } from '../../api/terraform/plan-facts.js';
+import { innermost } from '../core/failure.js';
+import { fetchActivities } from './activities.js';
+import type { OperationEndNews } from './contract-activities.js';
+import { runOperation } from './operations.js';
+import { afterPlan, stageOfStep } from './phases.js';
+import type { RunEnd } from './phases.js';
+import { plannedRows } from './resources.js';
+import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
+import type { RunContext } from './run-context.js';
+
+/** A plan proven dead is repeated twice (T7.4). */
+const MAX_PLANS = 3;
+
+/** Fetches configuration and variables. */
+export async function fetchInputs(run: RunContext): Promise<RunEnd | undefined> {
+  const { input, status, forward } = run;
+  status.enter('fetching');
+  try {
+    const fetched = await forward.run(() => fetchActivities(input).tfFetch({ run: input.object.uid }));
+    if (run.isCancelled()) return cancelledEnd(run);
+    return fetched.kind === 'refused' ? failedEnd(fetched) : undefined;
+  } catch (error) {
+    if (isCancellation(error)) return cancelledEnd(run);
+    if (!(error instanceof ActivityFailure)) throw error;
+    return failedEnd({ reason: 'FetchFailed', message: innermost(error) });
+  }
+}
+
+/** Makes the plan; once more where its runner is proven dead. */
+export async function makePlan(run: RunContext): Promise<RunEnd | undefined> {
+  run.status.enter('init');
+  run.notify('task_planning');
+  for (let n = 1; n <= MAX_PLANS; n += 1) {
+    const end = await runOperation(run, { kind: 'plan', n }, (news) => {
+      if (news.step !== undefined) run.status.enter(stageOfStep('plan', news.step));
+      if (news.host !== undefined) run.status.progress({ host: news.host });
+    });
+    if (run.isCancelled()) return cancelledEnd(run);
+    const next = judgeEnd(run, end);
+    if (next !== 'again') return next;
+    run.status.note({
+      key: `plan-lost-${n}`,
+      type: 'Warning',
+      reason: 'PlanLost',
+      message: `plan ${n} was lost with its runner${n < MAX_PLANS ? '; it is made once more' : ''}`,
+    });
+  }
+  return failedEnd({
+    reason: 'PlanLost',
+    message: `the runner of the plan died ${MAX_PLANS} times; see what ends it on its host, then create a new run`,
+  });
+}
+
+/** Takes over what a plan has come to; undefined: it goes on. */
+function judgeEnd(run: RunContext, end: OperationEndNews): RunEnd | undefined | 'again' {
+  const { verdict, engine } = end;
+  if (engine !== undefined) run.status.progress({ engineVersion: `${engine.name} ${engine.version}` });
+  if (verdict.kind === 'revoked') return 'again';
+  if (verdict.kind === 'apply') throw new Error('an apply instead of a plan');
+  switch (verdict.verdict.phase) {
+    case 'lost':
+      return 'again';
+    case 'failed':
+    case 'cancelled': {
+      const { phase, reason, message } = verdict.verdict;
+      return { phase, reason, message };
+    }
+    case 'planned': {
+      const { plan } = verdict;
+      if (plan === undefined)
+        return failedEnd({ reason: 'PlanNotSaved', message: 'the plan is not in the store' });
+      run.state.plan = {
+        ...plan,
+        inDoubtCreated: doubtedCreations(plan.facts, pinOf(run).inDoubt ?? []),
+      };
+      showPlan(run, plan);
+      return undefined;
+    }
+  }
+}
+
+function showPlan(run: RunContext, { digest, facts }: { digest: string; facts: PlanFacts }): void {
+  const { add, change, destroy } = facts;
+  run.status.set('plan', {
+    changesAdd: add,
+    changesChange: change,
+    changesDestroy: destroy,
+    planDigest: digest,
+  });
+  run.status.set('resources', plannedRows(facts));
+  const { type, knownDrift } = pinOf(run);
+  if (type !== 'drift_check') return;
+  const drift = driftOf(facts);
+  run.status.set('drift', drift);
+  if (drift.hasDrift && drift.digest !== knownDrift) run.notify('drift_detected');
+}
+
+/** What a check for drift has found: its digest tells a new drift from a known one (T13.3). */
+function driftOf({ hasChanges, drifted, driftedCount, outputs }: PlanFacts) {
+  return {
+    hasDrift: hasChanges,
+    driftCount: driftedCount,
+    digest: sha256(canonicalJson({ drifted: drifted.toSorted(), driftedCount, outputs: outputs.toSorted() })),
+    resources: drifted,
+  };
+}
+
+/** How the run ends after its plan; undefined: there is something to decide and apply. */
+export function endAfterPlan(run: RunContext): RunEnd | undefined {
+  const next = afterPlan(pinOf(run).type, run.state.plan?.facts.hasChanges ?? false);
+  return next === 'decide' ? undefined : next;
+}

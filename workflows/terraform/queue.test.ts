@@ -1,0 +1,90 @@
+import { expect, describe, it } from 'vitest';
+import { EMPTY, enqueued, grant, lostRun, rebuilt, viewOf, whyWaiting, without } from './queue.js';
+import type { Hold, Queue } from './queue.js';
+import type { QueuedRun } from './contract.js';
+
+const OPEN: Hold = { isRecovering: false, maxConcurrentPlans: 2 };
+const run = (name: string, second: number, extra: Partial<QueuedRun> = {}): QueuedRun => ({
+  run: `uid-${name}`,
+  name,
+  workflowId: `tfr/c/ns/${name}/u`,
+  type: 'plan_and_apply',
+  isReconcile: false,
+  createdAt: `2026-01-01T00:00:0${second}Z`,
+  ...extra,
+});
+const queueOf = (...runs: QueuedRun[]): Queue => runs.reduce(enqueued, EMPTY);
+const names = (runs: readonly QueuedRun[]): string[] => runs.map(({ name }) => name);
+
+describe('a queue', () => {
+  it('grants one run that changes things, by creation and uid, whatever came first [T3.2]', () => {
+    const queue = queueOf(run('c', 2), run('b', 1), run('a', 1));
+    const first = grant(queue, OPEN);
+    expect(names(first.granted)).toEqual(['a']);
+    expect(grant(first.queue, OPEN).granted).toEqual([]);
+    const second = grant(without(first.queue, 'uid-a'), OPEN);
+    expect(names(second.granted)).toEqual(['b']);
+    expect(names(second.queue.waiting)).toEqual(['c']);
+  });
+
+  it('lets a run that reconciles go first [T3.2]', () => {
+    const queue = queueOf(run('a', 1), run('z', 9, { isReconcile: true }));
+    expect(names(grant(queue, OPEN).granted)).toEqual(['z']);
+  });
+
+  it('lets plans go on beside, as many as may [T3.2]', () => {
+    const plans = [
+      run('p', 1, { type: 'plan_only' }),
+      run('q', 2, { type: 'drift_check' }),
+      run('r', 3, { type: 'plan_only' }),
+    ];
+    const { queue, granted } = grant(queueOf(...plans, run('a', 4)), OPEN);
+    expect(names(granted)).toEqual(['p', 'q', 'a']);
+    expect(names(queue.waiting)).toEqual(['r']);
+    expect(names(grant(without(queue, 'uid-q'), OPEN).granted)).toEqual(['r']);
+  });
+
+  it('grants nothing while it is locked, plans included [T3.2]', () => {
+    const queue = queueOf(run('a', 1), run('p', 2, { type: 'plan_only' }));
+    const locked = { ...OPEN, locked: { reason: 'audit' } };
+    expect(grant(queue, locked)).toEqual({ queue, granted: [] });
+    expect(whyWaiting(queue, locked, run('a', 1))).toMatchObject({ reason: 'Locked' });
+    expect(viewOf(queue, locked).locked).toEqual({ reason: 'audit' });
+  });
+
+  it('grants only plans and what reconciles while it recovers [T8.8]', () => {
+    const recovering = { ...OPEN, isRecovering: true };
+    const queue = queueOf(
+      run('a', 1),
+      run('d', 2, { type: 'drift_check' }),
+      run('p', 3, { type: 'plan_only' }),
+      run('r', 4, { isReconcile: true }),
+    );
+    const after = grant(queue, recovering);
+    expect(names(after.granted)).toEqual(['r', 'p']);
+    expect(names(after.queue.waiting)).toEqual(['a', 'd']);
+    expect(whyWaiting(after.queue, recovering, run('a', 1)).reason).toBe('NeedsReconcile');
+  });
+
+  it('takes a run once, and lets go of one wherever it is', () => {
+    const queue = queueOf(run('a', 1));
+    expect(enqueued(queue, run('a', 1))).toBe(queue);
+    expect(without(queue, 'uid-x')).toBe(queue);
+    const { queue: granted } = grant(queue, OPEN);
+    expect(enqueued(granted, run('a', 1))).toBe(granted);
+    expect(without(granted, 'uid-a')).toEqual(EMPTY);
+    expect(lostRun(run('a', 1))).toMatchObject({ run: 'uid-a', how: 'lost' });
+  });
+
+  it('is rebuilt with the turns that were given [T3.5]', () => {
+    const queue = rebuilt([
+      { ...run('b', 1), isGranted: false },
+      { ...run('a', 2), isGranted: true },
+      { ...run('p', 3, { type: 'plan_only' }), isGranted: true },
+    ]);
+    expect(queue.current?.name).toBe('a');
+    expect(names(queue.planning)).toEqual(['p']);
+    expect(names(queue.waiting)).toEqual(['b']);
+    expect(whyWaiting(queue, OPEN, run('b', 1)).message).toContain('"a"');
+  });
+});

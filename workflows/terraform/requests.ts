@@ -1,0 +1,158 @@
+import { CancellationScope, defineUpdate, setHandler } from '@temporalio/workflow';
+import { isObject } from '../../api/core/json.js';
+import { bridgeActivities } from '../core/bridge-activities.js';
+import { REQUEST_UPDATE } from './contract.js';
+import type { RequestNotice, RequestOutcome } from './contract.js';
+import type { ConfirmedRequest, RequestContext, TfRunBridgeActivities } from './contract-bridge.js';
+import { cancelRun } from './run-cancel.js';
+import type { RunContext } from './run-context.js';
+import { isEnd } from '../../api/terraform/run-ends.js';
+import { STAGES } from './phases.js';
+import { overridableTasks, overrideTask } from './run-tasks.js';
+
+const requestUpdate = defineUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDATE);
+const MAX_ID = 253;
+
+/**
+ * Listens for what persons ask of the run. The update carries an id alone: what was asked, and whether that person may, is
+ * read and judged by the bridge (T1.8). The same id has the same answer.
+ */
+export function listenForRequests(run: RunContext): void {
+  const outcomes = new Map<string, Promise<RequestOutcome>>();
+  setHandler(
+    requestUpdate,
+    ({ id }) => {
+      let outcome = outcomes.get(id);
+      if (outcome === undefined) {
+        outcome = CancellationScope.nonCancellable(() => handle(run, id));
+        outcomes.set(id, outcome);
+      }
+      return outcome;
+    },
+    {
+      validator: (notice: unknown) => {
+        const id = isObject(notice) ? notice.id : undefined;
+        if (typeof id !== 'string' || id === '' || id.length > MAX_ID)
+          throw new Error('a request needs the id of its record');
+      },
+    },
+  );
+}
+
+async function handle(run: RunContext, id: string): Promise<RequestOutcome> {
+  const { input } = run;
+  const { tfConfirmRequest } = bridgeActivities<TfRunBridgeActivities>(input, 'confirm a request');
+  const confirmed = await tfConfirmRequest({ object: input.object, id, context: contextOf(run) });
+  const outcome = act(run, confirmed);
+  // Of what the bridge has refused it has told itself.
+  if (confirmed.kind === 'refused') return outcome;
+  run.status.note({
+    key: `request-${id}`,
+    type: outcome.kind === 'done' ? 'Normal' : 'Warning',
+    reason: outcome.kind === 'done' ? 'RequestDone' : outcome.reason,
+    message: outcome.message,
+  });
+  return outcome;
+}
+
+function contextOf(run: RunContext): RequestContext {
+  const { operation, plan, asking } = run.state;
+  const overridable = overridableTasks(run);
+  return {
+    ...run.status.place(),
+    ...(plan !== undefined && { planDigest: plan.digest, inDoubtCreated: plan.inDoubtCreated }),
+    ...(operation !== undefined && {
+      operation: {
+        id: operation.id,
+        ...(operation.interruptedAt !== undefined && { interruptedAt: operation.interruptedAt }),
+      },
+    }),
+    ...(overridable.length > 0 && { overridable }),
+    // The stage says that it waits; a decision may have come a moment ago.
+    ...(asking?.decision !== undefined && { phase: 'running' }),
+  };
+}
+
+const done = (message: string): RequestOutcome => ({ kind: 'done', message });
+const refuse = (reason: string, message: string): RequestOutcome => ({ kind: 'refused', reason, message });
+
+/** Does what was confirmed, as the run is now: it may have gone on while the bridge was asked. */
+function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
+  switch (confirmed.kind) {
+    case 'refused':
+      return refuse(confirmed.reason, confirmed.message);
+    case 'answer':
+      return answer(run, confirmed);
+    case 'override': {
+      const { task, user } = confirmed;
+      return overrideTask(run, confirmed)
+        ? done(`${user} has overridden the result of task "${task}"`)
+        : refuse('NotOverridable', `task "${task}" has no result now that may be overridden`);
+    }
+    case 'trigger':
+      return switchTrigger(run, confirmed);
+    case 'cancel':
+      return cancel(run, confirmed);
+    case 'kill':
+      if (run.state.operation !== undefined) run.state.operation.interruptedAt ??= new Date().toISOString();
+      return done(`${confirmed.user} has the engine killed: ${confirmed.reason}`);
+    case 'release':
+      return done(`${confirmed.user} has released the run: ${confirmed.reason}`);
+    case 'resolve':
+      return refuse('NotAWorkspace', 'resolve is a request of the workspace');
+  }
+}
+
+function answer(run: RunContext, said: Extract<ConfirmedRequest, { kind: 'answer' }>): RequestOutcome {
+  const { asking } = run.state;
+  const { user, at, comment, permitted } = said;
+  if (asking === undefined || asking.decision !== undefined || run.isCancelled())
+    return refuse('NotApplyPending', 'the run does not wait for an approval any more');
+  const answers = run.status.get('answers') ?? [];
+  run.status.set('answers', [
+    ...answers,
+    { user, at, answer: said.answer, ...(comment !== undefined && { comment }) },
+  ]);
+  if (said.answer === 'reject') {
+    const why = comment === undefined ? '' : `: ${comment}`;
+    asking.decision = { phase: 'cancelled', reason: 'Rejected', message: `rejected by ${user}${why}` };
+    return done(`${user} has rejected the plan`);
+  }
+  if (permitted) asking.decision = 'approved';
+  return done(permitted ? `${user} has approved the plan` : `${user} has approved; others have to as well`);
+}
+
+/** Counts until the state is saved (T12.3). */
+function switchTrigger(
+  run: RunContext,
+  { name, isOn, user, at }: Extract<ConfirmedRequest, { kind: 'trigger' }>,
+): RequestOutcome {
+  const { stage, phase } = run.status.place();
+  const triggers = run.status.get('triggers') ?? [];
+  if (!triggers.some((one) => one.name === name))
+    return refuse('UnknownTrigger', `the run has no trigger "${name}"`);
+  if (isEnd(phase) || STAGES.indexOf(stage) > STAGES.indexOf('saving_state'))
+    return refuse('TooLate', 'triggers are fired already');
+  run.status.set(
+    'triggers',
+    triggers.map((one) => {
+      if (one.name !== name) return one;
+      const { temporarilyDisabled: _, disabledBy: __, disabledAt: ___, ...rest } = one;
+      return isOn ? rest : { ...rest, temporarilyDisabled: true, disabledBy: user, disabledAt: at };
+    }),
+  );
+  return done(`${user} has switched trigger "${name}" ${isOn ? 'on' : 'off'} for this run`);
+}
+
+function cancel(
+  run: RunContext,
+  { user, interrupt }: Extract<ConfirmedRequest, { kind: 'cancel' }>,
+): RequestOutcome {
+  const { operation } = run.state;
+  if (interrupt && operation?.kind === 'apply') {
+    // The order is in the store already; the engine ends by itself.
+    operation.interruptedAt ??= new Date().toISOString();
+    return done(`${user} has the engine interrupted: it saves its state and ends`);
+  }
+  return cancelRun(run, { requestedBy: user, via: 'Annotation', time: new Date().toISOString() });
+}

@@ -1,0 +1,68 @@
+import { describe, expect, it } from 'vitest';
+import { doubtedCreations, shortAddress } from '../../api/terraform/plan-facts.js';
+import type { PlanFacts, PlannedResource } from '../../api/terraform/plan-facts.js';
+import { movedRows, plannedRows, settledRows } from './resources.js';
+
+const resource = (address: string, action: PlannedResource['action']): PlannedResource => ({
+  ...{ address, action, type: 't', name: 'n' },
+});
+const facts = (resources: PlannedResource[], resourceCount = resources.length): PlanFacts => ({
+  ...{ hasChanges: true, add: 0, change: 0, destroy: 0, outputs: [], drifted: [], driftedCount: 0 },
+  ...{ resources, resourceCount },
+});
+const rows = plannedRows(
+  facts([resource('a', 'create'), resource('b', 'replace'), resource('c', 'delete')], 5),
+);
+const statuses = (of: typeof rows): string[] => of.rows.map(({ applyStatus }) => applyStatus);
+
+describe('rows of resources', () => {
+  it('are those of the plan, and how many are left out [T4.4]', () => {
+    expect(rows.leftOut).toBe(2);
+    expect(statuses(rows)).toEqual(['pending', 'pending', 'pending']);
+  });
+
+  it('move one by one, and never in bulk [T4.4]', () => {
+    const moved = movedRows(rows, [
+      { address: 'a', action: 'create', status: 'applying' },
+      { address: 'b', action: 'delete', status: 'completed' },
+      { address: 'x', action: 'create', status: 'completed' },
+    ]);
+    expect(statuses(moved)).toEqual(['applying', 'applying', 'pending']);
+  });
+
+  it('of a replacement are completed once both are [T4.4]', () => {
+    const both = [
+      { address: 'b', action: 'create', status: 'completed' },
+      { address: 'b', action: 'delete', status: 'completed' },
+    ] as const;
+    expect(statuses(movedRows(rows, both))).toEqual(['pending', 'completed', 'pending']);
+    const failed = [both[0], { ...both[1], status: 'failed' as const }];
+    expect(statuses(movedRows(rows, failed))).toEqual(['pending', 'failed', 'pending']);
+  });
+
+  it('are unknown where nobody knows [T8.9]', () => {
+    const moved = movedRows(rows, [
+      { address: 'a', action: 'create', status: 'applying' },
+      { address: 'c', action: 'delete', status: 'completed' },
+    ]);
+    expect(statuses(settledRows(moved, [{ address: 'c' }]))).toEqual(['unknown', 'pending', 'unknown']);
+  });
+});
+
+it('200 rows of the longest addresses are small enough to be told 400 times, and stay apart [T1.6] [T4.4]', () => {
+  const long = (n: number): string => `module.${'m'.repeat(1000)}.t.n["${String(n).padStart(3, '0')}"]`;
+  const all = Array.from({ length: 200 }, (_, n) => resource(shortAddress(long(n)), 'create'));
+  const { rows: shown } = plannedRows(facts(all));
+  expect(new Set(shown.map(({ resourceAddress }) => resourceAddress)).size).toBe(200);
+  expect(400 * JSON.stringify(shown).length).toBeLessThan(30 * 1024 ** 2);
+  const moved = movedRows({ rows: shown, leftOut: 0 }, [
+    { address: shortAddress(long(7)), action: 'create', status: 'completed' },
+  ]);
+  expect(moved.rows.filter(({ applyStatus }) => applyStatus === 'completed')).toHaveLength(1);
+});
+
+it('what a plan creates of that which is in doubt may be beyond its rows [T8.9]', () => {
+  const plan = [resource('a', 'create'), resource('b', 'delete'), resource('c', 'replace')];
+  expect(doubtedCreations(facts(plan), ['a', 'b', 'c', 'd'])).toEqual(['a', 'c']);
+  expect(doubtedCreations(facts(plan, 300), ['b', 'd'])).toEqual(['d']);
+});

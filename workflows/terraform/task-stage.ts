@@ -1,0 +1,102 @@
+import {
+  CancellationScope,
+  condition,
+  defineSignal,
+  getExternalWorkflowHandle,
+  isCancellation,
+  patched,
+  setHandler,
+} from '@temporalio/workflow';
+import { taskDigest } from '../../api/terraform/task-digest.js';
+import { SIGNALS } from '../core/contract.js';
+import { outwardActivities, serverActivities, taskActivities } from './activities.js';
+import { TF_SIGNALS } from './contract.js';
+import { checkTasksOrigin } from './origin.js';
+import type { TaskResult, TaskStage, TfTaskStageInput, TfTimes } from './contract.js';
+
+const tasksSignal = defineSignal<[TaskResult[]]>(TF_SIGNALS.tasks);
+
+/** Whether nothing more is expected of a task. */
+export const isFinal = ({ status }: TaskResult): boolean => status !== 'pending' && status !== 'running';
+
+/**
+ * Asks the tasks of one stage, all at once, and waits for their results; the server says when one is over its time (T10.5).
+ * A cancel ends what has no result yet.
+ */
+export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]> {
+  checkTasksOrigin(input);
+  const { run, stage, tasks } = input;
+  const parent = getExternalWorkflowHandle(input.parent);
+  let looks = 0;
+  setHandler(defineSignal(SIGNALS.look), () => {
+    looks += 1;
+  });
+  try {
+    await Promise.all(
+      tasks.map(({ name }) => outwardActivities(input, `ask ${name}`).tfSendTask({ run, stage, task: name })),
+    );
+    return await awaitTasks(input, {
+      looks: () => looks,
+      // A run that has ended meanwhile needs no news.
+      tell: (results) => void parent.signal(tasksSignal, results).catch(() => undefined),
+    });
+  } catch (error) {
+    if (!isCancellation(error)) throw error;
+    return await CancellationScope.nonCancellable(() =>
+      serverActivities(input, 'cancel tasks').tfCancelTasks({ run, stage }),
+    );
+  }
+}
+
+/** The results of a stage are waited for; runs of earlier builds look from time to time. */
+const HEARS_RESULTS = 'hears-task-results';
+
+interface AskedStage {
+  cluster: string;
+  run: string;
+  stage: TaskStage;
+  times: TfTimes;
+}
+interface Watching {
+  looks: () => number;
+  /** Takes results that are news. */
+  tell: (results: TaskResult[]) => void;
+}
+
+/** Waits for the results of a stage until all are final. What is said of a task is heard at once. */
+export async function awaitTasks(input: AskedStage, watching: Watching): Promise<TaskResult[]> {
+  if (!patched(HEARS_RESULTS)) return pollTasks(input, watching);
+  const { cluster, run, stage, times } = input;
+  const waitMs = times.maxTaskPoll;
+  let seen: string | undefined;
+  for (;;) {
+    const { tfTaskResults } = taskActivities({ cluster }, waitMs);
+    const results = await tfTaskResults({ run, stage, ...(seen !== undefined && { seen, waitMs }) });
+    if (results.every(isFinal)) return results;
+    const digest = taskDigest(results);
+    if (digest !== seen) watching.tell(results);
+    seen = digest;
+  }
+}
+
+/** Looks at the results of a stage until all are final: soon, then less often, and soon again after something new. */
+async function pollTasks(
+  { cluster, run, stage, times }: AskedStage,
+  { looks, tell }: Watching,
+): Promise<TaskResult[]> {
+  let shown = '';
+  let waitMs = times.taskPoll;
+  for (;;) {
+    const seen = looks();
+    const results = await taskActivities({ cluster }, 0).tfTaskResults({ run, stage });
+    if (results.every(isFinal)) return results;
+    const next = JSON.stringify(results);
+    if (next !== shown) {
+      shown = next;
+      waitMs = times.taskPoll;
+      tell(results);
+    }
+    await condition(() => looks() > seen, waitMs, { summary: 'waits for results' });
+    waitMs = Math.min(waitMs * 2, times.maxTaskPoll);
+  }
+}
