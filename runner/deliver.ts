@@ -104,7 +104,8 @@ export async function insist<T>(
       if (problem !== told) log.warn({ problem }, what);
       told = problem;
       if (Date.now() >= deadline) throw new ServerAway(`${what}: ${problem}`);
-      await sleep(PAUSE_MS);
+      // By chance: runners that lost their server together do not come back together.
+      await sleep(PAUSE_MS * (0.5 + Math.random()));
     }
   }
 }

@@ -170,10 +170,14 @@ it('a server that is away for too long ends the runner, and leaves the folder as
 });
 
 it('requests that are cut or refused for a while change nothing', async () => {
-  let count = 0;
-  rig.proxy.meddle = () => {
-    count += 1;
-    return Promise.resolve(count % 3 === 0 ? 'cut' : count % 4 === 0 ? 500 : undefined);
+  // Counted for each route: one count over all of them falls into step with the pulse, and then fails a route for ever.
+  const faults = new Map<string, ('cut' | 500 | undefined)[]>();
+  const ofPulse = Array.from({ length: 30 }, () => ['cut', undefined, 500, undefined] as const).flat();
+  rig.proxy.meddle = ({ what, operation }) => {
+    const route = `${operation} ${what}`;
+    const left = faults.get(route) ?? (what === 'POST sync' ? [...ofPulse] : ['cut', 500]);
+    faults.set(route, left);
+    return Promise.resolve(left.shift());
   };
   const apply = await rig.planned({ files: firstAndSlow(1) });
   await apply.start();
