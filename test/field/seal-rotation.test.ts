@@ -40,11 +40,6 @@ beforeAll(async () => {
     wait,
     http('after', `${recorder.url}/after`),
   ]);
-  await stack.simplePlan('timed', [
-    http('before', `${recorder.url}/before`),
-    { name: 'wait', type: 'Wait', wait: { duration: '4s' } },
-    http('after', `${recorder.url}/after`),
-  ]);
 });
 afterAll(async () => {
   // Runs of other tests are sealed by what is there now.
@@ -87,44 +82,58 @@ async function meet(key: Record<string, string>): Promise<void> {
   };
   const run = sealRun(sealer, identity, workflowId);
   const evaluate = { run, stage: 0, expression: 'true', params: {}, phases: {} };
-  const [answered, evaluated] = await outside.forgeFrom(
-    workflowId,
-    {
-      kind: 'activity',
-      queue: queues.bridge,
-      name: 'mirror',
-      input: { run, from: 'run', sequence: 1, stages: [] },
-    },
-    { kind: 'activity', queue: queues.worker, name: 'evaluate', input: evaluate },
-  );
-  expect(answered).toHaveProperty('result');
-  expect(evaluated).toMatchObject({ result: { value: true } });
+  const ask = () =>
+    outside.forgeFrom(
+      workflowId,
+      {
+        kind: 'activity',
+        queue: queues.bridge,
+        name: 'mirror',
+        input: { run, from: 'run', sequence: 1, stages: [] },
+      },
+      { kind: 'activity', queue: queues.worker, name: 'evaluate', input: evaluate },
+    );
+  // A program that has read its ring less than a second ago does not read it again yet.
+  await expect
+    .poll(ask, { interval: 500, timeout: 60_000 })
+    .toMatchObject([expect.toSatisfy((answer: object) => 'result' in answer), { result: { value: true } }]);
+}
+
+/** Begins a run whose first call is not answered before the recorder releases `/NAME`. */
+async function beginHeld(name: string): Promise<DRPlanExecution> {
+  await stack.simplePlan(name, [
+    http('held', `${recorder.url}/${name}?held`),
+    http('after', `${recorder.url}/after`),
+  ]);
+  const execution = await stack.execute(name);
+  await expect.poll(() => recorder.of(`/${name}`), { timeout: 60_000 }).not.toEqual([]);
+  return stack.until(execution, (now) => keyIdOf(now) !== '');
 }
 
 it('[F17] a new key signs what begins, and runs under the old one go on and are undone', async () => {
-  const old = await stack.execute('timed');
-  const begun = await stack.until(old, (now) => actionAt(now, 0, 0, 1)?.phase === 'Running');
+  const old = await beginHeld('rotated');
   const next = nextKey();
   await addKeys(next);
   await meet(next);
   const fresh = await stack.ended(await stack.execute('long').then(stopAtApproval));
   expect(keyIdOf(fresh)).toBe(Object.keys(next)[0]);
-  expect(keyIdOf(begun)).not.toBe(keyIdOf(fresh));
+  expect(keyIdOf(old)).not.toBe(keyIdOf(fresh));
+  recorder.release('/rotated');
   const ended = await stack.ended(old);
-  expect(ended.status).toMatchObject({ phase: 'Succeeded', temporal: { sealKey: keyIdOf(begun) } });
+  expect(ended.status).toMatchObject({ phase: 'Succeeded', temporal: { sealKey: keyIdOf(old) } });
   expect((await stack.ended(await stack.revert(ended))).status?.phase).toBe('Succeeded');
 });
 
 it('[F17] a run whose key was taken out waits and says so; with the key it goes on', async () => {
-  const execution = await stack.execute('timed');
-  const begun = await stack.until(execution, (now) => actionAt(now, 0, 0, 1)?.phase === 'Running');
+  const execution = await beginHeld('keyless');
   const all = await read();
-  const id = keyIdOf(begun);
+  const id = keyIdOf(execution);
   const next = nextKey();
   const { [id]: taken = '', ...rest } = { ...all, ...next };
   await write(rest);
   await meet(next);
   const calls = recorder.requests.length;
+  recorder.release('/keyless');
   const shown = await stack.until(
     execution,
     (now) => condition(now, 'Progressing')?.reason === 'SealKeyUnknown',
