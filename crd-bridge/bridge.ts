@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type { KindDescriptor } from '../api/core/kind-descriptor.js';
-import { KINDS } from '../api/kinds.js';
+import { KINDS, kindsOfSystem } from '../api/kinds.js';
 import { nameActivities } from '../runtime/activity-log.js';
 import { runWorker } from '../runtime/run-worker.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
@@ -47,12 +47,12 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
   // Every cache, its check, every sweep and every request under way listens to it.
   setMaxListeners(0, abort.signal);
   const webhook = deferWebhook(config);
-  const kinds = options.kinds ?? KINDS;
+  const kinds = options.kinds ?? [...KINDS, ...[...new Set(config.systems)].flatMap(kindsOfSystem)];
   const { services, caches } = createServices(options, { admissionMissing: webhook.missing, kinds });
   const { gate } = services;
   const rows = (options.rows ?? createRows)(services);
-  const lanes = rows.flatMap(({ cache, work }) =>
-    work === undefined ? [] : [{ work, queue: createRowQueue(cache.kind, work, services) }],
+  const lanes = rows.flatMap(({ cache, name, work }) =>
+    work === undefined ? [] : [{ work, queue: createRowQueue(name ?? cache.kind, work, services) }],
   );
 
   const peering = services.peers.run(abort.signal);

@@ -1,6 +1,7 @@
 /** What can be set on the bridge. */
 import { formatDuration, parseDuration } from '../api/core/duration.js';
 import { editDistance } from '../api/core/near.js';
+import { FOREIGN_SYSTEMS } from '../api/kinds.js';
 import { isAccountName } from '../api/plan/authority.js';
 import { PREVIOUS_CONTROLLER_NAMES } from '../kube/previous-controller.js';
 import { group, optional, setting } from '../runtime/options/option.js';
@@ -239,8 +240,15 @@ const IAC = group('Terraform runs', {
   }),
 });
 
+const SYSTEMS = group('Installation', {
+  systems: setting(listOf({ ...oneOf(...FOREIGN_SYSTEMS), placeholder: 'system' }), '', {
+    means: `systems that take over the kinds of another project, and are off unless named here: ${FOREIGN_SYSTEMS.join(', ')}`,
+  }),
+});
+
 const OPTIONS = {
   ...INSTALLATION,
+  ...SYSTEMS,
   ...RIGHTS,
   ...probes('8081, unless there is a metrics port'),
   ...WEBHOOK,

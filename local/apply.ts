@@ -73,6 +73,18 @@ export async function applyDefinitions(kube: KubeClient, objects: readonly Typed
   await Promise.all(definitions.map((definition) => waitServed(kube, definition)));
 }
 
+/** Applies those CustomResourceDefinitions that the cluster lacks: another project's are never replaced. */
+export async function applyMissingDefinitions(
+  kube: KubeClient,
+  objects: readonly TypedObject[],
+): Promise<void> {
+  const installed = await Promise.all(objects.map((object) => kube.get(placeOf(object))));
+  await applyDefinitions(
+    kube,
+    objects.filter((_, index) => installed[index] === undefined),
+  );
+}
+
 interface Definition extends TypedObject {
   status?: { conditions?: { type: string; status: string; message?: string }[] };
 }

@@ -19,6 +19,8 @@ export interface ChildContext {
   webhook: boolean;
   /** `drover-server` beside them, and where engines are; absent: Terraform runs are not served. */
   iac?: { engines: string | undefined };
+  /** Systems that the bridge serves beside those that are always on. */
+  systems?: readonly string[];
   paths: DataPaths;
   ports: Record<PortName, number>;
 }
@@ -45,6 +47,8 @@ export function childSpec(
       // Only here, where everything is the user's own machine, may plans act as the controller and reach loopback.
       DROVER_CONTROLLER_IDENTITY: context.embedded ? 'true' : undefined,
       DROVER_EGRESS_ALLOW_LOOPBACK: context.embedded ? 'true' : undefined,
+      ...(name === 'bridge' &&
+        context.systems !== undefined && { DROVER_SYSTEMS: context.systems.join(',') }),
       ...(name === 'worker' && egressEnvironment(context)),
       ...(name === 'bridge' && context.webhook && webhookEnvironment(context.ports.bridgeWebhook)),
       ...(context.iac !== undefined && iacEnvironment(name, { ...context, ...context.iac })),

@@ -72,6 +72,8 @@ export interface Mode {
 
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */
 export interface State {
+  /** What the bridge was given as `--systems`. */
+  systems?: string[];
   version: 1;
   mode: Mode;
   ports: Partial<Record<PortName, number>>;

@@ -115,6 +115,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   state.ports = await choosePortsFor(state);
   const ports = state.ports as Record<PortName, number>;
   await stopMisled(state, before);
+  await chooseSystems(state, {});
   const runner = new Runner({ state, paths, progress, signal: options.signal });
   await runner.save();
   await ensureSealRing(paths.sealRing);
@@ -214,6 +215,7 @@ async function startChildren(
         ...surroundings,
         kubeconfig: kubeconfigs?.[name] ?? context.paths.kubeconfig,
         embedded,
+        systems: runner.state.systems,
         webhook: embedded && options.webhook !== false,
         ...(server !== undefined && { iac: { engines } }),
       });
@@ -298,6 +300,14 @@ async function stopMisled(state: State, before: State['ports']): Promise<void> {
   await Promise.all(
     (['bridge', 'worker'] as const).map((name) => stopProcess(state.processes[name], STOP_MS)),
   );
+}
+
+/** Records the systems that have a stand here. A bridge that serves others is started anew. */
+async function chooseSystems(state: State, stands: Record<string, object | undefined>): Promise<void> {
+  const systems = Object.keys(stands).filter((system) => stands[system] !== undefined);
+  if (systems.join() === (state.systems ?? []).join()) return;
+  await stopProcess(state.processes.bridge, STOP_MS);
+  state.systems = systems;
 }
 
 async function startTemporal(

@@ -17,13 +17,15 @@ interface Definition {
 function published(): Record<string, Record<string, unknown>> {
   const folder = 'deploy/crds';
   return Object.fromEntries(
-    readdirSync(folder).map((name) => {
-      const { spec } = parse(readFileSync(join(folder, name), 'utf8')) as Definition;
-      const [version] = spec.versions;
-      const { kind } = spec.names;
-      const gvk = { group: spec.group, version: version?.name, kind };
-      return [kind, { ...version?.schema.openAPIV3Schema, 'x-kubernetes-group-version-kind': [gvk] }];
-    }),
+    readdirSync(folder)
+      .filter((name) => name.endsWith('.yaml'))
+      .map((name) => {
+        const { spec } = parse(readFileSync(join(folder, name), 'utf8')) as Definition;
+        const [version] = spec.versions;
+        const { kind } = spec.names;
+        const gvk = { group: spec.group, version: version?.name, kind };
+        return [kind, { ...version?.schema.openAPIV3Schema, 'x-kubernetes-group-version-kind': [gvk] }];
+      }),
   );
 }
 

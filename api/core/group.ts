@@ -45,6 +45,8 @@ export const LABELS = {
 
 /** Annotations that Drover reads or sets. */
 export const ANNOTATIONS = {
+  /** On an entity whose status has no field for it: the workflow that looks after it, as JSON. */
+  workflow: `${GROUP}/workflow`,
   /** On an execution: `"true"` cancels it, `"terminate"` ends a run that cannot go on (S5.30). */
   cancel: `${GROUP}/cancel`,
   /** Deprecated plan trigger: starts nothing and gets a Warning event. */

@@ -52,8 +52,8 @@ export interface KindName {
   kind: string;
   /** Resource name. */
   plural: string;
-  /** As kubectl takes it. */
-  shortName: string;
+  /** As kubectl takes it. Absent: it has none. */
+  shortName?: string;
   /** What a person calls one of it. */
   word: string;
   /** What a person calls several. */
@@ -61,13 +61,14 @@ export interface KindName {
   scope: 'Namespaced' | 'Cluster';
 }
 
-/**
- * All that is said once about a kind: definitions, rights, webhooks, the reference and the command line are made from it.
- *
- * Seam: a kind of a foreign API group says here that its definition is installed only where there is none, that its
- * admission may fail open, and under which annotation its run's identity stands where its schema prunes status.
- */
+/** All that is said once about a kind: definitions, rights, webhooks, the reference and the command line are made from it. */
 export interface KindDescriptor extends KindName {
+  /**
+   * The kind belongs to another project's API group. A bridge serves it only when `--systems` names its system. Its definition
+   * is in `deploy/crds/<system>/` and never replaces an installed one, its rights are in `deploy/<system>/rbac.yaml`, and its
+   * admission fails open.
+   */
+  foreign?: { system: string };
   description: string;
   spec: z.ZodType;
   /** Absent: the kind has none. */

@@ -24,7 +24,9 @@ export function definitionsLook(parts: {
   kinds: readonly KindDescriptor[];
   log: Log;
 }): () => Promise<string | undefined> {
-  const { kube, kinds, log } = parts;
+  const { kube, log } = parts;
+  // Another project's definitions differ from release to release, and must not hold up the other systems.
+  const kinds = parts.kinds.filter(({ foreign }) => foreign === undefined);
   const versionOf = ({ group, version }: KindDescriptor): string => `${group}/${version}`;
   const openApi = createOpenApi(kube, (schemas, apiVersion) =>
     definitionGaps(

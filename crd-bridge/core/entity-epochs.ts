@@ -6,6 +6,7 @@ import type {
   Retirement,
 } from '../../workflows/core/contract-entity.js';
 import { sealedDesired, sealedEntity, sealedRetirement } from '../../workflows/core/sealed-entity.js';
+import { withAnnotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { canonicalJson, isObject } from '../../api/core/json.js';
 import { addFinalizer, generationOf } from './entity-context.js';
 import { keyOf, refOf } from './object-ref.js';
@@ -37,6 +38,9 @@ export interface Epochs<T extends Cacheable> {
 
 /** Between two workflow ids of which the first was taken, in milliseconds. */
 const PASS_OVER_MS = 1_000;
+
+/** Characters of namespace and name in a workflow id: Temporal on SQL keeps 255 of an id. The uid tells objects apart. */
+const MAX_PLACE = 190;
 
 /** The epochs of the objects of one kind. */
 export function createEpochs<T extends Cacheable>(context: EntityContext<T>): Epochs<T> {
@@ -92,7 +96,8 @@ function workflowIdOf(
   { metadata: { namespace = '', name, uid = '' } }: Cacheable,
   epoch: number,
 ): string {
-  return `${idPrefix}${namespace}/${name}/${uid.slice(0, 8)}/${epoch}`;
+  const place = namespace === '' ? name : `${namespace}/${name}`;
+  return `${idPrefix}${place.slice(0, MAX_PLACE)}/${uid.slice(0, 8)}/${epoch}`;
 }
 
 function identityOf<T extends Cacheable>(
@@ -180,7 +185,14 @@ async function record<T extends Cacheable>(
     namespaceId: temporal.namespaceId,
     ...(temporal.clusterId !== undefined && { clusterId: temporal.clusterId }),
   };
+  const isNews = (current: T): boolean => (kind.view(current).recorded?.epoch ?? 0) < epoch;
+  if (kind.withEpoch === undefined) {
+    await writer.metadata(cache, refOf(object), (current) =>
+      isNews(current) ? { annotations: withAnnotatedEpoch(current.metadata, recorded) } : undefined,
+    );
+    return;
+  }
   await writer.status(cache, refOf(object), (current) =>
-    (kind.view(current).recorded?.epoch ?? 0) >= epoch ? undefined : kind.withEpoch(current, recorded),
+    isNews(current) ? kind.withEpoch?.(current, recorded) : undefined,
   );
 }

@@ -24,7 +24,10 @@ export async function followEntity<T extends Cacheable>(
   const { memoryOf, now, silenceMs, temporal, where, workflows } = context;
   const { recorded } = view;
   const memory = memoryOf(object);
-  if (isElsewhere(recorded, temporal)) return mismatch(context, object, recorded);
+  if (isElsewhere(recorded, temporal))
+    return view.adopt === true
+      ? epochs.begin(object, recorded.epoch + 1)
+      : mismatch(context, object, recorded);
   await tell(context, epochs, object, view);
   await deliver(context, object, view);
   const wait = memory.lookAt - now();

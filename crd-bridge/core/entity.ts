@@ -28,6 +28,8 @@ export interface EntityView {
   observed?: number;
   /** Whether a person released it although its workflow cannot be reached. */
   forceRelease: boolean;
+  /** Whether a person has asked for the next epoch here, although the recorded one is in another Temporal. */
+  adopt?: boolean;
   /** What its workflow has to be told, earlier messages included. */
   deliveries?: readonly Delivery[];
 }
@@ -56,8 +58,11 @@ export interface EntityKind<T extends Cacheable> {
   desired(object: T): { spec: unknown; requestedBy?: string };
   /** Does everything that comes before the start of an epoch. May be repeated after a crash at any point. */
   prepareStart(object: T): Promise<EpochDecision>;
-  /** The status with the epoch that now looks after the object. Pure. */
-  withEpoch(object: T, recorded: RecordedEpoch): object;
+  /**
+   * The status with the epoch that now looks after the object. Pure. Absent: status has no field for it, so it is recorded in an
+   * annotation, which `view` reads with `annotatedEpoch`.
+   */
+  withEpoch?(object: T, recorded: RecordedEpoch): object;
   /** The status with the end of an entity that has ended by itself. Pure; undefined where it shows that already. */
   withEnd(object: T, end: EntityEnd): object | undefined;
   /** Shows what keeps the object from being looked after; the step is retried. Written only where it is news. */

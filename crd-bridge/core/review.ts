@@ -173,6 +173,22 @@ export function refusedBy(refusal: Refusal, warnings: string[] = []): ReviewResp
 /** Allows a request. */
 export const allowed = (warnings: string[] = []): ReviewResponse => ({ allowed: true, warnings });
 
+/** The patch that gives an object these annotations; an undefined value removes one. */
+export function annotationPatch(
+  { metadata: { annotations } }: ReviewedObject,
+  wanted: Record<string, string | undefined>,
+): JsonPatch {
+  const patch: JsonPatch = [];
+  for (const [key, value] of Object.entries(wanted)) {
+    if (annotations?.[key] === value) continue;
+    const path = `/metadata/annotations/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
+    patch.push(value === undefined ? { op: 'remove', path } : { op: 'add', path, value });
+  }
+  if (annotations === undefined && patch.length > 0)
+    patch.unshift({ op: 'add', path: '/metadata/annotations', value: {} });
+  return patch;
+}
+
 /** Warnings, each in one short line. */
 export function warningsOf(problems: readonly Problem[]): string[] {
   return problems

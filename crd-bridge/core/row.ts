@@ -59,6 +59,8 @@ export interface KindReview {
 export interface Row {
   /** Copy of all objects of the kind. */
   readonly cache: Informer;
+  /** Names its queue in logs and metrics, where another group has a kind of the same name (default: the kind). */
+  readonly name?: string;
   /** Absent: other rows only read the objects. */
   readonly work?: Work;
   /** Absent: no run speaks for an object of this kind. */

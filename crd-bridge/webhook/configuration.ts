@@ -183,6 +183,8 @@ function webhook(
   const { path, operations, kinds, matchConditions, ...rest } = row;
   return {
     ...rest,
+    // Another project's kinds were usable without Drover, and stay so while no bridge answers.
+    ...(kinds.some(({ foreign }) => foreign !== undefined) && { failurePolicy: 'Ignore' }),
     clientConfig: {
       ...(reach.kind === 'url'
         ? { url: `${reach.url.replace(/\/+$/, '')}${path}` }

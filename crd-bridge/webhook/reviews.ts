@@ -11,7 +11,9 @@ export function reviewsOf(
   rows: readonly Pick<Row, 'cache' | 'review'>[],
   tracing: Pick<Tracing, 'current'> = NO_TRACING,
 ): Rules {
-  const byKind = new Map(rows.map(({ cache, review }) => [cache.kind, review?.()]));
+  const byKind = new Map(
+    rows.flatMap(({ cache, review }) => (review === undefined ? [] : [[cache.kind, review()] as const])),
+  );
   return (path, request) => {
     const review = byKind.get(request.kind);
     switch (path) {

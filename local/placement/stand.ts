@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { answersOk } from '../answers-ok.js';
-import { applyDefinitions, applyObject, readObjects } from '../apply.js';
+import { applyMissingDefinitions, applyObject, readObjects } from '../apply.js';
 import type { DataPaths } from '../paths.js';
 import type { ProcessSpec } from '../processes.js';
 import { allOf, type Progress } from '../progress.js';
@@ -61,7 +61,7 @@ export async function startStand(options: {
 
 async function putIntoHub(admin: KubeClient, stores: Parameters<typeof hubObjects>[1]): Promise<void> {
   const root = join(packageRoot(), 'local', 'placement', 'crds', 'hub');
-  await applyDefinitions(admin, await readObjects(root));
+  await applyMissingDefinitions(admin, await readObjects(root));
   for (const object of hubObjects(SITES, stores)) await applyObject(admin, object);
 }
 

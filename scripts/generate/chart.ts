@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { stringify } from 'yaml';
+import { ALL_KINDS } from '../../api/kinds.js';
 
 const CHART = 'deploy/chart';
 const NAMESPACE = 'drover-system';
@@ -62,13 +63,32 @@ export function chartFiles(
     );
   }
   const documents = webhooks.map((object) =>
-    stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }),
+    stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }).replaceAll(WEBHOOK, whereServed),
   );
   files.set(
     `${CHART}/templates/generated/webhook-configurations.yaml`,
     template('what the bridge registers', '.Values.webhook.enabled', documents),
   );
   return files;
+}
+
+const isServed = (system: string): string =>
+  `(contains "${system}" ($.Values.bridge.settings.systems | default ""))`;
+const WEBHOOK = /^ {2}- name: (.+)\n(?: {4}.*\n)+/gm;
+
+/** The webhook of another project's kind is there only where its system is served. */
+function whereServed(webhook: string, name: string): string {
+  const system = ALL_KINDS.find(({ group }) => name.endsWith(`.${group}`))?.foreign?.system;
+  return system === undefined ? webhook : `{{- if ${isServed(system)} }}\n${webhook}{{- end }}\n`;
+}
+
+/** Path and text of the template with the accounts and rights of a system that is off unless it is named. */
+export function systemRights(system: string, rights: string): [string, string] {
+  const documents = rights.split(/^---\n/m).filter((document) => !/^kind: Namespace$/m.test(document));
+  return [
+    `${CHART}/templates/generated/${system}-rbac.yaml`,
+    template(`deploy/${system}/rbac.yaml`, `and .Values.rbac.create ${isServed(system)}`, documents),
+  ];
 }
 
 /** Documents as a template: in the namespace of the release, with the labels of the chart. */

@@ -33,8 +33,8 @@ export function crd(row: KindDescriptor): object {
         listKind: `${row.kind}List`,
         plural,
         singular: row.kind.toLowerCase(),
-        shortNames: [row.shortName],
-        categories: ['dr'],
+        ...(row.shortName !== undefined && { shortNames: [row.shortName] }),
+        ...(row.foreign === undefined && { categories: ['dr'] }),
       },
       versions: [
         {

@@ -3,8 +3,8 @@ import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { subjectOf } from '../../core/access.js';
 import { writeRequester } from '../../core/requester.js';
 import { stampRequests } from '../../core/requests.js';
-import { allowed } from '../../core/review.js';
-import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { allowed, annotationPatch } from '../../core/review.js';
+import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 import { RUN_REQUESTS } from './run-requests.js';
 import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
 import { runStamps } from '../start/run-stamps.js';
@@ -34,7 +34,7 @@ export async function stampObject(
       return {
         allowed: true,
         warnings: [],
-        patch: patchOf(object, { ...asked.stamps, ...runStampsOf(deps, request, object) }),
+        patch: annotationPatch(object, { ...asked.stamps, ...runStampsOf(deps, request, object) }),
       };
     }
     case 'Workspace': {
@@ -44,10 +44,10 @@ export async function stampObject(
         check: (one, subject) => checkWorkspaceRequest(authority, { name, namespace, asked: one, subject }),
       });
       if (asked.kind === 'refused') return asked.response;
-      return { allowed: true, warnings: [], patch: patchOf(object, asked.stamps) };
+      return { allowed: true, warnings: [], patch: annotationPatch(object, asked.stamps) };
     }
     case 'RunTrigger':
-      return { allowed: true, warnings: [], patch: patchOf(object, authorOf(request)) };
+      return { allowed: true, warnings: [], patch: annotationPatch(object, authorOf(request)) };
     default:
       return allowed();
   }
@@ -87,16 +87,4 @@ function authorOf(request: ReviewRequest): Annotations {
         [IAC_ANNOTATIONS.requestedBy]: user,
         [IAC_ANNOTATIONS.requester]: writeRequester(subjectOf(request)),
       };
-}
-
-function patchOf({ metadata: { annotations } }: ReviewedObject, wanted: Annotations): JsonPatch {
-  const patch: JsonPatch = [];
-  for (const [key, value] of Object.entries(wanted)) {
-    if (annotations?.[key] === value) continue;
-    const path = `/metadata/annotations/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
-    patch.push(value === undefined ? { op: 'remove', path } : { op: 'add', path, value });
-  }
-  if (annotations === undefined && patch.length > 0)
-    patch.unshift({ op: 'add', path: '/metadata/annotations', value: {} });
-  return patch;
 }

@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { annotatedEpoch, withAnnotatedEpoch } from './epoch-annotation.js';
+import { ANNOTATIONS } from './group.js';
+
+const uid = '0123abcd-0000';
+const epoch = { epoch: 2, workflowId: 'x/c/shop/app/0123abcd/2', firstRunId: 'run', namespaceId: 'n' };
+const annotations = withAnnotatedEpoch({}, epoch);
+
+it('an epoch is read as it was written', () => {
+  expect(annotatedEpoch({ uid, annotations })).toEqual(epoch);
+});
+
+it('a restored copy has no epoch', () => {
+  expect(annotatedEpoch({ uid: 'ffffffff-0000', annotations })).toBeUndefined();
+});
+
+it.each(['', '{', '[]', JSON.stringify({ ...epoch, epoch: 3 }), JSON.stringify({ ...epoch, firstRunId: 1 })])(
+  '%j is no epoch',
+  (text) => {
+    expect(annotatedEpoch({ uid, annotations: { [ANNOTATIONS.workflow]: text } })).toBeUndefined();
+  },
+);
