@@ -27,7 +27,7 @@ const MAX_TIMER_MS = 576 * 3_600_000;
 const MAX_CERTIFICATE_MS = 87_600 * 3_600_000;
 
 /** A duration. Without bounds: longer than nothing, and no longer than a timer can wait. */
-const durationIn = ({ min = 1, max = MAX_TIMER_MS } = {}): ValueType<number> =>
+export const durationIn = ({ min = 1, max = MAX_TIMER_MS } = {}): ValueType<number> =>
   valueType(
     'duration',
     `a duration such as 500ms, 30s or 2m${min === 0 ? '' : `, at least ${formatDuration(min)}`}${max === Infinity ? '' : `, at most ${max / 3_600_000}h`}`,
@@ -176,7 +176,8 @@ const PREVIOUS = group('The controller before', {
   }),
 });
 
-const WEBHOOK = group('Admission', {
+/** Operators of the task-flow kit have these too. */
+export const WEBHOOK = group('Admission', {
   'webhook-port': optional(port, {
     means: 'port of the admission webhooks',
     otherwise: 'no admission',

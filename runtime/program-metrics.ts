@@ -10,6 +10,8 @@ import type { SdkMetrics } from './sdk-metrics.js';
 
 /** A program of Drover. */
 export type ProgramName = 'bridge' | 'worker' | 'server';
+/** Operators of the task-flow kit count the same of themselves. */
+type Counted = ProgramName | 'operator';
 
 /** An exchange with the API server, as it is counted. */
 interface ApiExchange {
@@ -60,7 +62,7 @@ const MAX_RESOURCES = 200;
  * @param options.exemplar lets histograms name traces, in the format of OpenMetrics; absent: no exemplars
  */
 export function createProgramMetrics(options: {
-  program: ProgramName;
+  program: Counted;
   isReady: () => boolean;
   sdk?: Pick<SdkMetrics, 'text'>;
   exemplar?: Exemplar | undefined;
@@ -104,7 +106,7 @@ export function createProgramMetrics(options: {
   };
 }
 
-function countExchanges(registry: Registry, program: ProgramName): ProgramMetrics['onExchange'] {
+function countExchanges(registry: Registry, program: Counted): ProgramMetrics['onExchange'] {
   const registers = [registry];
   const requests = new Counter({
     name: 'drover_api_requests_total',
@@ -128,7 +130,7 @@ function countExchanges(registry: Registry, program: ProgramName): ProgramMetric
 }
 
 /** Until the ring can be read, there are no keys. */
-function sealRingGauges(gauge: MakeGauge, own: { program: ProgramName }): ProgramMetrics['watchSealRing'] {
+function sealRingGauges(gauge: MakeGauge, own: { program: Counted }): ProgramMetrics['watchSealRing'] {
   let read: (() => RingState) | undefined;
   gauge('drover_seal_keys', 'Keys in the ring of seals; 0 until it could be read.', function () {
     this.set(own, read?.().keys ?? 0);

@@ -64,7 +64,9 @@ export async function addFinalizer<T extends Cacheable>(
   object: T,
 ): Promise<boolean> {
   const result = await writer.metadata(cache, refOf(object), ({ metadata: { finalizers = [] } }) =>
-    finalizers.includes(kind.finalizer) ? undefined : { finalizers: [...finalizers, kind.finalizer] },
+    kind.finalizer === undefined || finalizers.includes(kind.finalizer)
+      ? undefined
+      : { finalizers: [...finalizers, kind.finalizer] },
   );
   return result.kind !== 'gone';
 }

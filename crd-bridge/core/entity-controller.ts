@@ -105,7 +105,7 @@ async function advance<T extends Cacheable>(
   }
   const { recorded } = view;
   if (recorded === undefined) {
-    if (view.deleting) return removeUnstarted(context, epochs, object);
+    if (view.deleting && kind.retiresUnstarted !== true) return removeUnstarted(context, epochs, object);
     return gate.closed() === undefined ? epochs.begin(object, 1) : undefined;
   }
   return followEntity(context, epochs, object, { ...view, recorded });

@@ -51,8 +51,10 @@ export interface EntityKind<T extends Cacheable> {
   readonly taskQueue: string;
   /** What the workflow ids of all its epochs in this cluster begin with: `<system>/<cluster>/`. */
   readonly idPrefix: string;
-  /** Held while the object lives. */
-  readonly finalizer: string;
+  /** Held while the object lives. Undefined: the kind has nothing to retire. */
+  readonly finalizer: string | undefined;
+  /** Whether an object that is deleted before its first epoch gets one all the same: another controller may have worked for it. */
+  readonly retiresUnstarted?: boolean;
   view(object: T): EntityView;
   /** What the workflow is told of the object, with its generation. */
   desired(object: T): { spec: unknown; requestedBy?: string };

@@ -10,7 +10,12 @@ const BACKOFF = { minMs: 100, maxMs: 60_000 };
 export function createRowQueue(
   kind: string,
   work: Pick<Work, 'logFields' | 'rank' | 'reconcile'>,
-  { config, log, metrics, mutex }: Pick<Services, 'config' | 'log' | 'metrics' | 'mutex'>,
+  {
+    config,
+    log,
+    metrics,
+    mutex,
+  }: Pick<Services, 'log' | 'metrics' | 'mutex'> & { config: { concurrency: number } },
 ): WorkQueue {
   const queue = createQueue({
     concurrency: config.concurrency,

@@ -31,12 +31,14 @@ const ATTEMPTS = 5;
 export function ownCertificates(options: {
   kube: KubeClient;
   namespace: string;
+  /** Default: {@link TLS_SECRET}. */
+  secret?: string;
   hosts: readonly string[];
   lifetimes: Lifetimes;
   now?: () => Date;
 }): CertificateSource {
   const { kube, namespace, hosts, lifetimes, now = () => new Date() } = options;
-  const key = { apiVersion: 'v1', kind: 'Secret', namespace, name: TLS_SECRET };
+  const key = { apiVersion: 'v1', kind: 'Secret', namespace, name: options.secret ?? TLS_SECRET };
   /** Outlives the Secret: API servers that trust it must not be cut off when somebody deletes the Secret. */
   let last: Material | undefined;
 
@@ -51,7 +53,7 @@ export function ownCertificates(options: {
       type: 'kubernetes.io/tls',
       metadata: {
         namespace,
-        name: TLS_SECRET,
+        name: key.name,
         ...(secret?.metadata.resourceVersion !== undefined && {
           resourceVersion: secret.metadata.resourceVersion,
         }),

@@ -26,7 +26,11 @@ interface MatchCondition {
 export interface Webhook {
   name: string;
   clientConfig: { caBundle?: string };
+  namespaceSelector?: object;
 }
+
+/** What a webhook needs to know of a kind. */
+type Reviewed = Pick<KindDescriptor, 'group' | 'version' | 'plural' | 'scope' | 'foreign'>;
 
 /** A ValidatingWebhookConfiguration or MutatingWebhookConfiguration. */
 export interface WebhookConfiguration extends KubeObject {
@@ -73,7 +77,8 @@ export function webhookConfigurations(
   ];
 }
 
-const notTheBridge = ({ account }: ConfigurationOptions): MatchCondition => ({
+/** Leaves out the writes of the bridge. */
+export const notTheBridge = ({ account }: ConfigurationOptions): MatchCondition => ({
   name: 'not-the-bridge',
   expression: `request.userInfo.username != ${JSON.stringify(account)}`,
 });
@@ -161,19 +166,20 @@ function mutating(options: ConfigurationOptions, group: string, kinds: readonly 
 }
 
 /** CEL: whether an annotation has changed; an empty one differs from none. */
-function differs(annotation: string): string {
+export function differs(annotation: string): string {
   const value = (object: string): string =>
     `(has(${object}.metadata.annotations) && "${annotation}" in ${object}.metadata.annotations ? "=" + ${object}.metadata.annotations["${annotation}"] : "")`;
   return `${value('object')} != ${value('oldObject')}`;
 }
 
-function webhook(
+/** One entry of a configuration. */
+export function webhook(
   options: ConfigurationOptions,
   row: {
     name: string;
     path: string;
     operations: string[];
-    kinds: readonly KindDescriptor[];
+    kinds: readonly Reviewed[];
     failurePolicy: 'Fail' | 'Ignore';
     timeoutSeconds: number;
     matchConditions: MatchCondition[];
@@ -205,7 +211,7 @@ function webhook(
 }
 
 /** Kinds with and without a namespace stand in rules of their own, as the scope of a rule covers all its resources. */
-function rulesFor(kinds: readonly KindDescriptor[], operations: string[]): object[] {
+function rulesFor(kinds: readonly Reviewed[], operations: string[]): object[] {
   return groupBy(kinds, ({ scope, version }) => `${scope} ${version}`).flatMap(([, own]) =>
     own.slice(0, 1).map(({ group, version, scope }) => ({
       apiGroups: [group],
@@ -218,10 +224,7 @@ function rulesFor(kinds: readonly KindDescriptor[], operations: string[]): objec
 }
 
 /** In the order in which each key comes first. */
-function groupBy(
-  kinds: readonly KindDescriptor[],
-  keyOf: (kind: KindDescriptor) => string,
-): [string, KindDescriptor[]][] {
+function groupBy<K>(kinds: readonly K[], keyOf: (kind: K) => string): [string, K[]][] {
   const keys = [...new Set(kinds.map(keyOf))];
   return keys.map((key) => [key, kinds.filter((kind) => keyOf(kind) === key)]);
 }

@@ -20,6 +20,8 @@ export interface RegistrationOptions {
   kinds: readonly KindDescriptor[];
   /** Finds out the bridge's own user name. */
   account: () => Promise<string>;
+  /** Default: those of Drover's own bridge. */
+  configurations?: typeof webhookConfigurations;
 }
 
 const FIELD_MANAGER = 'drover-webhook';
@@ -29,7 +31,7 @@ export function ownRegistration(kube: KubeClient, options: RegistrationOptions):
   return {
     async publish(caBundle) {
       const account = await options.account();
-      const wanted = webhookConfigurations(
+      const wanted = (options.configurations ?? webhookConfigurations)(
         { ...options, account, ...(caBundle !== undefined && { caBundle }) },
         options.kinds,
       );
@@ -50,7 +52,7 @@ export function ownRegistration(kube: KubeClient, options: RegistrationOptions):
 export function foreignRegistration(kube: KubeClient, options: RegistrationOptions): Registration {
   return {
     async publish(caBundle) {
-      for (const wanted of webhookConfigurations(
+      for (const wanted of (options.configurations ?? webhookConfigurations)(
         { ...options, account: await options.account() },
         options.kinds,
       )) {

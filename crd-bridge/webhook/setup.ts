@@ -9,9 +9,12 @@ import { certificateFiles, ownCertificates } from './certificate-source.js';
 import type { CertificateSource } from './certificate-source.js';
 import type { Reach } from './configuration.js';
 import { foreignRegistration, ownRegistration } from './registration.js';
+import type { RegistrationOptions } from './registration.js';
 import type { Rules } from '../core/review.js';
 import { startWebhook } from './webhook.js';
 import type { AdmissionWebhook } from './webhook.js';
+
+type WebhookConfig = Pick<BridgeConfig, 'namespace' | Extract<keyof BridgeConfig, `webhook-${string}`>>;
 
 /** Authorities outlive many serving certificates: about ten years by default. */
 const AUTHORITY_LIVES = 40;
@@ -25,7 +28,7 @@ const MAX_SPREAD_MS = 5000;
  * @returns undefined when the configuration asks for none
  */
 export async function setUpWebhook(
-  config: BridgeConfig,
+  config: WebhookConfig,
   parts: {
     kube: KubeClient;
     log: Log;
@@ -33,6 +36,9 @@ export async function setUpWebhook(
     rules: () => Rules;
     metrics: BridgeMetrics;
     tracing: Tracing;
+    /** Of an operator: the Secret of its certificates, and its own configurations. */
+    secret?: string;
+    configurations?: RegistrationOptions['configurations'];
   },
 ): Promise<AdmissionWebhook | undefined> {
   const port = config['webhook-port'];
@@ -41,7 +47,12 @@ export async function setUpWebhook(
   const namespace = await ownNamespace(config.namespace);
   const reach = reachOf(config, namespace);
   const servingMs = config['webhook-certificate-life'];
-  const options = { reach, kinds: parts.kinds, account: memoize(() => whoAmI(kube)) };
+  const options = {
+    reach,
+    kinds: parts.kinds,
+    configurations: parts.configurations,
+    account: memoize(() => whoAmI(kube)),
+  };
   return startWebhook({
     server: {
       host: config['webhook-host'],
@@ -60,6 +71,7 @@ export async function setUpWebhook(
       ownCertificates({
         kube,
         namespace,
+        secret: parts.secret,
         hosts: hostsOf(reach),
         lifetimes: { servingMs, authorityMs: servingMs * AUTHORITY_LIVES },
       }),
@@ -77,14 +89,14 @@ export async function setUpWebhook(
   });
 }
 
-function certificatesOf(config: BridgeConfig, reach: Reach): CertificateSource | undefined {
+function certificatesOf(config: WebhookConfig, reach: Reach): CertificateSource | undefined {
   const { 'webhook-cert': cert, 'webhook-key': key, 'webhook-ca': ca } = config;
   if (cert === undefined || key === undefined) return undefined;
   const [host = ''] = hostsOf(reach);
   return certificateFiles({ cert, key, ...(ca !== undefined && { ca }) }, { host });
 }
 
-function reachOf(config: BridgeConfig, namespace: string): Reach {
+function reachOf(config: WebhookConfig, namespace: string): Reach {
   const url = config['webhook-url'];
   if (url !== undefined) return { kind: 'url', url };
   const [name = '', port = '443'] = config['webhook-service'].split(':');
