@@ -1,0 +1,146 @@
+/** The frame around every function of a definition: who calls, whether anything may be done, lanes, heartbeats and timeouts. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatDuration } from '../../api/core/duration.js';
+import { canonicalJson } from '../../api/core/json.js';
+import type { Definition } from '../../api/task-flow/definition.js';
+import type { Guard } from '../../api/task-flow/guard.js';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import { definitionOf } from '../../api/task-flow/operator.js';
+import type { Operator } from '../../api/task-flow/operator.js';
+import { checkedSpec } from '../../api/task-flow/read-spec.js';
+import { LOOK_MS } from '../../workflows/task-flow/contract.js';
+import type { FlowCall, FlowReply, WorkerRequest } from '../../workflows/task-flow/contract.js';
+import { steadyHeartbeats } from '../core/heartbeats.js';
+import { startPulse } from '../core/pulse.js';
+import { createAttempt, createLook, liveReader } from './contexts.js';
+import type { Surroundings } from './contexts.js';
+import { replyTo } from './errors.js';
+import { createLanes } from './lanes.js';
+import type { Timing } from './outline.js';
+import { perform } from './perform.js';
+import { standingOf } from './standing.js';
+
+/** How long an attempt may go on after its signal has aborted. Its effects are fenced off from the abort on. */
+const GRACE_MS = 10_000;
+/** A cancel need not arrive quickly, for the fence stops the next effect at once. */
+const HEARTBEAT_MS = 1500;
+
+export interface FlowActivityOptions extends Surroundings {
+  operator: Operator;
+  guard: Guard;
+  timing: Timing;
+}
+
+type WorkerCall = FlowCall<WorkerRequest>;
+
+/** The one activity of an operator's worker. Registered as `default`, it serves a type for each task, so the Web UI shows them by name. */
+export function createFlowActivity(options: FlowActivityOptions): (call: WorkerCall) => Promise<FlowReply> {
+  const { guard, log, operator } = options;
+  const heartbeats = steadyHeartbeats(HEARTBEAT_MS);
+  const lanes = createLanes();
+
+  async function admitted(call: WorkerCall, signal: AbortSignal): Promise<FlowReply> {
+    const definition = definitionOf(operator, call.object.kind);
+    if (definition === undefined)
+      return {
+        kind: 'stalled',
+        reason: 'TaskUnknown',
+        message: 'this version of the operator does not have the kind',
+      };
+    const found = await guard.admit(definition.kind, call.object);
+    if (found.kind !== 'own') return found;
+    const { object } = found;
+    const lane = `${call.object.namespace}/${definition.lane?.(object) ?? call.object.uid}`;
+    const reply = await lanes.run(lane, () =>
+      unlessStuck(signal, carryOut(options, call, { definition, object, signal })).catch((error: unknown) =>
+        replyFor(call, signal, error),
+      ),
+    );
+    return { ...(reply ?? { kind: 'busy' }), generation: object.metadata.generation ?? 1 };
+  }
+
+  function replyFor({ object, request }: WorkerCall, signal: AbortSignal, error: unknown): FlowReply {
+    if (signal.reason === 'timeout')
+      return {
+        kind: 'transient',
+        reason: 'Timeout',
+        message: `no end within ${formatDuration(timeoutOf(request))}`,
+      };
+    if (signal.aborted) return { kind: 'lost' };
+    const reply = replyTo(error);
+    if (reply.kind === 'failed')
+      log.warn(
+        { kind: object.kind, object: `${object.namespace}/${object.name}`, err: error },
+        `${'place' in request ? request.place.task : request.op} failed`,
+      );
+    return reply;
+  }
+
+  return async (call) => {
+    const pulse = startPulse({ timeoutMs: timeoutOf(call.request), details: () => undefined, heartbeats });
+    try {
+      return await admitted(call, pulse.signal);
+    } catch (error) {
+      // The task was not reached, so it has not failed.
+      const reply = replyFor(call, pulse.signal, error);
+      return reply.kind === 'failed' ? { ...reply, kind: 'stalled' } : reply;
+    } finally {
+      pulse.stop();
+    }
+  };
+}
+
+const timeoutOf = (request: WorkerRequest): number => ('timeoutMs' in request ? request.timeoutMs : LOOK_MS);
+
+async function carryOut(
+  options: FlowActivityOptions,
+  call: WorkerCall,
+  { definition, object, signal }: { definition: Definition; object: FlowObject; signal: AbortSignal },
+): Promise<FlowReply> {
+  const { guard, kube, timing } = options;
+  const { spec, problems } =
+    call.spec === undefined ? checkedSpec(definition, object) : { spec: call.spec, problems: [] };
+  const reader = liveReader(kube, call.object.namespace, signal);
+  const look = createLook(options, reader, {
+    object,
+    spec,
+    signal,
+    status: call.status,
+    takenUp: call.takenUp === true,
+  });
+  const rival = await guard.rival();
+  const standing =
+    rival === undefined
+      ? await standingOf(definition, look, problems)
+      : { blocked: { reason: 'OriginalControllerRunning', message: rival } };
+  if (canonicalJson(standing) !== canonicalJson(call.standing)) return { kind: 'changed', standing };
+  if (rival !== undefined) return { kind: 'stalled', reason: 'OriginalControllerRunning', message: rival };
+  if (call.request.op === 'observe' && standing.blocked !== undefined && standing.blocked.reason !== 'Taken')
+    return { kind: 'done' };
+  const beforeEffect = async (): Promise<void> => {
+    signal.throwIfAborted();
+    await guard.fence();
+  };
+  const reply = await perform(call, {
+    definition,
+    look,
+    timing,
+    withEffects: (step, place) =>
+      createAttempt(options, step, { kind: definition.kind, place, beforeEffect }),
+  });
+  // A run keeps its spec only if that is valid.
+  return reply.kind === 'opened' && problems.length > 0 ? { ...reply, spec: undefined } : reply;
+}
+
+/** Gives up on work that ignores its signal. */
+async function unlessStuck<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
+  const aborted = new Promise((resolve) => {
+    if (signal.aborted) resolve(undefined);
+    else signal.addEventListener('abort', resolve, { once: true });
+  });
+  const stuck = aborted.then(async (): Promise<never> => {
+    await sleep(GRACE_MS, undefined, { ref: false });
+    throw new Error('the attempt does not end');
+  });
+  return Promise.race([work, stuck]);
+}

@@ -1,0 +1,147 @@
+/** What the functions of a definition are given. */
+import type { Logger } from 'pino';
+import { isGoing } from '../../api/task-flow/context.js';
+import type { Attempt, Look, Peer, Ref, Step } from '../../api/task-flow/context.js';
+import type { FlowObject, Kind, Resource, ResourceType } from '../../api/task-flow/kind.js';
+import { failed, transient } from '../../api/task-flow/outcomes.js';
+import type { KubeClient } from '../../kube/client.js';
+import { isConflict } from '../../kube/error.js';
+import type { KubeObject, ObjectKey } from '../../kube/object.js';
+import { listPages } from '../../kube/pages.js';
+import type { Place } from '../../workflows/task-flow/contract.js';
+
+/** What all contexts of a process share. */
+export interface Surroundings {
+  kube: KubeClient;
+  log: Logger;
+  ownerLabel: string;
+  use: <T>(peer: Peer<T>) => T;
+}
+
+/** How a look reads one namespace. */
+export type Reader = Pick<Look, 'get' | 'list' | 'shared'>;
+
+/** All objects of a kind, page by page. */
+export async function listAll<T extends Resource>(
+  kube: KubeClient,
+  type: ResourceType<T>,
+  options: Parameters<typeof listPages>[2],
+): Promise<T[]> {
+  const items: T[] = [];
+  for await (const page of listPages<T>(kube, type, options)) items.push(...page.items);
+  return items;
+}
+
+/** Reads from the API server. */
+export const liveReader = (kube: KubeClient, namespace: string, signal: AbortSignal): Reader => ({
+  // Without a name the request would be that for a list.
+  get: ({ apiVersion, kind }, name) =>
+    name === '' ? Promise.resolve(undefined) : kube.get({ apiVersion, kind, namespace, name }, { signal }),
+  list: (type, labels = {}) =>
+    listAll(kube, type, {
+      namespace,
+      signal,
+      labelSelector: Object.entries(labels)
+        .map((pair) => pair.join('='))
+        .join(','),
+    }),
+  shared: (_key, ask) => ask(),
+});
+
+/** The context of what only reads. */
+export function createLook(
+  { log, ownerLabel, use }: Surroundings,
+  reader: Reader,
+  own: Pick<Look, 'object' | 'spec' | 'status' | 'takenUp' | 'signal'>,
+): Look {
+  const { name, namespace = '', uid = '' } = own.object.metadata;
+  const line = (level: keyof Look['log']) => (message: string) =>
+    log[level]({ object: `${namespace}/${name}` }, message);
+  return {
+    ...own,
+    ...reader,
+    name,
+    use,
+    log: { debug: line('debug'), info: line('info'), warn: line('warn') },
+    children: async (type) =>
+      (await reader.list(type, { [ownerLabel]: uid })).filter((child) =>
+        isChild(child, own.object, ownerLabel),
+      ),
+  };
+}
+
+/** A label can be copied; where there is an owner reference, that decides. */
+function isChild(
+  { metadata: { ownerReferences = [], labels } }: Resource,
+  { metadata: { uid } }: FlowObject,
+  ownerLabel: string,
+): boolean {
+  return ownerReferences.length === 0
+    ? labels?.[ownerLabel] === uid
+    : ownerReferences.some((owner) => owner.uid === uid);
+}
+
+/** The context of what has effects. */
+export function createAttempt(
+  { kube, ownerLabel }: Surroundings,
+  step: Step,
+  { kind, place, beforeEffect }: { kind: Kind; place: Place; beforeEffect: () => Promise<void> },
+): Attempt {
+  const { object, signal } = step;
+  const { name, namespace, uid = '' } = object.metadata;
+  const keyOf = (type: ResourceType, ref: Ref): ObjectKey => {
+    if (!ref.name || !ref.uid)
+      throw failed(
+        'InvalidReference',
+        `a reference to a ${type.kind} needs a name and a uid; make it with refOf`,
+      );
+    return { apiVersion: type.apiVersion, kind: type.kind, namespace, name: ref.name };
+  };
+  return {
+    ...step,
+    key: place.key,
+    round: place.round,
+    beforeEffect,
+    async ensure(type, manifest, { outlives = false } = {}) {
+      const found = await step.get(type, manifest.metadata.name);
+      const called = `${type.kind} "${manifest.metadata.name}"`;
+      if (found !== undefined) {
+        if (isGoing(found)) throw transient(`${called} is still being deleted`);
+        if (isChild(found, object, ownerLabel)) return found;
+        throw failed(
+          'NotOurs',
+          `${called} exists and does not belong to this ${kind.kind}; remove it or use another name`,
+        );
+      }
+      const metadata = {
+        ...manifest.metadata,
+        namespace,
+        labels: { ...manifest.metadata.labels, [ownerLabel]: uid },
+        annotations: { ...manifest.metadata.annotations, [`${kind.group}/key`]: place.key },
+        ownerReferences: outlives
+          ? []
+          : [{ apiVersion: kind.apiVersion, kind: kind.kind, name, uid, controller: true }],
+      };
+      const created: KubeObject = { ...manifest, apiVersion: type.apiVersion, kind: type.kind, metadata };
+      await beforeEffect();
+      return kube.create(created, { signal });
+    },
+    async patch(type, ref, patch: { metadata?: object }) {
+      await beforeEffect();
+      await kube.patch(
+        keyOf(type, ref),
+        { ...patch, metadata: { ...patch.metadata, uid: ref.uid } },
+        { kind: 'merge', signal },
+      );
+    },
+    async remove(type, ref) {
+      await beforeEffect();
+      try {
+        await kube.delete(keyOf(type, ref), { uid: ref.uid, propagationPolicy: 'Background', signal });
+      } catch (error) {
+        // A conflict may mean that another object has the name by now; only a look can tell.
+        if (!isConflict(error) || (await step.get(type, ref.name))?.metadata.uid === ref.uid) throw error;
+      }
+    },
+  };
+}

@@ -1,0 +1,31 @@
+/** Which errors count (F3.5). */
+import { failed, TaskError } from '../../api/task-flow/outcomes.js';
+import { KubeError } from '../../kube/error.js';
+import type { FlowReply } from '../../workflows/task-flow/contract.js';
+
+const MAX_MESSAGE = 600;
+const MAX_VALUE_BYTES = 16 * 1024;
+const TRANSIENT_CODES: ReadonlySet<number> = new Set([401, 408, 409, 425, 429]);
+
+/** A message of a length that history and status can take. */
+export const clip = (message: string): string =>
+  message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE - 1)}…` : message;
+
+/** What an exception means to the entity. */
+export function replyTo(error: unknown): FlowReply {
+  const message = clip(error instanceof Error ? error.message : String(error));
+  if (error instanceof TaskError) return { kind: error.kind, reason: error.reason, message };
+  if (!(error instanceof KubeError)) return { kind: 'failed', reason: 'Error', message };
+  if (error.code === 0) return { kind: 'stalled', reason: 'ApiServerUnavailable', message };
+  if (error.code >= 500 || TRANSIENT_CODES.has(error.code))
+    return { kind: 'transient', reason: 'Retrying', message };
+  return { kind: 'failed', reason: error.reason, message };
+}
+
+/** A value that goes into the history. @throws the failure `TooLarge` */
+export function bounded<T>(what: string, value: T): T {
+  const bytes = Buffer.byteLength(JSON.stringify(value) ?? '');
+  if (bytes > MAX_VALUE_BYTES)
+    throw failed('TooLarge', `${what} has ${bytes} bytes as JSON; at most ${MAX_VALUE_BYTES} are allowed`);
+  return value;
+}

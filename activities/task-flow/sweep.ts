@@ -1,0 +1,111 @@
+/** Finds what no watch tells: idle objects whose peer has changed. It only reads and wakes, so it needs no workflow (F2.5). */
+import { isDeepStrictEqual } from 'node:util';
+import { isGoing } from '../../api/task-flow/context.js';
+import type { Definition } from '../../api/task-flow/definition.js';
+import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
+import { definitionOf } from '../../api/task-flow/operator.js';
+import { checkedSpec } from '../../api/task-flow/read-spec.js';
+import { LOOK_MS } from '../../workflows/task-flow/contract.js';
+import type { FlowReply } from '../../workflows/task-flow/contract.js';
+import { withBoundedSignal } from '../core/bounded-signal.js';
+import type { FlowActivityOptions } from './activity.js';
+import { createLook, listAll, liveReader } from './contexts.js';
+import type { Reader } from './contexts.js';
+import { decide } from './decide.js';
+import { replyTo } from './errors.js';
+import { blockOf } from './standing.js';
+
+const AT_ONCE = 16;
+
+export interface SweepOptions extends FlowActivityOptions {
+  wake: (object: FlowObject) => Promise<unknown>;
+}
+
+/** One round: a list of each kind and of its children, then `observe` and `select` for every idle object. */
+export async function sweep(options: SweepOptions, signal: AbortSignal): Promise<void> {
+  if ((await options.guard.rival()) !== undefined) return;
+  const round = createRound(options, signal);
+  for (const definition of options.operator.definitions) {
+    const objects = (await round.all(definition.kind)).values();
+    const work = async (): Promise<void> => {
+      for (const object of objects) {
+        if (signal.aborted) return;
+        const reader = round.reader(definition, object.metadata.namespace ?? '');
+        const isDue = await withBoundedSignal(signal, LOOK_MS, (bounded) =>
+          differs(options, definition, { object, reader, signal: bounded }),
+        );
+        if (isDue) await options.wake(object);
+      }
+    };
+    await Promise.all(Array.from({ length: AT_ONCE }, work));
+  }
+}
+
+async function differs(
+  options: SweepOptions,
+  definition: Definition,
+  { object, reader, signal }: { object: FlowObject; reader: Reader; signal: AbortSignal },
+): Promise<boolean> {
+  const { status = '', conditions } = object.status ?? {};
+  if (!definition.idle.includes(status) || isGoing(object)) return false;
+  const { spec, problems } = checkedSpec(definition, object);
+  if (blockOf(definition.kind, object, problems) !== undefined) return false;
+  const look = createLook(options, reader, { object, spec, status, signal, takenUp: false });
+  const timedOut = new Promise<FlowReply>((resolve) =>
+    signal.addEventListener('abort', () => resolve({ kind: 'lost' })),
+  );
+  const reply = await Promise.race([decide(definition, look, options.timing).catch(replyTo), timedOut]);
+  const ready = conditions?.find(({ type }) => type === 'Ready');
+  // An entity that knows of the trouble tries again by itself.
+  if (reply.kind !== 'decided') return ready === undefined || ready.status === 'True';
+  if (reply.decision.next !== 'idle') return true;
+  if (ready !== undefined && (ready.status === 'True') !== (reply.decision.unready === undefined))
+    return true;
+  return !isDeepStrictEqual(JSON.parse(JSON.stringify({ ...object.status, ...reply.shown })), object.status);
+}
+
+/** Asks each question once. */
+function createRound({ kube, operator, ownerLabel }: SweepOptions, signal: AbortSignal) {
+  const answers = new Map<string, Promise<unknown>>();
+  function once<T>(key: unknown[], ask: () => Promise<T>): Promise<T> {
+    const id = JSON.stringify(key);
+    const answer = (answers.get(id) as Promise<T> | undefined) ?? ask();
+    answers.set(id, answer);
+    return answer;
+  }
+  const isOwn = (type: ResourceType): boolean =>
+    definitionOf(operator, type.kind)?.kind.apiVersion === type.apiVersion;
+  const all = <T extends Resource>(type: ResourceType<T>): Promise<T[]> =>
+    once(['all', type.apiVersion, type.kind], () =>
+      listAll(kube, type, { signal, labelSelector: isOwn(type) ? undefined : ownerLabel }),
+    );
+
+  function reader({ owns = [] }: Definition, namespace: string): Reader {
+    const live = liveReader(kube, namespace, signal);
+    const listed = <T extends Resource>(type: ResourceType<T>): Promise<T[]> =>
+      once(['in', namespace, type.apiVersion, type.kind], async () =>
+        (await all(type)).filter(({ metadata }) => metadata.namespace === namespace),
+      );
+    return {
+      async get(type, name) {
+        const known =
+          isOwn(type) || owns.includes(type)
+            ? (await listed(type)).find(({ metadata }) => metadata.name === name)
+            : undefined;
+        return (
+          known ?? once(['get', namespace, type.apiVersion, type.kind, name], () => live.get(type, name))
+        );
+      },
+      async list(type, labels = {}) {
+        if (!isOwn(type) && !(ownerLabel in labels))
+          return once(['list', namespace, type.apiVersion, type.kind, labels], () => live.list(type, labels));
+        const wanted = Object.entries(labels);
+        return (await listed(type)).filter(({ metadata }) =>
+          wanted.every(([key, value]) => metadata.labels?.[key] === value),
+        );
+      },
+      shared: (key, ask) => once(['shared', namespace, key], ask),
+    };
+  }
+  return { all, reader };
+}

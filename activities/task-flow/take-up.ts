@@ -1,0 +1,76 @@
+/** Where an entity begins: at the initial status, or where the status of the object says that the work stood (F2.6). */
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import type { Look } from '../../api/task-flow/context.js';
+import type { Definition } from '../../api/task-flow/definition.js';
+import { ARCHIVED } from '../../workflows/task-flow/contract.js';
+import type { Outcome } from '../../workflows/task-flow/contract.js';
+import { bounded, clip } from './errors.js';
+import { outlineOf } from './outline.js';
+import type { Timing } from './outline.js';
+
+/** Says that the definition does not know something that the status shows. */
+export const unknownTo = (
+  status: string,
+  path: string,
+  value: string | undefined,
+  known: readonly string[],
+): Outcome => ({
+  kind: 'unknown',
+  status,
+  message: clip(
+    `${path} is "${value ?? ''}"; reset the status with a rescue. Known are: ${known.join(', ')}`,
+  ),
+});
+
+/** The first answer that an entity gets. */
+export function takeUp(definition: Definition, { object, spec }: Look, timing: Timing): Outcome {
+  const { initial, kind, run } = definition;
+  const { status = '', operationContext: context, conditions = [] } = object.status ?? {};
+  const opened = {
+    kind: 'opened' as const,
+    status,
+    takenUp: status !== '',
+    quietMs: (annotatedEpoch(object.metadata)?.epoch ?? 1) > 1 ? timing.quietMs : 0,
+    spec: run && bounded('the spec of a run', spec),
+  };
+  if (status === '') return { ...opened, status: typeof initial === 'string' ? initial : initial(spec) };
+  if (status !== ARCHIVED && !kind.statuses.includes(status))
+    return unknownTo(status, 'status.status', status, kind.statuses);
+  const flows = definition.flows.filter(({ on }) => on === status);
+  if (context === undefined || flows.length === 0) return opened;
+  const flow = flows.find(({ name }) => name === context.name);
+  if (flow === undefined) {
+    // A context that the status has left behind, as when an object is deleted in the middle of a flow.
+    if (definition.flows.some(({ name }) => name === context.name)) return opened;
+    return unknownTo(
+      status,
+      'status.operationContext.name',
+      context.name,
+      flows.map(({ name }) => name),
+    );
+  }
+  const { task = '', taskStatus, idx = 0, failureRule } = context;
+  const names = flow.tasks.map(({ name }) => name);
+  const at = task === '' ? 0 : names[idx - 1] === task ? idx - 1 : names.indexOf(task);
+  if (at < 0) return unknownTo(status, 'status.operationContext.task', task, names);
+  // This version may have tasks before that one which the other did not have there.
+  const passed = context.tasks?.slice(0, Math.max(0, idx - 1)) ?? names;
+  const missed = names.slice(0, at).findIndex((name) => !passed.includes(name));
+  const index = missed >= 0 ? missed : at + Number(task !== '' && taskStatus === 'successful');
+  const hasFailed = taskStatus === 'failed';
+  const heldFor =
+    conditions.find(({ reason }) => reason === 'AwaitingRescue')?.message ??
+    (hasFailed && flow.onFailure?.strategy === 'Pause'
+      ? `task "${task}" failed; retry it, skip it or reset the status`
+      : undefined);
+  return {
+    ...opened,
+    resume: {
+      flow: outlineOf(definition, flow, timing),
+      index,
+      retryCount: failureRule?.retryCount ?? 0,
+      hasFailed,
+      heldFor,
+    },
+  };
+}

@@ -1,0 +1,94 @@
+/** A definition as the controller of entities sees it. */
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { isGoing } from '../../api/task-flow/context.js';
+import { finalizerOf, isEnd } from '../../api/task-flow/definition.js';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import { isAbandoned } from '../../api/task-flow/marks.js';
+import { FLOW_WORKFLOW, flowIdPrefix, operatorQueue } from '../../workflows/task-flow/contract.js';
+import type { FlowCondition } from '../../workflows/task-flow/contract.js';
+import { setCondition } from '../core/conditions.js';
+import type { EntityKind, EpochDecision } from '../core/entity.js';
+import { refOf } from '../core/object-ref.js';
+import { checkFreshness, isCopy } from './freshness.js';
+import type { FlowBridge, Served } from './parts.js';
+import { blankStatus, withView } from './status.js';
+
+/** Whether nobody is to look after an object any more. */
+export const isOver = ({ definition }: Served, object: FlowObject): boolean =>
+  isEnd(definition, object.status?.status) || isAbandoned(definition.kind, object);
+
+/** What starts, follows and replaces the workflows of a definition needs to know. */
+export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<FlowObject> {
+  const { cache, definition } = served;
+  const { kind } = definition;
+  const finalizer = finalizerOf(definition);
+  return {
+    words: { one: kind.kind, several: kind.plural },
+    workflowType: FLOW_WORKFLOW,
+    taskQueue: operatorQueue(bridge.cluster, bridge.operator.name),
+    idPrefix: flowIdPrefix(bridge.cluster, kind),
+    finalizer,
+    retiresUnstarted: true,
+    view: (object) => ({
+      recorded: annotatedEpoch(object.metadata),
+      over: isOver(served, object),
+      deleting: isGoing(object),
+      held: finalizer !== undefined && object.metadata.finalizers?.includes(finalizer) === true,
+      // The row tells of changes itself, annotations included.
+      observed: Infinity,
+      forceRelease: false,
+    }),
+    // Activities read the spec from the API server.
+    desired: () => ({ spec: null }),
+    prepareStart: (object) => prepareStart(bridge, served, object),
+    withEnd: () => undefined,
+    async held(object, reason, message) {
+      bridge.events.record(object, { type: 'Warning', action: 'Reconcile', reason, message });
+      // The entity is asked to show itself again once it can be reached.
+      served.known.set(object.metadata.uid ?? '', '');
+      await bridge.writer.status(cache, refOf(object), ({ status }) => ({
+        ...blankStatus(kind),
+        ...status,
+        conditions: setCondition(
+          status?.conditions,
+          { type: 'Progressing', status: 'False', reason, message },
+          new Date().toISOString(),
+        ),
+      }));
+    },
+  };
+}
+
+async function prepareStart(
+  { events, kube, writer }: FlowBridge,
+  { cache, definition: { kind, run } }: Served,
+  object: FlowObject,
+): Promise<EpochDecision> {
+  const hasBegun = (one: FlowObject): boolean =>
+    !isCopy(one) && (annotatedEpoch(one.metadata) !== undefined || (one.status?.status ?? '') !== '');
+  if (hasBegun(object)) return { kind: 'start' };
+  const write = (status: object): Promise<unknown> =>
+    writer.status(cache, refOf(object), (current) => (hasBegun(current) ? undefined : status));
+  if (run === undefined) {
+    if (isCopy(object)) {
+      events.record(object, {
+        type: 'Warning',
+        action: 'Start',
+        reason: 'RestoredCopy',
+        message: 'it is a copy of another object, so it begins as new',
+      });
+      await write(blankStatus(kind));
+    }
+    return { kind: 'start' };
+  }
+  const refusal = checkFreshness(kind, object, kube.now());
+  if (refusal === undefined) return { kind: 'start' };
+  const conditions: FlowCondition[] = [
+    { type: 'Ready', status: 'False', ...refusal },
+    { type: 'Succeeded', status: 'False', ...refusal },
+    { type: 'Finished', status: 'True', ...refusal },
+  ];
+  events.record(object, { type: 'Warning', action: 'Start', ...refusal });
+  await write(withView(kind, object, { status: run.failed, conditions }, new Date()));
+  return { kind: 'refused' };
+}

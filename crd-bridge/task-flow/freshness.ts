@@ -1,0 +1,44 @@
+/** Whether a run or a rescue is meant now, and was not brought back by Git or by a restore (F1.4). */
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { ANNOTATIONS } from '../../api/core/group.js';
+import { isObject, parseJson } from '../../api/core/json.js';
+import type { Refusal } from '../../api/core/refusal.js';
+import type { Resource } from '../../api/task-flow/kind.js';
+import { markKey, markOf } from '../../api/task-flow/marks.js';
+import { isGitOps, restoreKey } from '../core/foreign-marks.js';
+
+const MAX_AGE_MS = 900_000;
+const MAX_AHEAD_MS = 300_000;
+
+/** Whether an object that no workflow looks after yet is a copy of another one. */
+export function isCopy({ metadata }: Resource): boolean {
+  if (annotatedEpoch(metadata) !== undefined) return false;
+  const recorded = parseJson(metadata.annotations?.[ANNOTATIONS.workflow] ?? '');
+  const isOfAnother =
+    isObject(recorded) &&
+    typeof recorded.workflowId === 'string' &&
+    !recorded.workflowId.includes(`/${metadata.uid?.slice(0, 8) ?? ''}/`);
+  return isOfAnother || restoreKey(metadata) !== undefined;
+}
+
+/** Why a request may not begin; undefined where it may. */
+export function checkFreshness(kind: { group: string }, object: Resource, now: number): Refusal | undefined {
+  if (isCopy(object))
+    return {
+      reason: 'RestoredCopy',
+      message: 'it is a copy of an earlier request; create a new one if it is still wanted',
+    };
+  const key = markKey(kind, 'requested-at');
+  const tooOld = (why: string): Refusal => ({
+    reason: 'RequestTooOld',
+    message: `${why}; create a new one, with the present time (RFC 3339) in the annotation ${key}`,
+  });
+  const stated = markOf(kind, object, 'requested-at');
+  if (stated === undefined && isGitOps(object.metadata))
+    return tooOld('a GitOps tool keeps it, and it does not say when it was requested');
+  const at = stated ?? object.metadata.creationTimestamp ?? '';
+  const age = now - Date.parse(at);
+  return age <= MAX_AGE_MS && age >= -MAX_AHEAD_MS
+    ? undefined
+    : tooOld(`it was requested at "${at}" and had to begin within ${MAX_AGE_MS / 1000} s of that`);
+}

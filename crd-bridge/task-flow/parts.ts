@@ -1,0 +1,49 @@
+import type { Definition } from '../../api/task-flow/definition.js';
+import type { Guard } from '../../api/task-flow/guard.js';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import type { Operator } from '../../api/task-flow/operator.js';
+import type { RescueObject } from '../../api/task-flow/rescue.js';
+import type { Cacheable, Informer } from '../../kube/informer.js';
+import type { Services } from '../core/services.js';
+
+/** A kind that the bridge of an operator serves. */
+export interface Served {
+  definition: Definition;
+  cache: Informer<FlowObject>;
+  /** By uid: a digest of the status as this process has last written or seen it. */
+  known: Map<string, string>;
+}
+
+/** What the parts of an operator's bridge share. */
+export interface FlowBridge extends Pick<
+  Services,
+  'cache' | 'cluster' | 'events' | 'gate' | 'kube' | 'log' | 'mutex' | 'temporal' | 'workflows' | 'writer'
+> {
+  operator: Operator;
+  guard: Guard;
+  /** By kind. */
+  served: ReadonlyMap<string, Served>;
+  rescues: Informer<RescueObject>;
+  where: Services['runs']['where'];
+  /** How often a workflow that says nothing is looked up, in milliseconds. */
+  silenceMs: number;
+  hasAdmission: boolean;
+  /** Whether a signal may carry a verb, without a rescue object. */
+  takesSignals: boolean;
+}
+
+/** Reads an object from the API server, and tells the cache. */
+export async function readLive<T extends Cacheable>(
+  { kube }: Pick<FlowBridge, 'kube'>,
+  cache: Informer<T>,
+  { namespace, name }: { namespace?: string; name: string },
+): Promise<T | undefined> {
+  if (!/^[a-z0-9][-.a-z0-9]*$/.test(name)) return undefined;
+  const object = await kube.get<T>({ apiVersion: cache.apiVersion, kind: cache.kind, namespace, name });
+  if (object !== undefined) cache.learn(structuredClone(object));
+  return object;
+}
+
+/** The annotations of an object without one of them. */
+export const annotationsWithout = ({ metadata }: Cacheable, key: string): Record<string, string> =>
+  Object.fromEntries(Object.entries(metadata.annotations ?? {}).filter(([name]) => name !== key));

@@ -1,0 +1,213 @@
+/**
+ * Rescue objects (F6.7). What a crash between two steps leaves:
+ *
+ * | crash after | leaves | mended by |
+ * |---|---|---|
+ * | the target's uid is recorded | a rescue without an answer | the next reconcile; it can no longer meet a later object of that name |
+ * | the hint is sent | the same | it is sent again until the rescue has an answer |
+ * | the entity has had it confirmed | a flow that stands still | the entity has the answer written, and acts only if it is `Successful` |
+ * | delete: the finalizers are off | an abandoned object | the next reconcile deletes it by uid |
+ */
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { finalizerOf } from '../../api/task-flow/definition.js';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import { markKey, markOf } from '../../api/task-flow/marks.js';
+import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
+import { RESCUE_TYPES } from '../../api/task-flow/rescue.js';
+import type { RescueObject } from '../../api/task-flow/rescue.js';
+import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
+import type { Notice, Rescue, RescueHint } from '../../workflows/task-flow/contract.js';
+import { keyOf, refOf } from '../core/object-ref.js';
+import { objectOf, wakeOn } from '../core/row.js';
+import type { Work } from '../core/row.js';
+import { isOver } from './entity-kind.js';
+import { checkFreshness } from './freshness.js';
+import { annotationsWithout, readLive } from './parts.js';
+import type { FlowBridge, Served } from './parts.js';
+
+const REPEAT_MS = 5000;
+
+const isAnswered = ({ status }: RescueObject): boolean => (status?.status ?? '') !== '';
+
+const requesterOf = ({ hasAdmission, operator }: FlowBridge, rescue: RescueObject): string =>
+  `${(hasAdmission ? markOf(operator.rescue, rescue, 'requested-by') : undefined) ?? 'somebody unverified'} (${rescue.metadata.name})`;
+
+/** What is wrong with a rescue, whatever state its target is in. */
+function checkRescue(
+  { hasAdmission, kube, operator, served }: FlowBridge,
+  rescue: RescueObject,
+): Notice | undefined {
+  const { spec, metadata } = rescue;
+  const oneOf = (reason: string, field: keyof typeof spec, allowed: readonly string[]): Notice | undefined =>
+    allowed.includes(spec[field] ?? '')
+      ? undefined
+      : { reason, message: `spec.${field} is "${spec[field] ?? ''}"; allowed: ${allowed.join(', ')}` };
+  if (hasAdmission && markOf(operator.rescue, rescue, 'requested-by') === undefined)
+    return {
+      reason: 'NotAdmitted',
+      message: 'admission has not seen it, so nobody knows who asks; create it again',
+    };
+  return (
+    checkFreshness(operator.rescue, rescue, kube.now()) ??
+    oneOf('UnknownType', 'type', RESCUE_TYPES) ??
+    oneOf('UnknownKind', 'targetKind', [...served.keys()]) ??
+    (spec.namespace ? oneOf('OtherNamespace', 'namespace', [metadata.namespace ?? '']) : undefined) ??
+    (spec.targetGV ? oneOf('UnknownKind', 'targetGV', [operator.rescue.apiVersion]) : undefined) ??
+    (spec.type === 'reset'
+      ? oneOf('UnknownStatus', 'targetStatus', resetTargets(served.get(spec.targetKind)))
+      : undefined)
+  );
+}
+
+/** The flow that cleans up is for objects that are being deleted. */
+const resetTargets = (served: Served | undefined): string[] =>
+  served?.definition.kind.statuses.filter((status) => status !== served.definition.deletion?.status) ?? [];
+
+/** Writes the answer unless there is one. @returns whether the rescue is `Successful` */
+export async function answerRescue(
+  bridge: FlowBridge,
+  ref: { namespace: string | undefined; name: string; uid: string | undefined },
+  { refusal, note }: { refusal?: Notice; note?: string },
+): Promise<boolean> {
+  const status =
+    refusal === undefined
+      ? { status: 'Successful', ...(note !== undefined && { message: note }) }
+      : { status: 'Failed', message: `${refusal.reason}: ${refusal.message}` };
+  const result = await bridge.writer.status(bridge.rescues, ref, (current) =>
+    isAnswered(current) ? undefined : status,
+  );
+  if (result.kind === 'written' && refusal !== undefined)
+    bridge.events.record(result.object, {
+      type: 'Warning',
+      action: 'Rescue',
+      reason: 'RescueRefused',
+      message: status.message ?? '',
+    });
+  return result.kind !== 'gone' && result.object.status?.status === 'Successful';
+}
+
+/** What a hint stands for, according to the API server; undefined where it stands for nothing. */
+export async function confirmRescue(
+  bridge: FlowBridge,
+  served: Served,
+  target: FlowObject,
+  hint: RescueHint,
+): Promise<Rescue | undefined> {
+  const rescueOf = (by: string, verb: string | undefined, targetStatus = ''): Rescue | undefined => {
+    if (verb === 'reset')
+      return resetTargets(served).includes(targetStatus) ? { by, verb, targetStatus } : undefined;
+    return verb === 'retry' || verb === 'skip' || verb === 'cancel' ? { by, verb } : undefined;
+  };
+  if (hint.name === undefined)
+    return bridge.takesSignals ? rescueOf('a client of Temporal', hint.verb, hint.targetStatus) : undefined;
+  const rescue = await readLive(bridge, bridge.rescues, {
+    namespace: target.metadata.namespace,
+    name: hint.name,
+  });
+  if (
+    rescue === undefined ||
+    rescue.metadata.uid !== hint.uid ||
+    isAnswered(rescue) ||
+    checkRescue(bridge, rescue) !== undefined
+  )
+    return undefined;
+  if (markOf(bridge.operator.rescue, rescue, 'target-uid') !== target.metadata.uid) return undefined;
+  return rescueOf(requesterOf(bridge, rescue), rescue.spec.type, rescue.spec.targetStatus);
+}
+
+/** What the bridge does with rescue objects. */
+export const rescueWork = (bridge: FlowBridge): Work => ({
+  wakes: [wakeOn(bridge.rescues, ({ object }) => [keyOf(object)])],
+  due: () => bridge.rescues.list().map(keyOf),
+  async reconcile(key) {
+    const rescue = objectOf(bridge.rescues, key);
+    if (rescue === undefined || isAnswered(rescue) || bridge.gate.closed() !== undefined) return undefined;
+    const refusal = checkRescue(bridge, rescue);
+    const served = bridge.served.get(rescue.spec.targetKind);
+    const answer =
+      refusal !== undefined || served === undefined ? { refusal } : await carry(bridge, served, rescue);
+    if (answer === undefined) return REPEAT_MS;
+    await answerRescue(bridge, refOf(rescue), answer);
+    return undefined;
+  },
+});
+
+/** @returns the answer; undefined while it is still to come */
+async function carry(
+  bridge: FlowBridge,
+  served: Served,
+  rescue: RescueObject,
+): Promise<{ refusal?: Notice; note?: string } | undefined> {
+  const { kind } = served.definition;
+  const { type, targetResName } = rescue.spec;
+  const { namespace, name, uid } = rescue.metadata;
+  const pinned = markOf(kind, rescue, 'target-uid');
+  const target = await readLive(bridge, served.cache, { namespace, name: targetResName });
+  if (target === undefined || (pinned !== undefined && pinned !== target.metadata.uid)) {
+    if (pinned !== undefined && type === 'delete') return {};
+    return {
+      refusal: {
+        reason: 'TargetNotFound',
+        message: `spec.targetResName is "${targetResName}"; there is no such ${kind.kind} in namespace ${namespace ?? ''}`,
+      },
+    };
+  }
+  if (pinned === undefined) {
+    await bridge.writer.metadata(bridge.rescues, refOf(rescue), ({ metadata }) => ({
+      annotations: { [markKey(kind, 'target-uid')]: target.metadata.uid ?? '', ...metadata.annotations },
+    }));
+    return undefined;
+  }
+  if (type === 'delete' || type === 'ignore-deletion') {
+    bridge.events.record(target, {
+      type: 'Normal',
+      action: 'Rescue',
+      reason: 'Rescued',
+      message: `${type} by ${requesterOf(bridge, rescue)}`,
+      key: uid,
+    });
+    if (type === 'delete') return { note: await abandon(bridge, served, target) };
+    await bridge.writer.metadata(served.cache, refOf(target), ({ metadata }) => ({
+      annotations: { ...metadata.annotations, [markKey(kind, 'ignore-deletion')]: 'true' },
+    }));
+    return {};
+  }
+  if (isOver(served, target))
+    return {
+      refusal: {
+        reason: 'Ended',
+        message: `it has ended as "${target.status?.status ?? ''}"; create a new object`,
+      },
+    };
+  const recorded = annotatedEpoch(target.metadata);
+  if (recorded !== undefined)
+    await bridge.workflows.signal(recorded.workflowId, FLOW_SIGNALS.rescue, { name, uid });
+  return undefined;
+}
+
+/** Needs neither Temporal nor a worker. @returns what still holds the object */
+async function abandon(
+  { kube, operator, writer }: FlowBridge,
+  { cache, definition }: Served,
+  target: FlowObject,
+): Promise<string | undefined> {
+  const { kind } = definition;
+  const { namespace, name, uid = '' } = target.metadata;
+  const ours = [finalizerOf(definition), protectionFinalizerOf(operator)];
+  const foreign = ({ metadata }: FlowObject): string[] =>
+    metadata.finalizers?.filter((one) => !ours.includes(one)) ?? [];
+  await writer.metadata(cache, refOf(target), (current) => ({
+    annotations: {
+      ...annotationsWithout(current, markKey(kind, 'ignore-deletion')),
+      [markKey(kind, 'abandoned')]: uid,
+    },
+    finalizers: foreign(current),
+  }));
+  await kube.delete(
+    { apiVersion: kind.apiVersion, kind: kind.kind, namespace, name },
+    { uid, propagationPolicy: 'Background' },
+  );
+  return foreign(target).length === 0
+    ? undefined
+    : `finalizers of others still hold it: ${foreign(target).join(', ')}`;
+}

@@ -1,0 +1,136 @@
+/** The row of one definition: keeps a workflow for each object, and tells it when to look. */
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { canonicalJson } from '../../api/core/json.js';
+import { isGoing } from '../../api/task-flow/context.js';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import { isAbandoned, markOf } from '../../api/task-flow/marks.js';
+import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
+import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
+import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
+import { createEntityController } from '../core/entity-controller.js';
+import { keyOf, refOf } from '../core/object-ref.js';
+import { objectOf, wakeOn } from '../core/row.js';
+import type { Work } from '../core/row.js';
+import { flowEntityKind, isOver } from './entity-kind.js';
+import type { FlowBridge, Served } from './parts.js';
+import { statusDigest } from './status.js';
+import { freeIfDone, takenWakes } from './taking.js';
+import { watchesOf } from './watches.js';
+
+/** Changes of watched objects within this time are one wake. */
+const MERGE_MS = 300;
+
+/** What an entity has been told. Losing it costs a signal. */
+interface Told {
+  wishes?: string;
+  lookedAt: number;
+  needsLook?: boolean;
+}
+
+/** An operator holds no keys. The input of its entities only names an object, and the object says who may act for it (F1.6). */
+const UNSEALED = { seal: () => '', verify: () => Promise.resolve({ kind: 'sealed' } as const) };
+
+/** What the bridge does with the objects of a definition. */
+export function flowWork(bridge: FlowBridge, served: Served): Work {
+  const { cache, known } = served;
+  const controller = createEntityController({
+    ...bridge,
+    ...UNSEALED,
+    cache,
+    kind: flowEntityKind(bridge, served),
+    onStart: () => undefined,
+  });
+  const memories = new Map<string, Told>();
+  const toldOf = ({ metadata: { uid = '' } }: FlowObject): Told => {
+    const told = memories.get(uid) ?? { lookedAt: 0 };
+    memories.set(uid, told);
+    return told;
+  };
+  const ownChanges = wakeOn(cache, ({ kind, object }) => {
+    if (kind === 'set') return [keyOf(object)];
+    const { uid = '' } = object.metadata;
+    memories.delete(uid);
+    known.delete(uid);
+    controller.forget(uid);
+    // An entity that misses this finds out at its next look.
+    signal(bridge, object, ENTITY_SIGNALS.retire).catch(() => undefined);
+    return [];
+  });
+  const watches = watchesOf(bridge, served, (object) => {
+    toldOf(object).needsLook = true;
+  });
+  return {
+    wakes: [ownChanges, ...watches, ...takenWakes(bridge, served)],
+    due: () => cache.list().map(keyOf),
+    async reconcile(key) {
+      const object = objectOf(cache, key);
+      if (object === undefined || bridge.gate.closed() !== undefined) return undefined;
+      await keepProtection(bridge, served, object);
+      await freeIfDone(bridge, served, object);
+      const again = await controller.reconcile(object);
+      const sooner = await tell(bridge, served, object, toldOf(object));
+      return sooner ?? again;
+    },
+  };
+}
+
+async function signal({ workflows }: FlowBridge, { metadata }: FlowObject, name: string): Promise<void> {
+  const recorded = annotatedEpoch(metadata);
+  if (recorded !== undefined) await workflows.signal(recorded.workflowId, name);
+}
+
+/** @returns after how many milliseconds a look that was put off is due */
+async function tell(
+  bridge: FlowBridge,
+  served: Served,
+  object: FlowObject,
+  told: Told,
+): Promise<number | undefined> {
+  const { uid = '', generation, deletionTimestamp, annotations = {} } = object.metadata;
+  const digest = statusDigest(object);
+  if ((served.known.get(uid) ?? digest) !== digest) await signal(bridge, object, FLOW_SIGNALS.repair);
+  served.known.set(uid, digest);
+  const own = Object.entries(annotations).filter(([key]) =>
+    key.startsWith(`${served.definition.kind.group}/`),
+  );
+  const wishes = canonicalJson([generation, deletionTimestamp, own]);
+  if (told.wishes === undefined ? !showsWishes(served, object) : told.wishes !== wishes)
+    await signal(bridge, object, ENTITY_SIGNALS.desired);
+  told.wishes = wishes;
+  if (told.needsLook !== true || isOver(served, object)) return undefined;
+  const wait = told.lookedAt + MERGE_MS - Date.now();
+  if (wait > 0) return wait;
+  told.needsLook = false;
+  told.lookedAt = Date.now();
+  await signal(bridge, object, ENTITY_SIGNALS.look);
+  return undefined;
+}
+
+/** Whether a bridge that has just started has nothing to tell (F2.4). */
+function showsWishes(served: Served, object: FlowObject): boolean {
+  const { observedGeneration, conditions = [] } = object.status ?? {};
+  const holds = (name: string): boolean =>
+    conditions.some(({ type, status }) => type === name && status === 'True');
+  const isPaused = markOf(served.definition.kind, object, 'pause-reconciling') === 'true';
+  return (
+    isOver(served, object) ||
+    (observedGeneration === object.metadata.generation && holds('Ready') && holds('Paused') === isPaused)
+  );
+}
+
+/** A protected object carries a finalizer, for when admission is not there to refuse its deletion (F6.2). */
+async function keepProtection(
+  { operator, writer }: FlowBridge,
+  { cache, definition: { kind } }: Served,
+  object: FlowObject,
+): Promise<void> {
+  const finalizer = protectionFinalizerOf(operator);
+  await writer.metadata(cache, refOf(object), (current) => {
+    const { finalizers = [] } = current.metadata;
+    const isProtected = markOf(kind, current, 'ignore-deletion') === 'true' && !isAbandoned(kind, current);
+    if (isProtected === finalizers.includes(finalizer) || (isProtected && isGoing(current))) return undefined;
+    return {
+      finalizers: isProtected ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer),
+    };
+  });
+}

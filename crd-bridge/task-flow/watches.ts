@@ -1,0 +1,73 @@
+/** Which changes of other objects wake an entity (F2.4). */
+import { canonicalJson } from '../../api/core/json.js';
+import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
+import { ownerLabelOf } from '../../api/task-flow/operator.js';
+import type { Informer } from '../../kube/informer.js';
+import { keyOf } from '../core/object-ref.js';
+import type { Wake } from '../core/row.js';
+import type { FlowBridge, Served } from './parts.js';
+
+/** What matters to others of an object of the operator: not the task that it is at. */
+function essenceOf({ metadata, status }: Resource & Pick<FlowObject, 'status'>): string {
+  return canonicalJson([
+    metadata.uid,
+    metadata.generation,
+    metadata.deletionTimestamp,
+    { ...status, operationContext: null, conditions: null },
+  ]);
+}
+
+/** The wakes for `owns` and `watch`. @param onWake called for each object that is to look */
+export function watchesOf(
+  bridge: FlowBridge,
+  { cache, definition }: Served,
+  onWake: (object: FlowObject) => void,
+): Wake[] {
+  function watch(
+    { apiVersion, kind }: ResourceType,
+    labelSelector: string | undefined,
+    concerned: (changed: Resource) => FlowObject[],
+  ): Wake {
+    const own = apiVersion === cache.apiVersion ? bridge.served.get(kind)?.cache : undefined;
+    const watched: Informer<Resource> = own ?? bridge.cache<Resource>({ apiVersion, kind, labelSelector });
+    return {
+      connect(queue) {
+        // What is there at the start is no news: the sweep finds what has changed while no bridge was watching.
+        let isListening = false;
+        watched.onChange((change) => {
+          if (!isListening) return;
+          if (
+            own !== undefined &&
+            change.kind === 'set' &&
+            change.previous !== undefined &&
+            essenceOf(change.previous) === essenceOf(change.object)
+          )
+            return;
+          for (const object of concerned(change.object)) {
+            onWake(object);
+            queue.add(keyOf(object));
+          }
+        });
+        isListening = true;
+      },
+    };
+  }
+
+  const ownersOf = ({ metadata: { namespace, ownerReferences = [] } }: Resource): FlowObject[] =>
+    ownerReferences.flatMap(({ name, uid }) => {
+      const owner = cache.get(namespace, name);
+      return owner?.metadata.uid === uid ? [owner] : [];
+    });
+  return [
+    ...(definition.owns ?? []).map((type) => watch(type, ownerLabelOf(bridge.operator), ownersOf)),
+    ...(definition.watch ?? []).map(({ type, concerns }) =>
+      watch(type, undefined, (changed) =>
+        cache
+          .list()
+          .filter(
+            (object) => object.metadata.namespace === changed.metadata.namespace && concerns(changed, object),
+          ),
+      ),
+    ),
+  ];
+}

@@ -1,0 +1,152 @@
+/** What an entity does next. */
+import type { FlowCall, FlowRequest } from './contract.js';
+import { endBackoff, SETTLE_MS } from './progress.js';
+import { placeOf, runningStrands, slotOf, stepOf } from './state.js';
+import type { FlowRun, FlowState, Slot } from './state.js';
+import { heedDeletion } from './steering.js';
+import { digestOf, nextView } from './view.js';
+
+/** A call that is wanted. */
+export interface Wish {
+  slot: Slot;
+  request: FlowRequest;
+  notBefore?: number;
+}
+
+/**
+ * Finds the calls that are due and records them as under way.
+ *
+ * @returns these calls, and when to ask again if nothing happens before
+ */
+export function takeDue(state: FlowState, now: number): { due: Wish[]; nextAt: number } {
+  heedDeletion(state);
+  const { run } = state;
+  const backoffEnd = mayWork(state) ? (run?.retryAt ?? Infinity) : Infinity;
+  if (run !== undefined && backoffEnd <= now) endBackoff(state, run, now);
+  const due: Wish[] = [];
+  let nextAt = backoffEnd > now ? backoffEnd : Infinity;
+  for (const wish of [...work(state, now), ...observation(state), ...rescue(state), ...mirror(state)]) {
+    if (state.calls[wish.slot] !== undefined) continue;
+    const at = dueAt(state, wish);
+    if (at > now) {
+      nextAt = Math.min(nextAt, at);
+      continue;
+    }
+    state.calls[wish.slot] = { request: wish.request, startedAt: now, wakes: state.wakes };
+    if (wish.request.op === 'mirror') delete state.needsRepair;
+    due.push(wish);
+  }
+  for (const strand of runningStrands(run)) {
+    if (due.some(({ slot }) => run !== undefined && slot === slotOf(run, strand))) strand.isOpen = true;
+  }
+  return { due, nextAt };
+}
+
+/** The argument of the activity that carries out a request. */
+export function callOf(state: FlowState, object: FlowCall['object'], request: FlowRequest): FlowCall {
+  const { status, standing, spec, notes, interrupted, takenUp } = state;
+  return { object, request, status, standing, spec, notes, interrupted, takenUp };
+}
+
+function dueAt(state: FlowState, { slot, notBefore = 0 }: Wish): number {
+  const rest = state.rests[slot];
+  if (rest === undefined || state.urgentWake > rest.wakes) return notBefore;
+  return Math.max(notBefore, state.wakes > rest.wakes ? rest.notBefore : rest.until);
+}
+
+const isSteered = ({ judged }: FlowState): boolean => judged !== undefined && judged.refusal === undefined;
+
+const mayWork = (state: FlowState): boolean =>
+  state.standing.blocked === undefined && state.hold === undefined && !isSteered(state);
+
+function work(state: FlowState, now: number): Wish[] {
+  const main = (request: FlowRequest): Wish[] => [{ slot: 'main', request }];
+  const { run } = state;
+  if (Object.values(state.calls).some((call) => call?.isCut === true)) return [];
+  const [unsettled] = state.unsettled;
+  if (unsettled !== undefined) {
+    unsettled.until ??= now + SETTLE_MS;
+    return [{ slot: 'settle', request: { op: 'settle', place: unsettled.place, timeoutMs: SETTLE_MS } }];
+  }
+  if (!state.isOpen) return state.hold === undefined && !isSteered(state) ? main({ op: 'open' }) : [];
+  if (!mayWork(state)) return [];
+  if (state.ending !== undefined) return isShown(state) ? main({ op: 'release' }) : [];
+  if (run === undefined) return main({ op: 'decide' });
+  if (state.unwritten.length > 0) return [];
+  const { flow } = run;
+  if (run.asksOnCut === true) return main({ op: 'onCut', flow: flow.name });
+  if (run.retryAt !== undefined) return [];
+  if (flow.takes && !run.hasAcquired) return main({ op: 'acquire' });
+  return flowWork(state, run, now).map((wish) => ({ ...wish, notBefore: state.quietUntil }));
+}
+
+function flowWork(state: FlowState, run: FlowRun, now: number): Wish[] {
+  const { flow, strands } = run;
+  if (flow.hasPlan && run.plannedFor === undefined)
+    return [{ slot: 'main', request: { op: 'plan', flow: flow.name, previous: run.plan } }];
+  if (strands === undefined) return [{ slot: 'main', request: { op: 'items', place: placeOf(state, run) } }];
+  if (!strands.some(({ phase }) => phase === 'failed')) {
+    const task = flow.tasks[run.index];
+    const room = (task?.sort === 'each' ? task.parallel : 1) - runningStrands(run).length;
+    for (const strand of strands.filter(({ phase }) => phase === 'pending').slice(0, room))
+      strand.phase = 'running';
+  }
+  return runningStrands(run).flatMap((strand): Wish[] => {
+    const step = stepOf(run, strand);
+    if (step === undefined) return [];
+    strand.deadline ??= Math.max(now, state.quietUntil) + step.deadlineMs;
+    const op = step.sort === 'wait' ? 'until' : 'run';
+    return [
+      {
+        slot: slotOf(run, strand),
+        request: { op, place: placeOf(state, run, strand), timeoutMs: step.timeoutMs },
+      },
+    ];
+  });
+}
+
+/** While `decide` is not asked, this keeps the status fresh and notices a pause, its end, or a deletion. */
+function observation(state: FlowState): Wish[] {
+  const isNeeded =
+    state.run !== undefined ||
+    state.hold !== undefined ||
+    (state.isOpen && state.standing.blocked !== undefined);
+  return isNeeded ? [{ slot: 'observe', request: { op: 'observe' } }] : [];
+}
+
+function rescue({ hints: [hint], judged, isOpen, hold }: FlowState): Wish[] {
+  if (hint === undefined || (!isOpen && hold === undefined)) return [];
+  return [
+    {
+      slot: 'rescue',
+      request:
+        judged === undefined ? { op: 'confirm', hint } : { op: 'answer', hint, refusal: judged.refusal },
+    },
+  ];
+}
+
+const isShown = (state: FlowState): boolean =>
+  state.unwritten.length === 0 &&
+  state.events.length === 0 &&
+  state.needsRepair !== true &&
+  state.written === digestOf(nextView(state));
+
+function mirror(state: FlowState): Wish[] {
+  if (state.status === '' || state.calls.mirror !== undefined || isShown(state)) return [];
+  // While another controller is in charge, the status is its own.
+  if (state.standing.blocked?.reason === 'OriginalControllerRunning') return [];
+  // A new status is written together with the facts and the flow that belong to it.
+  if (!state.wasAsked && state.ending === undefined && state.unsettled.length === 0 && mayWork(state))
+    return [];
+  const view = nextView(state);
+  const isRepair = state.needsRepair === true && state.written === digestOf(view);
+  const isUrgent =
+    state.unwritten.length > 0 || state.run === undefined || state.needsRepair === true || !mayWork(state);
+  return [
+    {
+      slot: 'mirror',
+      request: { op: 'mirror', view, events: state.events, isRepair },
+      notBefore: isUrgent ? 0 : state.nextWriteAt,
+    },
+  ];
+}

@@ -1,0 +1,172 @@
+/** The one workflow of all operators. It runs no code of a definition, so no new version of an operator breaks a replay (F1.3). */
+import {
+  ActivityCancellationType,
+  CancellationScope,
+  condition,
+  continueAsNew,
+  defineQuery,
+  defineSignal,
+  scheduleActivity,
+  setHandler,
+  sleep,
+  TemporalFailure,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { isObject } from '../../api/core/json.js';
+import { ENTITY_SIGNALS } from '../core/contract-entity.js';
+import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
+import { cutSummary } from '../core/text.js';
+import { callOf, takeDue } from './agenda.js';
+import { bridgeQueue, FLOW_SIGNALS, LOOK_MS, STATE_QUERY, waitsQueue } from './contract.js';
+import type { FlowCall, FlowReply, FlowRequest } from './contract.js';
+import { takeReply } from './replies.js';
+import { initialState } from './state.js';
+import type { FlowState, Slot } from './state.js';
+import { steer, takeHint, wake } from './steering.js';
+import { reportOf } from './view.js';
+
+/** Events of history after which the workflow continues as new. */
+const MAX_EVENTS = { betweenFlows: 500, inFlow: 2000 };
+/** An activity ends its own work at its timeout; Temporal's is only for one that cannot. */
+const TIMEOUT_MARGIN_MS = 20_000;
+
+/** Looks after one object: starts the calls that the state asks for, and feeds replies and signals back into it. */
+export async function flowEntity(input: EntityInput<unknown, FlowState>): Promise<EntityEnd> {
+  const { kind, namespace, name, uid } = input.entity;
+  const state =
+    input.carried?.state ?? initialState(`${uid}/${workflowInfo().firstExecutionRunId.slice(-8)}`);
+  const scopes = new Map<Slot, CancellationScope>();
+  const inbox: (() => void)[] = [];
+  const setAlarm = createAlarm(() => inbox.push(() => undefined));
+  listen(state, (change) => inbox.push(change));
+
+  function start(slot: Slot, request: FlowRequest): void {
+    const scope = new CancellationScope();
+    scopes.set(slot, scope);
+    const call = callOf(state, { kind, namespace, name, uid }, request);
+    void scope
+      .run(() => perform(call))
+      .then((reply) =>
+        inbox.push(() => {
+          scopes.delete(slot);
+          takeReply(state, slot, reply, Date.now());
+        }),
+      );
+  }
+
+  // Temporal's request to cancel holds the flow. The entity itself goes on (F6.5).
+  return CancellationScope.nonCancellable(async () => {
+    for (;;) {
+      for (const change of inbox.splice(0)) change();
+      if (state.ending === 'over') return { kind: 'retired' };
+      const isLong = isHistoryLong(state);
+      if (isLong && scopes.size === 0)
+        return continueAsNew<typeof flowEntity>({ ...input, carried: { sequence: 0, state } });
+      const { due, nextAt } = isLong ? { due: [], nextAt: Infinity } : takeDue(state, Date.now());
+      for (const [slot, scope] of scopes)
+        if (state.calls[slot]?.isCut === true && !scope.consideredCancelled) scope.cancel();
+      for (const { slot, request } of due) start(slot, request);
+      // A timer that is far away would be replaced at the next reply anyway.
+      setAlarm(scopes.size > 0 && nextAt - Date.now() > 60_000 ? Infinity : nextAt);
+      await condition(() => inbox.length > 0);
+    }
+  });
+}
+
+/** One timer, which is replaced only when its time changes. */
+function createAlarm(ring: () => void): (at: number) => void {
+  let set: { at: number; scope: CancellationScope } | undefined;
+  return (at) => {
+    if (set?.at === at) return;
+    set?.scope.cancel();
+    set = at === Infinity ? undefined : { at, scope: new CancellationScope() };
+    const own = set;
+    own?.scope
+      .run(() => sleep(at - Date.now()))
+      .then(
+        () => {
+          if (set === own) set = undefined;
+          ring();
+        },
+        () => undefined,
+      );
+  };
+}
+
+function isHistoryLong({ run }: FlowState): boolean {
+  const { historyLength, continueAsNewSuggested } = workflowInfo();
+  return (
+    continueAsNewSuggested ||
+    historyLength > (run === undefined ? MAX_EVENTS.betweenFlows : MAX_EVENTS.inFlow)
+  );
+}
+
+function listen(state: FlowState, post: (change: () => void) => void): void {
+  const on = (signal: string, change: (argument: unknown) => void): void =>
+    setHandler(defineSignal<[unknown]>(signal), (argument) => {
+      post(() => change(argument));
+    });
+  const cancel = (): void => steer(state, { verb: 'cancel', by: 'a client of Temporal' }, Date.now());
+  const text = (value: unknown): string | undefined =>
+    typeof value === 'string' ? value.slice(0, 253) : undefined;
+  on(ENTITY_SIGNALS.desired, () => wake(state, 'object'));
+  on(ENTITY_SIGNALS.retire, () => wake(state, 'object'));
+  on(ENTITY_SIGNALS.look, () => wake(state, 'watch'));
+  on(FLOW_SIGNALS.cancel, cancel);
+  on(FLOW_SIGNALS.repair, () => {
+    state.needsRepair = true;
+  });
+  on(FLOW_SIGNALS.rescue, (hint) => {
+    if (isObject(hint))
+      takeHint(state, {
+        name: text(hint.name),
+        uid: text(hint.uid),
+        verb: text(hint.verb),
+        targetStatus: text(hint.targetStatus),
+      });
+  });
+  CancellationScope.current().cancelRequested.catch(() => post(cancel));
+  setHandler(defineQuery(STATE_QUERY), () => reportOf(state));
+}
+
+/** One attempt of an activity. The entity repeats it itself, so that it can show why and keep the deadline. */
+async function perform(call: FlowCall): Promise<FlowReply> {
+  const { request, object } = call;
+  const isTask = request.op === 'run' || request.op === 'until';
+  const about =
+    request.op === 'mirror' ? request.view.status : 'place' in request ? request.place.item : undefined;
+  try {
+    return await scheduleActivity<FlowReply>(
+      isTask ? `${object.kind}: ${request.place.task}` : `${object.kind}.${request.op}`,
+      [call],
+      {
+        taskQueue: queueOf(request),
+        startToCloseTimeout: ('timeoutMs' in request ? request.timeoutMs : LOOK_MS) + TIMEOUT_MARGIN_MS,
+        heartbeatTimeout: '8s',
+        retry: { maximumAttempts: 1 },
+        cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+        summary: about && cutSummary(about),
+      },
+    );
+  } catch (error) {
+    if (error instanceof TemporalFailure) return { kind: 'lost' };
+    throw error;
+  }
+}
+
+function queueOf({ op }: FlowRequest): string {
+  const { taskQueue } = workflowInfo();
+  switch (op) {
+    case 'mirror':
+    case 'acquire':
+    case 'confirm':
+    case 'answer':
+    case 'release':
+      return bridgeQueue(taskQueue);
+    case 'until':
+    case 'observe':
+      return waitsQueue(taskQueue);
+    default:
+      return taskQueue;
+  }
+}

@@ -1,0 +1,128 @@
+/** What comes from outside: wakes, changes of the object, and what people ask for (the table of F6.4). */
+import type { Notice, Rescue, RescueHint, Standing } from './contract.js';
+import { cut, finishTask, hold, moveTo, retryTask } from './progress.js';
+import { announce, runningStrands, taskName } from './state.js';
+import type { FlowState } from './state.js';
+
+/** The bridge repeats a hint until it is answered, so one that finds no room is not lost. */
+const MAX_HINTS = 20;
+
+/** Something has changed. A change of the object itself is looked at without delay. */
+export function wake(state: FlowState, from: 'object' | 'watch'): void {
+  state.wakes += 1;
+  if (from === 'object') state.urgentWake = state.wakes;
+}
+
+/** Queues a hint for the bridge to confirm. */
+export function takeHint(state: FlowState, hint: RescueHint): void {
+  const isKnown = hint.uid !== undefined && state.hints.some(({ uid }) => uid === hint.uid);
+  if (!isKnown && state.hints.length < MAX_HINTS) state.hints.push(hint);
+}
+
+/** A new spec ends a back-off, and the holds that it may have mended. */
+export function takeGeneration(state: FlowState, generation: number, now: number): void {
+  if (generation <= state.generation) return;
+  state.generation = generation;
+  state.chosen = [];
+  if (state.run === undefined) {
+    delete state.hold;
+    delete state.rests.main;
+  } else if (state.run.retryAt !== undefined) {
+    state.run.retryAt = now;
+    state.run.retryCount = 0;
+  }
+}
+
+/** The object was paused, taken, deleted, or is none of these any more. */
+export function takeStanding(state: FlowState, standing: Standing, now: number): void {
+  state.standing = standing;
+  wake(state, 'object');
+  if (standing.blocked === undefined) return;
+  for (const strand of runningStrands(state.run)) strand.stoppedAt ??= now;
+  if (standing.blocked.reason === 'Taken') cut(state);
+}
+
+/** Begins what the deletion of the object calls for, unless it has to wait (F6.3). */
+export function heedDeletion(state: FlowState): void {
+  const { deletion, blocked } = state.standing;
+  const { run } = state;
+  if (deletion === undefined || blocked !== undefined || state.ending !== undefined) return;
+  if (state.judged !== undefined || (!state.isOpen && state.hold === undefined)) return;
+  state.isOpen = true;
+  if (deletion.way === 'flow') {
+    if (state.deletionHeeded !== true && run?.flow.isDeletion !== true) moveTo(state, deletion.status);
+    state.deletionHeeded = true;
+  } else if (deletion.way === 'release' || state.hold !== undefined || run?.flow.hasOnCut === false) {
+    moveTo(state, state.status);
+    state.ending = 'release';
+  } else if (run !== undefined && state.deletionHeeded !== true) {
+    cut(state);
+    run.asksOnCut = true;
+    state.deletionHeeded = true;
+  }
+}
+
+/** Why a verb cannot be carried out now; undefined where it can. */
+export function refusalOf(state: FlowState, { verb }: Rescue): Notice | undefined {
+  const { run, status } = state;
+  const noFlow = `no flow runs in status "${status}"; use reset to go to another status`;
+  switch (verb) {
+    case 'cancel':
+      return undefined;
+    case 'retry':
+      return run === undefined && state.hold === undefined
+        ? { reason: 'NothingToRetry', message: noFlow }
+        : undefined;
+    case 'skip': {
+      if (run === undefined) return { reason: 'NothingToSkip', message: noFlow };
+      if (run.flow.tasks[run.index]?.skippable === true) return undefined;
+      return {
+        reason: 'NotSkippable',
+        message: `task "${taskName(run)}" may not be skipped; use retry or reset`,
+      };
+    }
+    case 'reset':
+      if (state.standing.deletion?.way === 'flow' || state.standing.deletion?.way === 'release')
+        return { reason: 'Deleting', message: 'the object is being deleted; use retry, skip or delete' };
+      return state.ending === undefined
+        ? undefined
+        : { reason: 'Ended', message: `it has ended as "${status}"; create a new object` };
+  }
+}
+
+/** Carries out a verb that {@link refusalOf} allows. */
+export function steer(state: FlowState, rescue: Rescue, now: number): void {
+  const { run } = state;
+  if (rescue.verb === 'cancel' && (run === undefined || state.hold !== undefined)) return;
+  const where = run === undefined ? `in status "${state.status}"` : `at task "${taskName(run)}"`;
+  announce(state, 'Normal', { reason: 'Rescued', message: `${rescue.verb} by ${rescue.by} ${where}` });
+  cut(state);
+  state.chosen = [];
+  if (rescue.verb === 'reset') {
+    moveTo(state, rescue.targetStatus, { reason: 'Reset', message: `reset by ${rescue.by}` });
+    forgetNotes(state);
+    state.isOpen = true;
+  } else if (run === undefined) {
+    delete state.hold;
+  } else if (rescue.verb !== 'cancel') {
+    run.retryCount = 0;
+    retryTask(state, run);
+    if (rescue.verb === 'skip') finishTask(state, run, now, true);
+  } else if (run.flow.hasOnCut) {
+    run.asksOnCut = true;
+  } else {
+    hold(
+      state,
+      'AwaitingRescue',
+      `cancelled by ${rescue.by} ${where}; retry it, skip it or reset the status`,
+      now,
+    );
+  }
+}
+
+/** Notes live until the object comes to rest or is reset. */
+export function forgetNotes(state: FlowState): void {
+  delete state.notes;
+  delete state.interrupted;
+  delete state.takenUp;
+}
