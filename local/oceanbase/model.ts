@@ -1,0 +1,85 @@
+/** What the simulated OceanBase holds. The simulator is an independent oracle: it shares no code with the operator. */
+
+export interface Pool {
+  name: string;
+  zone: string;
+  unitNum: number;
+  unit: { maxCpu: number; memory: number };
+}
+
+export interface Tenant {
+  name: string;
+  id: number;
+  comment: string;
+  role: 'PRIMARY' | 'STANDBY';
+  pools: string[];
+  /** Such as `FULL{1}@zone1,FULL{1}@zone2`. */
+  locality: string;
+  primaryZone: string;
+  whiteList: string;
+  charset: string;
+  source?: { cluster: string; tenant: string };
+  passwords: Map<string, string>;
+}
+
+export interface Cluster {
+  id: string;
+  zones: Map<string, 'ACTIVE' | 'INACTIVE'>;
+  /** The zone of each server, by address. */
+  servers: Map<string, string>;
+  parameters: Map<string, string>;
+  pools: Map<string, Pool>;
+  tenants: Map<string, Tenant>;
+  lastTenantId: number;
+}
+
+/** The body of `POST /sql`. */
+export interface Call {
+  /** `<namespace>/<name>/<uid>` of the OBCluster. */
+  cluster: string;
+  tenant: string;
+  user: string;
+  password: string;
+  statement: string;
+  args: Record<string, unknown>;
+  key?: string;
+}
+
+/** What statements depend on beside their own cluster. */
+export interface World {
+  clusters: Map<string, Cluster>;
+  /** Whether a Pod answers at an address. */
+  isAlive: (address: string) => boolean;
+  has: (fault: 'lag' | 'stuck', cluster: string, tenant: string) => boolean;
+  /** Something has happened that no operator may ever cause. */
+  violate: (cluster: string, what: string) => void;
+}
+
+/** The database says no. */
+export class Refused extends Error {
+  readonly code: string;
+
+  constructor(code: string, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** @throws Refused unless the condition holds */
+export function demand(holds: boolean, code: string, message: string): asserts holds {
+  if (!holds) throw new Refused(code, message);
+}
+
+/** @throws Refused where there is none of that name */
+export function find<T>(things: Map<string, T>, what: string, name: string): T {
+  const found = things.get(name);
+  demand(found !== undefined, 'NotFound', `${what} ${name} does not exist`);
+  return found;
+}
+
+/** The zones that a locality names. */
+export const zonesOf = (locality: string): string[] =>
+  locality.split(',').map((part) => part.split('@')[1] ?? '');
+
+/** A statement checks all that it demands before it changes anything. */
+export type Statement = (at: { world: World; cluster: Cluster; session: Tenant }, args: never) => unknown;

@@ -1,0 +1,111 @@
+/** What the fake node lacks for OceanBase's Pods: volumes and addresses. It also tells the database which servers are alive. */
+import { createHash } from 'node:crypto';
+import type { KubeClient } from '../../kube/client.js';
+import { createInformer } from '../../kube/informer.js';
+import type { Informer } from '../../kube/informer.js';
+import type { KubeMeta, ObjectKey } from '../../kube/object.js';
+import { fakeNodeName } from '../fake-node/node.js';
+import type { Faults } from './faults.js';
+
+interface Watched {
+  metadata: KubeMeta;
+  spec: {
+    nodeName?: string;
+    clusterIP?: string;
+    volumes?: { persistentVolumeClaim?: { claimName: string } }[];
+  };
+  status?: { phase?: string; podIP?: string };
+}
+
+const CLUSTER_LABEL = 'ref-obcluster';
+const RETRY_MS = 300;
+
+/** Each Pod has an address of its own, which a restart of the simulator does not change. */
+const addressOf = ({ metadata }: Watched): string =>
+  `11.${createHash('sha256')
+    .update(metadata.uid ?? '')
+    .digest()
+    .subarray(0, 3)
+    .join('.')}`;
+
+const keyOf = (kind: string, { metadata: { namespace, name } }: Watched): ObjectKey => ({
+  apiVersion: 'v1',
+  kind,
+  namespace,
+  name,
+});
+
+/** Runs as long as the process. @returns whether a Pod answers at an address */
+export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(address: string) => boolean> {
+  const watch = async (kind: string): Promise<Informer<Watched>> => {
+    const informer = createInformer<Watched>({ kube, apiVersion: 'v1', kind, labelSelector: CLUSTER_LABEL });
+    void informer.run(new AbortController().signal);
+    await informer.whenSynced();
+    return informer;
+  };
+  const [pods, claims, services] = await Promise.all([
+    watch('Pod'),
+    watch('PersistentVolumeClaim'),
+    watch('Service'),
+  ]);
+
+  keep(claims, async (claim) => {
+    const key = keyOf(claims.kind, claim);
+    if (claim.metadata.deletionTimestamp !== undefined)
+      await kube.patch(key, { metadata: { finalizers: null } }, { kind: 'merge' });
+    else if (claim.status?.phase !== 'Bound')
+      await kube.patch(key, { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
+  });
+  keep(pods, async (pod) => {
+    const { namespace = '', name, uid, labels = {}, deletionTimestamp } = pod.metadata;
+    const isServer = 'ref-observer' in labels;
+    if (deletionTimestamp !== undefined) return;
+    if (pod.spec.nodeName === undefined) {
+      const wanted =
+        pod.spec.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ??
+        [];
+      if (wanted.some((claim) => claims.get(namespace, claim) === undefined))
+        throw new Error('a claim is missing');
+      if (isServer)
+        await faults.hit(['never-ready'], { cluster: `${namespace}/${labels[CLUSTER_LABEL] ?? ''}` })
+          ?.cleared;
+      // The scheduler would wait for volumes that nobody provisions here.
+      const body = {
+        apiVersion: 'v1',
+        kind: 'Binding',
+        metadata: { name, uid },
+        target: { kind: 'Node', name: fakeNodeName },
+      };
+      await kube.raw({ method: 'POST', path: `/api/v1/namespaces/${namespace}/pods/${name}/binding`, body });
+    } else if (isServer && pod.status?.podIP === undefined) {
+      await kube.patch(
+        keyOf('Pod', pod),
+        { metadata: { uid }, status: { podIP: addressOf(pod), hostIP: '127.0.0.1' } },
+        { kind: 'merge', subresource: 'status' },
+      );
+    }
+  });
+
+  return (address) =>
+    pods
+      .list()
+      .some(
+        ({ metadata, status }) =>
+          metadata.deletionTimestamp === undefined &&
+          status?.podIP !== undefined &&
+          [status.podIP, services.get(metadata.namespace, metadata.name)?.spec.clusterIP].includes(address),
+      );
+}
+
+/** Calls the handler for each change of an object, and again while it fails and the object stays as it is. */
+function keep(informer: Informer<Watched>, handle: (object: Watched) => Promise<void>): void {
+  const attempt = (object: Watched): void => {
+    if (
+      informer.get(object.metadata.namespace, object.metadata.name)?.metadata.resourceVersion !==
+      object.metadata.resourceVersion
+    )
+      return;
+    handle(object).catch(() => setTimeout(attempt, RETRY_MS, object));
+  };
+  informer.onChange(({ object }) => attempt(object));
+}

@@ -1,0 +1,91 @@
+/** The simulator over HTTP. docs/oceanbase.md lists the routes. */
+import { createServer } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
+import { isRead } from './database.js';
+import type { Database } from './database.js';
+import { FAULT_MODES, faultSchema, isWithin } from './faults.js';
+import type { Faults } from './faults.js';
+import type { Call } from './model.js';
+
+interface Parts {
+  database: Database;
+  faults: Faults;
+}
+
+/** Undefined: the connection is cut without an answer. */
+type Response = { code?: number; body: unknown } | undefined;
+
+const ON_CALLS = ['dead', 'slow', 'error', 'refuse', 'lost', 'late', 'hold-before', 'hold-after'] as const;
+
+const withoutSecrets = (key: string, value: unknown): unknown =>
+  key.startsWith('password') ? undefined : value instanceof Map ? Object.fromEntries(value) : value;
+
+/** A server that does not listen yet. */
+export const createSimulator = (parts: Parts): Server =>
+  createServer({ keepAliveTimeout: 300_000 }, (request, response) => {
+    void route(parts, request)
+      .catch((error: unknown): Response => ({
+        code: 400,
+        body: { message: error instanceof z.ZodError ? z.prettifyError(error) : String(error) },
+      }))
+      .then((answer) => {
+        if (answer === undefined) response.destroy();
+        else
+          response
+            .writeHead(answer.code ?? 200, { 'content-type': 'application/json' })
+            .end(JSON.stringify(answer.body, withoutSecrets));
+      });
+  });
+
+async function route(parts: Parts, request: IncomingMessage): Promise<Response> {
+  const { database, faults } = parts;
+  const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost');
+  const isAsked = (cluster: string): boolean => isWithin(cluster, searchParams.get('cluster') ?? undefined);
+  switch (`${request.method ?? ''} ${pathname}`) {
+    case 'POST /sql':
+      return runWithFaults(parts, (await json(request)) as Call);
+    case 'GET /log':
+      return { body: database.log.filter(({ cluster }) => isAsked(cluster)) };
+    case 'GET /violations':
+      return { body: database.violations.filter(({ cluster }) => isAsked(cluster)) };
+    case 'GET /clusters':
+      return { body: [...database.clusters.values()].filter(({ id }) => isAsked(id)) };
+    case 'GET /faults':
+      return { body: faults.list() };
+    case 'POST /faults':
+      return { body: faults.add(faultSchema.parse(await json(request))) };
+    case 'DELETE /faults':
+      faults.clear(searchParams.has('id') ? Number(searchParams.get('id')) : undefined);
+      return { body: faults.list() };
+    case 'GET /':
+    case 'GET /readyz':
+      return { body: { modes: FAULT_MODES, faults: faults.list() } };
+    default:
+      return { code: 404, body: { message: 'there are /sql, /log, /violations, /clusters and /faults' } };
+  }
+}
+
+async function runWithFaults({ database, faults }: Parts, call: Call): Promise<Response> {
+  const { cluster, statement, args } = call;
+  const fault = faults.hit(ON_CALLS, {
+    cluster,
+    statements: isRead(statement) ? [statement] : [statement, 'writes'],
+    name: args.name,
+  });
+  if (fault?.mode === 'dead') return undefined;
+  if (fault?.mode === 'error') return { code: 500, body: {} };
+  if (fault?.mode === 'refuse')
+    return { body: { error: { code: 'Refused', message: `refused by fault ${fault.id}` } } };
+  if (fault?.mode === 'late') {
+    fault.cleared.then(() => database.run(call)).catch(() => undefined);
+    return undefined;
+  }
+  if (fault?.mode === 'slow') await sleep(fault.ms ?? 1000);
+  if (fault?.mode === 'hold-before') await fault.cleared;
+  const body = database.run(call);
+  if (fault?.mode === 'hold-after') await fault.cleared;
+  return fault?.mode === 'lost' ? undefined : { body };
+}

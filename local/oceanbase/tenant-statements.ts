@@ -1,0 +1,145 @@
+/** Statements about pools, tenants, users and roles. */
+import { demand, find, zonesOf } from './model.js';
+import type { Cluster, Pool, Statement, Tenant, World } from './model.js';
+
+type Named = { name: string };
+type Login = { user: string; password: string };
+type Source = { cluster: string; tenant: string } & Login;
+type Settings = Pick<
+  Tenant,
+  'name' | 'pools' | 'locality' | 'primaryZone' | 'whiteList' | 'charset' | 'comment'
+>;
+
+const MAX_UNIT = { maxCpu: 16, memory: 64 * 2 ** 30 };
+
+function checkPool({ servers }: Cluster, { zone, unitNum, unit }: Pool): void {
+  const count = [...servers.values()].filter((its) => its === zone).length;
+  demand(unitNum <= count, 'NotEnoughServers', `unitNum is ${unitNum}; zone ${zone} has ${count} servers`);
+  demand(
+    unit.maxCpu <= MAX_UNIT.maxCpu && unit.memory <= MAX_UNIT.memory,
+    'UnitTooLarge',
+    `a unit of ${unit.maxCpu} CPUs and ${unit.memory / 2 ** 30} GiB fits no server; at most 16 CPUs and 64 GiB do`,
+  );
+}
+
+function checkSettings(cluster: Cluster, { name, pools, locality, primaryZone, charset }: Settings): void {
+  const zones =
+    name === 'sys'
+      ? [...cluster.servers.values()]
+      : pools.map((pool) => find(cluster.pools, 'pool', pool).zone);
+  demand(
+    zonesOf(locality).every((zone) => zones.includes(zone)),
+    'InvalidLocality',
+    `locality ${locality} names a zone without units`,
+  );
+  demand(
+    primaryZone === 'RANDOM' || primaryZone.split(/[,;]/).every((zone) => zonesOf(locality).includes(zone)),
+    'InvalidPrimaryZone',
+    `${primaryZone} is not within the locality`,
+  );
+  demand(
+    ['utf8mb4', 'gbk', 'binary'].includes(charset),
+    'UnknownCharset',
+    `charset ${charset} is none of utf8mb4, gbk, binary`,
+  );
+}
+
+function logIn(world: World, { cluster, tenant, user, password }: Source): Tenant {
+  const source = find(find(world.clusters, 'cluster', cluster).tenants, 'tenant', tenant);
+  demand(source.passwords.get(user) === password, 'AccessDenied', `the log source does not let ${user} in`);
+  return source;
+}
+
+function switchable(world: World, cluster: Cluster, name: string, role: Tenant['role']): Tenant {
+  const tenant = find(cluster.tenants, 'tenant', name);
+  demand(!world.has('stuck', cluster.id, name), 'SwitchInProgress', `tenant ${name} is switching already`);
+  demand(tenant.role === role, 'WrongRole', `tenant ${name} is ${tenant.role}`);
+  return tenant;
+}
+
+export const TENANT_STATEMENTS: Record<string, Statement> = {
+  'list pools': ({ cluster }) => [...cluster.pools.values()],
+  'list users': ({ session }) => [...session.passwords.keys()],
+  'list tenants': ({ cluster, world }) =>
+    [...cluster.tenants.values()].map(({ passwords: _, ...tenant }) => ({
+      ...tenant,
+      switchoverStatus: world.has('stuck', cluster.id, tenant.name) ? 'SWITCHING' : 'NORMAL',
+    })),
+  'create pool'({ cluster }, pool: Pool) {
+    demand(!cluster.pools.has(pool.name), 'AlreadyExists', `pool ${pool.name} exists`);
+    checkPool(cluster, pool);
+    cluster.pools.set(pool.name, pool);
+  },
+  'alter pool'({ cluster }, change: Named & Partial<Pool>) {
+    const pool = { ...find(cluster.pools, 'pool', change.name), ...change };
+    checkPool(cluster, pool);
+    cluster.pools.set(pool.name, pool);
+  },
+  'drop pool'({ cluster }, { name }: Named) {
+    find(cluster.pools, 'pool', name);
+    demand(
+      ![...cluster.tenants.values()].some(({ pools }) => pools.includes(name)),
+      'PoolInUse',
+      `pool ${name} belongs to a tenant`,
+    );
+    cluster.pools.delete(name);
+  },
+  'create tenant'({ cluster, world }, { source, ...settings }: Settings & { source?: Source }) {
+    demand(!cluster.tenants.has(settings.name), 'AlreadyExists', `tenant ${settings.name} exists`);
+    checkSettings(cluster, settings);
+    // Users are data, so a standby has those of its primary.
+    const passwords = source === undefined ? new Map([['root', '']]) : logIn(world, source).passwords;
+    cluster.lastTenantId += 2;
+    cluster.tenants.set(settings.name, {
+      ...settings,
+      id: cluster.lastTenantId,
+      role: source === undefined ? 'PRIMARY' : 'STANDBY',
+      source: source && { cluster: source.cluster, tenant: source.tenant },
+      passwords,
+    });
+  },
+  'alter tenant'({ cluster }, change: Named & Partial<Settings>) {
+    const tenant = find(cluster.tenants, 'tenant', change.name);
+    checkSettings(cluster, { ...tenant, ...change });
+    Object.assign(tenant, change);
+  },
+  'drop tenant'({ cluster }, { name }: Named) {
+    find(cluster.tenants, 'tenant', name);
+    cluster.tenants.delete(name);
+  },
+  'create user'({ session }, { user, password }: Login) {
+    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby takes no writes');
+    demand(!session.passwords.has(user), 'AlreadyExists', `user ${user} exists`);
+    session.passwords.set(user, password);
+  },
+  'set password'({ session }, { user, password }: Login) {
+    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby takes no writes');
+    find(session.passwords, 'user', user);
+    session.passwords.set(user, password);
+  },
+  'set log source'({ cluster, world }, { name, source }: Named & { source: Source }) {
+    const tenant = switchable(world, cluster, name, 'STANDBY');
+    logIn(world, source);
+    tenant.source = { cluster: source.cluster, tenant: source.tenant };
+  },
+  'switchover to standby'({ cluster, world }, { name }: Named) {
+    switchable(world, cluster, name, 'PRIMARY').role = 'STANDBY';
+  },
+  'switchover to primary'({ cluster, world }, { name }: Named) {
+    const tenant = switchable(world, cluster, name, 'STANDBY');
+    demand(!world.has('lag', cluster.id, name), 'LogNotSynced', `tenant ${name} lags behind its primary`);
+    const copies = [...world.clusters.values()]
+      .flatMap(({ tenants }) => [...tenants.values()])
+      .filter(({ passwords }) => passwords === tenant.passwords);
+    if (copies.some(({ role }) => role === 'PRIMARY'))
+      world.violate(cluster.id, `two primaries: ${name} was promoted beside another`);
+    tenant.role = 'PRIMARY';
+    delete tenant.source;
+  },
+  'activate standby'({ cluster, world }, { name }: Named) {
+    const tenant = switchable(world, cluster, name, 'STANDBY');
+    tenant.role = 'PRIMARY';
+    tenant.passwords = new Map(tenant.passwords);
+    delete tenant.source;
+  },
+};
