@@ -48,6 +48,12 @@ export const ROOMS = {
     'kube/error.ts',
     'kube/object.ts',
   ],
+  // The task-flow kit joins a bridge and a worker into the process of one operator.
+  operator: ['api', 'kube', 'runtime', 'activities', 'worker', 'crd-bridge', 'client/runs', ...CONTRACTS],
+  // Ours are written as anybody's are: with `drover/operator` alone.
+  operators: [],
+  // An oracle: it knows nothing of the operator that it checks.
+  'local/oceanbase': ['kube', 'local/fake-node', 'runtime'],
   workflows: ['api'],
   // Those of Terraform runs start runners, and bring home what dead ones have left.
   activities: ['api', 'kube', 'runtime', 'runner', ...CONTRACTS, ...SEALS],
@@ -60,6 +66,7 @@ export const ROOMS = {
     'runtime',
     'local',
     'client/runs',
+    'operator/generate',
     'activities/preflight',
     'activities/core/egress.ts',
     ...CONTRACTS,

@@ -2,9 +2,10 @@ import { defineConfig } from 'vitest/config';
 
 /** Unit tests: beside their files, fast, no servers. */
 export default defineConfig({
+  resolve: { alias: { 'drover/operator': '/operator/index.ts' } },
   test: {
     include: [
-      '{api,runtime,runner,store,server,workflows,activities,worker,client,crd-bridge,kube,local,scripts,examples,bench}/**/*.test.ts',
+      '{api,runtime,runner,operator,operators,store,server,workflows,activities,worker,client,crd-bridge,kube,local,scripts,examples,bench}/**/*.test.ts',
       'test/fuzz/**/*.test.ts',
     ],
     exclude: ['**/node_modules/**', 'dist/**'],

@@ -10,6 +10,7 @@ const stacks =
 
 /** Integration tests: a real control plane and a real Temporal server. */
 export default defineConfig({
+  resolve: { alias: { 'drover/operator': '/operator/index.ts' } },
   test: {
     include: ['test/**/*.test.ts'],
     exclude: ['**/node_modules/**', 'dist/**', 'test/fuzz/**', 'test/big/**'],

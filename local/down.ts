@@ -23,6 +23,8 @@ export interface DownResult {
 
 /** A process ends before those that it uses; those in one row end together. */
 const order: readonly (readonly ProcessName[])[] = [
+  ['operatorWorker', 'operatorBridge'],
+  ['oceanbase'],
   ['worker', 'bridge'],
   ['agents', 'ocmHub'],
   ['server', 's3'],

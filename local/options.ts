@@ -12,6 +12,16 @@ export interface ChildCommand {
   env?: Record<string, string>;
 }
 
+/** An operator to run beside the embedded control plane. */
+export interface LocalOperator {
+  name: string;
+  program: ChildCommand;
+  /** Its CRDs, accounts and roles. */
+  manifests: TypedObject[];
+  /** The simulator of OceanBase, for the operator that needs it. */
+  simulator?: ChildCommand;
+}
+
 /** What to bring up. */
 export interface UpOptions {
   /** Where everything is kept; made when missing. */
@@ -36,6 +46,8 @@ export interface UpOptions {
   webhook?: boolean;
   /** Not started when absent. */
   worker?: ChildCommand;
+  /** An operator of the task-flow kit. Not started when absent. */
+  operator?: LocalOperator;
   /** `drover-server`. Not started when absent: bridge and worker then serve no Terraform runs. */
   server?: ChildCommand;
   /** Two managed clusters with simulated agents beside the embedded control plane. Absent: only what is there already is revived. */

@@ -18,6 +18,9 @@ export const processNames = [
   'ocmHub',
   'bridge',
   'worker',
+  'oceanbase',
+  'operatorBridge',
+  'operatorWorker',
 ] as const;
 
 /** The name of one process of the embedded default. */
@@ -37,6 +40,10 @@ export const portNames = [
   'bridgeWebhook',
   'workerMetrics',
   'workerHealth',
+  'oceanbase',
+  'operatorBridge',
+  'operatorWebhook',
+  'operatorWorker',
   'server',
   'serverPublic',
   'serverMetrics',

@@ -9,6 +9,7 @@ import { endpointsOf } from './endpoints.js';
 import { withBuiltEngine } from './engines.js';
 import { withLock } from './lock.js';
 import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from './options.js';
+import { startOperator } from './operator.js';
 import { stopProcess } from './processes.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { hasStand, siteAddresses, stopStand } from './placement/records.js';
@@ -58,6 +59,10 @@ const portOwner: Readonly<Record<PortName, ProcessName>> = {
   bridgeWebhook: 'bridge',
   workerMetrics: 'worker',
   workerHealth: 'worker',
+  oceanbase: 'oceanbase',
+  operatorBridge: 'operatorBridge',
+  operatorWebhook: 'operatorBridge',
+  operatorWorker: 'operatorWorker',
   server: 'server',
   serverPublic: 'server',
   serverMetrics: 'server',
@@ -80,6 +85,10 @@ export async function up(options: UpOptions): Promise<UpResult> {
   if (options.kubeconfig !== undefined && options.useCurrentCluster) {
     throw new Error('a kubeconfig file and the current cluster were both asked for; give one of them');
   }
+  if (options.operator !== undefined && (options.kubeconfig !== undefined || options.useCurrentCluster))
+    throw new Error(
+      'an operator with a simulated database is brought up on the embedded control plane alone',
+    );
   await makeDataDir(paths.root);
   const onWait = (pid: number): void =>
     options.progress({
@@ -208,6 +217,7 @@ async function startChildren(
   const { DROVER_ENGINES: engines } = await withBuiltEngine(options.env ?? process.env);
   await allOf([
     ...(server === undefined ? [] : [startServer(server)]),
+    ...(options.operator === undefined ? [] : [startOperator(options.operator, runner, context)]),
     ...(['bridge', 'worker'] as const).map(async (name) => {
       const child = options[name];
       if (child === undefined) return;
@@ -298,7 +308,9 @@ async function stopMisled(state: State, before: State['ports']): Promise<void> {
   const hasMoved = STOOD_ON.some((name) => before[name] !== undefined && before[name] !== state.ports[name]);
   if (!hasMoved) return;
   await Promise.all(
-    (['bridge', 'worker'] as const).map((name) => stopProcess(state.processes[name], STOP_MS)),
+    (['bridge', 'worker', 'operatorBridge', 'operatorWorker'] as const).map((name) =>
+      stopProcess(state.processes[name], STOP_MS),
+    ),
   );
 }
 

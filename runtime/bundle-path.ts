@@ -3,7 +3,12 @@ import { packageRoot } from './package-root.js';
 
 /**
  * Where the build leaves the workflow code and where a worker looks for it. An installation that encrypts has its own:
- * how failures are written is part of the bundle.
+ * how failures are written is part of the bundle. Operators have theirs (`flow`), for each run evaluates all of its bundle.
  */
-export const bundlePath = (options: { encrypted: boolean }): string =>
-  join(packageRoot(), 'dist', options.encrypted ? 'workflow-bundle.encrypted.js' : 'workflow-bundle.js');
+export const bundlePath = ({
+  encrypted,
+  of = 'workflow',
+}: {
+  encrypted: boolean;
+  of?: 'workflow' | 'flow';
+}): string => join(packageRoot(), 'dist', `${of}-bundle${encrypted ? '.encrypted' : ''}.js`);

@@ -9,6 +9,7 @@ const kib = (bytes: number): string => `${(bytes / 1024).toFixed(0)} KiB`;
 const dist = join(packageRoot(), 'dist');
 
 for (const encrypted of [false, true]) {
+  await buildBundle({ encrypted, of: 'flow' });
   const { bytes } = await buildBundle({ encrypted });
   console.log(`workflow bundle${encrypted ? ', encrypted' : ''}: ${kib(bytes)}`);
 }

@@ -3,9 +3,9 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { generatedFiles } from './generate.js';
 import { KINDS } from '../api/kinds.js';
-import { kindSchema } from './generate/crd.js';
-import { structuralSchema } from './generate/structural.js';
-import type { StructuralSchema } from './generate/structural.js';
+import { kindSchema } from '../api/core/crd.js';
+import { structuralSchema } from '../api/core/structural.js';
+import type { StructuralSchema } from '../api/core/structural.js';
 
 const IAC = ['workspaces', 'terraformruns', 'runtasks', 'runtriggers', 'notificationtargets'];
 const CHART = [
@@ -72,6 +72,9 @@ describe('generated files', () => {
       'deploy/crds/dr.bkbcs.tencent.com_drpolicies.yaml',
       ...IAC.map((plural) => `deploy/crds/iac.drover.dev_${plural}.yaml`),
       'docs/reference.md',
+      'docs/oceanbase-reference.md',
+      'deploy/operators/oceanbase/crds.yaml',
+      'deploy/operators/oceanbase/rbac.yaml',
       'docs/settings.md',
       'docs/limits.md',
       'docs/placement-steps.md',

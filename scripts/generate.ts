@@ -12,13 +12,15 @@ import { stringify } from 'yaml';
 import type { KindDescriptor } from '../api/core/kind-descriptor.js';
 import { ALL_KINDS, FOREIGN_SYSTEMS, KINDS, kindsOfSystem } from '../api/kinds.js';
 import { webhookConfigurations } from '../crd-bridge/webhook/configuration.js';
+import { operatorFiles } from '../operator/generate/files.js';
+import oceanbase from '../operators/oceanbase/operator.js';
 import { FIELD_PAGE, fieldPage } from './field-page.js';
 import { chartFiles, systemRights } from './generate/chart.js';
-import { crd } from './generate/crd.js';
+import { crd } from '../api/core/crd.js';
 import { LIMITS_PAGE, limitsPage } from './generate/limits.js';
 import { STEPS_PAGE, stepsPage } from './generate/placement-steps.js';
 import { RBAC_FILES, withKindRules } from './generate/rbac.js';
-import { reference } from './generate/reference.js';
+import { reference } from '../api/core/reference.js';
 import { settings } from './generate/settings.js';
 import { ALERTS, observabilityFiles } from './observability/files.js';
 import { RULE_TABLE, ruleTable } from './rules/rule-table.js';
@@ -41,6 +43,9 @@ const INSTALLATION = {
 export function generatedFiles(): Map<string, string> {
   const files = new Map(KINDS.map((kind) => definitionFile('deploy/crds', kind)));
   files.set('docs/reference.md', reference(KINDS));
+  const { 'reference.md': page, ...manifests } = operatorFiles(oceanbase, 'drover-system');
+  files.set('docs/oceanbase-reference.md', page);
+  for (const [name, text] of Object.entries(manifests)) files.set(`deploy/operators/oceanbase/${name}`, text);
   files.set('docs/settings.md', settings());
   files.set(LIMITS_PAGE, limitsPage());
   files.set(STEPS_PAGE, stepsPage());

@@ -7,10 +7,15 @@ import { FAILURE_CONVERTER_PATH } from '../runtime/encryption/data-converter.js'
 import { packageRoot } from '../runtime/package-root.js';
 
 /** Bundles `workflows/` as Temporal's sandbox wants it. The bundle fits only this very SDK version. */
-export async function buildBundle(options: { encrypted: boolean }): Promise<{ bytes: number }> {
+export async function buildBundle(options: Parameters<typeof bundlePath>[0]): Promise<{ bytes: number }> {
   const target = bundlePath(options);
   const { code } = await bundleWorkflowCode({
-    workflowsPath: join(packageRoot(), 'dist', 'workflows', 'index.js'),
+    workflowsPath: join(
+      packageRoot(),
+      'dist',
+      'workflows',
+      options.of === 'flow' ? 'task-flow/entity.js' : 'index.js',
+    ),
     workflowInterceptorModules: [join(packageRoot(), 'dist', 'workflows', 'core', 'trace.js')],
     ...(options.encrypted && { failureConverterPath: FAILURE_CONVERTER_PATH }),
     // Silent except for errors, which come as exceptions.

@@ -21,6 +21,8 @@ jobs:
           - faults -- --faults 330 --seed ${{ github.run_number }}
           - faults -- --faults 120 --replicas 2 --seed ${{ github.run_number }}
           - faults -- terraform --seed ${{ github.run_number }}
+          - faults -- flow
+          - demo:operator
           - mutation-check
           - test:big -- --exclude 'test/big/{manual,screenshots,site,upgrade}/**'
           # Every command of the manual, and its site in a browser: Chrome is there.

@@ -4,6 +4,7 @@ import { cancel } from './cancel.js';
 import { commands } from './commands.js';
 import { concurrency } from './concurrency.js';
 import { floor } from './floor.js';
+import { flow } from './flow.js';
 import { idle } from './idle.js';
 import { lag } from './lag.js';
 import { latency } from './latency.js';
@@ -34,6 +35,7 @@ export const SCENARIOS: readonly Scenario[] = [
   writes,
   commands,
   burst,
+  flow,
   terraform,
   idle,
 ];

@@ -26,6 +26,9 @@ import { addUp } from './core/commands/up.js';
 import { addUpgrade } from './plan/commands/upgrade.js';
 import { addValidate } from './plan/commands/validate.js';
 import { addWatch } from './plan/commands/watch.js';
+import { addFlow } from './task-flow/commands/flow.js';
+import { addGenerate } from './task-flow/commands/generate.js';
+import { addSim } from './task-flow/commands/sim.js';
 import { createContext, type GlobalOptions } from './core/context.js';
 import { EXIT_CODE_HELP } from './core/exit-codes.js';
 import { programName } from './core/program-name.js';
@@ -94,6 +97,8 @@ export function buildProgram(parts: ProgramParts): Command {
   for (const add of [addUpgrade, addBackup, addRestore, addUninstall]) add(program, perform);
   program.commandsGroup('Terraform:');
   for (const add of [addTf, addEngines]) add(program, perform);
+  program.commandsGroup('Operators:');
+  for (const add of [addFlow, addGenerate, addSim]) add(program, perform);
   program.commandsGroup('Files:');
   for (const add of [addValidate, addPreflight, addImport]) add(program, perform);
   for (const command of program.commands) command.copyInheritedSettings(program);

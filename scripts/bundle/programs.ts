@@ -14,6 +14,8 @@ export const PROGRAMS = {
   runner: 'runner/main.js',
   'drover-server': 'server/main.js',
   drover: 'client/cli/main.js',
+  oceanbase: 'operators/oceanbase/main.js',
+  'oceanbase-simulator': 'local/oceanbase/main.js',
   clusternet: 'local/clusternet/main.js',
   placement: 'local/placement/main.js',
 } as const;

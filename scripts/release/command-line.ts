@@ -30,6 +30,8 @@ export const TARGETS: readonly Target[] = (['linux', 'darwin'] as const).flatMap
 /** `up` starts all of them. */
 const PROGRAMS: readonly ProgramName[] = [
   ...(['drover', 'crd-bridge', 'worker', 'drover-server', 'runner', 'clusternet', 'placement'] as const),
+  'oceanbase',
+  'oceanbase-simulator',
 ];
 /** What the command line and the embedded default read, and what hints tell people to apply. */
 const FILES = [
@@ -41,6 +43,10 @@ const FILES = [
     'examples/minimal',
     'examples/switchover',
     'examples/terraform',
+    'examples/oceanbase',
+    'deploy/operators',
+    'dist/flow-bundle.js',
+    'dist/flow-bundle.encrypted.js',
   ],
 ];
 /** How it may be called: `kubectl dr` finds the second one. */

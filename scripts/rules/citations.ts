@@ -33,7 +33,7 @@ export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>
     files.filter(({ path }) => path.endsWith('.md')).map(({ path, text }) => [path, anchorsOf(text)]),
   );
   return files.flatMap(({ path, text }) => {
-    const rules = [...text.matchAll(/\b(?:[ST]\d+\.\d+|SEC\d+)\b/g)]
+    const rules = [...text.matchAll(/\b(?:[FST]\d+\.\d+|SEC\d+)\b/g)]
       .map(([id]) => id)
       .filter((id) => !ids.has(id));
     const isPage = path.endsWith('.md');

@@ -94,6 +94,7 @@ export function ruleTable(rules: readonly Rule[], titles: ReadonlySet<string>): 
     '# Rules and their tests',
     '',
     'For whoever changes a rule: the tests that show it. The rules are in [docs/semantics.md](../../docs/semantics.md),',
+    '[docs/task-flow-rules.md](../../docs/task-flow-rules.md),',
     '[docs/security.md](../../docs/security.md), [docs/terraform-rules.md](../../docs/terraform-rules.md) and',
     '[docs/placement-rules.md](../../docs/placement-rules.md). A test belongs to a rule if its title has the id, such as `[S5.3]`. Tests that run at',
     'night only are marked.',

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 export const RULE_PAGES = {
   semantics: 'docs/semantics.md',
   security: 'docs/security.md',
+  taskFlow: 'docs/task-flow-rules.md',
   terraform: 'docs/terraform-rules.md',
   placement: 'docs/placement-rules.md',
 } as const;
@@ -30,6 +31,7 @@ export function readRules(root: string): Rule[] {
   return [
     ...rulesOf(read(RULE_PAGES.semantics)),
     ...threatsOf(read(RULE_PAGES.security)),
+    ...under('Task flows', rulesOf(read(RULE_PAGES.taskFlow))),
     ...under('Terraform', rulesOf(read(RULE_PAGES.terraform))),
     ...under('Placement', rulesOf(read(RULE_PAGES.placement))),
   ];
@@ -85,8 +87,8 @@ export function threatsOf(page: string): Rule[] {
 }
 
 /** Ids of rules in a text. */
-export const idsIn = (text: string): string[] => text.match(/\b(?:[STP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
+export const idsIn = (text: string): string[] => text.match(/\b(?:[FSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
 
 /** Ids of rules that a title carries in brackets. */
 export const idsOfTitle = (title: string): string[] =>
-  [...title.matchAll(/\[([STP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);
+  [...title.matchAll(/\[([FSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);

@@ -15,10 +15,10 @@ const page = (main: string, head = ''): string =>
 describe('the index of the manual', () => {
   const text = readFileSync(INDEX_PAGE, 'utf8');
 
-  it('lists every page, for six kinds of readers', () => {
+  it('lists every page, for seven kinds of readers', () => {
     expect(unlisted(text, pagesBelow('.', 'docs'))).toEqual([]);
     expect(readIndex(text).map(({ title }) => title)).toEqual([
-      ...['First hour', 'Writing plans', 'Operating', 'Securing', 'Migrating', 'Inside'],
+      ...['First hour', 'Writing plans', 'Operating', 'Writing operators', 'Securing', 'Migrating', 'Inside'],
     ]);
   });
 

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createEntityActivities } from '../../activities/core/entities.js';
-import { crd } from '../../scripts/generate/crd.js';
+import { crd } from '../../api/core/crd.js';
 import { BEACON_API, BEACON_GROUP, beaconKind, beaconRow, COLOUR } from '../support/beacon/kind.js';
 import type { Beacon } from '../support/beacon/kind.js';
 import type { BeaconActivities, BeaconSpec } from '../support/beacon/workflow.js';

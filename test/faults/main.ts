@@ -8,10 +8,12 @@ import { runSession } from './session.js';
 import { writeReport } from './report.js';
 import { isLong } from './schedule.js';
 import { emptyCells, tables } from './table.js';
+import { strikeFlows } from './task-flow/main.js';
 import { strikeTerraform } from './terraform/main.js';
 
 const [system, ...rest] = process.argv.slice(2);
 if (system === 'terraform') process.exit(await strikeTerraform(rest));
+if (system === 'flow') process.exit(await strikeFlows(rest));
 const options = readSession(process.argv.slice(2), process.env);
 if ('help' in options) {
   process.stdout.write(options.help);

@@ -3,7 +3,7 @@ import { TERRAFORM_KINDS } from '../../../api/terraform/kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { crd } from '../../../scripts/generate/crd.js';
+import { crd } from '../../../api/core/crd.js';
 import { poll } from '../../support/stack.js';
 
 /** Makes the definition of a kind, unless the installation has it. @returns takes it away again */

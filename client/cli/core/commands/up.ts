@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { addExamples, outputOption, type Perform, yesOption } from './shared.js';
 import type { UpFlags } from '../work/up.js';
 
@@ -14,6 +14,11 @@ export function addUp(program: Command, perform: Perform): void {
     .option('--foreground', 'stay, restart what dies, and take all down on Ctrl-C')
     .option('--placement', 'two managed clusters beside it, with simulated agents: to try placements')
     .option('--temporal-namespace <name>', 'Temporal namespace (default "default")')
+    .addOption(
+      new Option('--with <operator>', 'an operator beside it, with a simulated database').choices([
+        'oceanbase',
+      ]),
+    )
     .addOption(yesOption())
     .addOption(outputOption())
     .action((flags: UpFlags, self: Command) =>

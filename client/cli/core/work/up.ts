@@ -10,6 +10,7 @@ import {
   type UpResult,
 } from '../../../../local/index.js';
 import { nodeProgram } from '../../../../local/node-program.js';
+import { oceanbaseOperator } from '../../../../local/operator.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
 import { CliError, usageError } from '../cli-error.js';
 import { confirmIntent } from '../confirm.js';
@@ -28,6 +29,7 @@ export interface UpFlags {
   placement?: boolean;
   temporalNamespace?: string;
   yes?: boolean;
+  with?: 'oceanbase';
   output?: OutputFormat;
 }
 
@@ -55,6 +57,7 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     ...(global.useCurrentCluster === true && { useCurrentCluster: true }),
     ...(global.temporal !== undefined && { temporal: global.temporal }),
     ...(flags.temporalNamespace !== undefined && { temporalNamespace: flags.temporalNamespace }),
+    ...(flags.with === 'oceanbase' && { operator: await oceanbaseOperator() }),
     async confirm(what) {
       await confirmIntent(terminal, { question: 'Go ahead?', facts: [['change', what]] }, flags.yes === true);
       return true;

@@ -1,5 +1,5 @@
 import { structuralSchema } from './structural.js';
-import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
+import type { KindDescriptor } from './kind-descriptor.js';
 import type { StructuralSchema } from './structural.js';
 
 /** The schema of a kind, as in its CRD. */

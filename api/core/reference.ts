@@ -1,5 +1,5 @@
 import { kindSchema } from './crd.js';
-import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
+import type { KindDescriptor } from './kind-descriptor.js';
 import type { StructuralSchema } from './structural.js';
 
 /** A named object of the reference: one heading with one table. */

@@ -1,0 +1,136 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Operator } from '../../api/task-flow/operator.js';
+import cache, { Cache } from '../../examples/cache-operator/operator.js';
+import { oceanbaseOperator } from '../../local/operator.js';
+import type { LocalOperator } from '../../local/options.js';
+import type { ProcessName } from '../../local/state.js';
+import { OBCluster, OBParameter } from '../../operators/oceanbase/kinds/cluster.js';
+import oceanbase from '../../operators/oceanbase/operator.js';
+import { createCluster } from '../../scripts/task-flow/oceanbase.js';
+import { Space } from '../../scripts/task-flow/space.js';
+import { cacheOperator, openStand } from '../../scripts/task-flow/stand.js';
+import type { Stand } from '../../scripts/task-flow/stand.js';
+import type { Bench, Scenario } from '../lib/bench.js';
+import type { Figure, Unit } from '../lib/figures.js';
+import { usageOf } from '../lib/processes.js';
+import { during } from '../lib/progress.js';
+import { sum } from '../lib/statistics.js';
+
+export const flow: Scenario = {
+  name: 'flow',
+  summary: 'operators of the task-flow kit, on a control plane and a Temporal of their own',
+  sizes: {
+    caches: { value: 500, meaning: 'cache clusters of three members' },
+    seconds: { value: 60, meaning: 'seconds that are measured at rest' },
+  },
+  async run(bench) {
+    const local = await oceanbaseOperator();
+    return [
+      ...(await during(bench.progress, 'bootstrapping OceanBase', () =>
+        onStand(oceanbase, local, measureOceanBase),
+      )),
+      ...(await during(bench.progress, 'creating caches', () =>
+        onStand(cache, cacheOperator(), (space) => measureCaches(space, bench)),
+      )),
+    ];
+  },
+};
+
+const figure = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
+
+async function onStand(
+  operator: Operator,
+  local: LocalOperator,
+  measure: (space: Space) => Promise<Figure[]>,
+): Promise<Figure[]> {
+  const dataDir = await mkdtemp(join(tmpdir(), 'drover-bench-flow-'));
+  const stand = await openStand(operator, { dataDir, operator: local });
+  try {
+    return await measure(await Space.open(stand));
+  } finally {
+    await stand.close();
+    await rm(dataDir, { recursive: true, force: true });
+  }
+}
+
+/** Seconds: of the clock, and of the processor for the operator and for Temporal. */
+async function costOf(
+  stand: Stand,
+  work: () => Promise<unknown>,
+): Promise<{ wall: number; operator: number; temporal: number }> {
+  const cpu = async (...names: ProcessName[]): Promise<number> =>
+    sum(
+      await Promise.all(
+        names.map(async (name) => (await usageOf(await stand.pidOf(name)))?.cpuSeconds ?? NaN),
+      ),
+    );
+  const read = async () => ({
+    wall: Date.now() / 1000,
+    operator: await cpu('operatorBridge', 'operatorWorker'),
+    temporal: await cpu('temporal'),
+  });
+  const before = await read();
+  await work();
+  const after = await read();
+  return {
+    wall: after.wall - before.wall,
+    operator: after.operator - before.operator,
+    temporal: after.temporal - before.temporal,
+  };
+}
+
+async function measureOceanBase(space: Space): Promise<Figure[]> {
+  const { stand } = space;
+  const checks = await costOf(stand, async () => {
+    await createCluster(space, 'db', { replicas: [1, 1, 1] });
+    await space.until(OBCluster, 'db', ({ status }) => (status?.operationContext?.idx ?? 0) > 2);
+  });
+  const rest = await costOf(stand, () => space.ready(OBCluster, 'db'));
+  for (const { metadata } of await space.list(OBParameter)) await space.ready(OBParameter, metadata.name);
+  const asked = Date.now();
+  await space.patch(OBCluster, 'db', { spec: { parameters: [{ name: 'datafile_next', value: '7G' }] } });
+  await space.until(OBParameter, 'db-1-datafile-next', ({ spec }) => spec.parameter.value === '7G');
+  const firstTask = Date.now() - asked;
+  await space.ready(OBParameter, 'db-1-datafile-next');
+  return [
+    figure('bootstrap of 3 zones', checks.wall + rest.wall, 's'),
+    figure('bootstrap, the check Jobs', checks.wall, 's'),
+    figure('bootstrap, operator', checks.operator + rest.operator, 'CPU s'),
+    figure('bootstrap, Temporal', checks.temporal + rest.temporal, 'CPU s'),
+    figure('wake to the first effect', firstTask, 'ms'),
+    figure('change of a parameter', Date.now() - asked, 'ms'),
+  ];
+}
+
+async function measureCaches(space: Space, bench: Bench): Promise<Figure[]> {
+  const { stand } = space;
+  const names = Array.from({ length: bench.size('caches') }, (_, index) => `c${index}`);
+  let writes = 0;
+  stand.caches.get(Cache.kind)?.onChange((change) => {
+    if (
+      change.kind === 'set' &&
+      JSON.stringify(change.previous?.status) !== JSON.stringify(change.object.status)
+    )
+      writes += 1;
+  });
+  const created = await costOf(stand, async () => {
+    for (const name of names) await space.create(Cache, name, { spec: { replicas: 3, image: 'cache' } });
+    for (const name of names) await space.ready(Cache, name);
+  });
+  const idle = await costOf(stand, () => sleep(bench.size('seconds') * 1000));
+  const written = writes;
+  await stand.kill('operatorBridge', 'operatorWorker');
+  await stand.revive();
+  await sleep(5000);
+  return [
+    figure('all caches running', created.wall, 's'),
+    figure('a cache, operator', created.operator / names.length, 'CPU s'),
+    figure('a cache, Temporal', created.temporal / names.length, 'CPU s'),
+    figure('a cache, status writes', written / names.length, 'requests'),
+    figure('at rest, operator', (100 * idle.operator) / idle.wall, 'CPU %'),
+    figure('a restart, status writes', writes - written, 'requests'),
+  ];
+}

@@ -1,0 +1,113 @@
+/** Where a flow stands, for a person. */
+import { formatDuration } from '../../../api/core/duration.js';
+import { isObject, parseJson } from '../../../api/core/json.js';
+import type { FlowStatus } from '../../../api/task-flow/status.js';
+import type { FlowCondition, FlowReport } from '../../../workflows/task-flow/contract.js';
+import { fieldLines } from '../core/render/fields.js';
+import type { Style } from '../core/render/style.js';
+import { oneLine } from '../core/render/text.js';
+import { age } from '../core/render/time.js';
+
+/** A status, or the answer of the workflow, which has more. */
+export type Described = Omit<FlowStatus, 'conditions'> & Partial<Pick<FlowReport, 'finished' | 'conditions'>>;
+
+interface Options {
+  /** `KIND/NAME`. */
+  target: string;
+  style: Style;
+  now: number;
+  say: (command: string) => string;
+}
+
+const PHASES: Record<string, string> = { successful: 'Succeeded', running: 'Running', failed: 'Failed' };
+const RESET = 'reset --to STATUS';
+const VERBS_BY_REASON: Record<string, string[]> = {
+  AwaitingRescue: ['retry', 'skip', RESET],
+  Archived: ['retry', 'skip', RESET],
+  BackingOff: ['retry', 'skip'],
+  TaskUnknown: ['skip', RESET],
+  SelectLoop: ['retry'],
+  StatusUnknown: [RESET],
+  NoPrimary: ['retry', 'reset --to REVERTING'],
+  Failed: [RESET],
+  Paused: ['resume'],
+  Protected: ['protect --off'],
+};
+
+export const conditionOf = ({ conditions }: Described, type: string): FlowCondition | undefined =>
+  conditions?.find((one) => one.type === type);
+
+/** The lines of `flow describe`. */
+export function describeFlow(flow: Described, options: Options): string[] {
+  const { target, style, say } = options;
+  const { operationContext: context } = flow;
+  const [ready, progressing] = [conditionOf(flow, 'Ready'), conditionOf(flow, 'Progressing')];
+  const isStuck =
+    progressing?.status === 'False' && ready?.reason !== 'Failed' && progressing.reason !== ready?.reason;
+  const rule = context?.failureRule;
+  const fields = {
+    Object: target,
+    Status: flow.status,
+    Ready: ready && (ready.status === 'True' ? 'True' : `${ready.status}, ${ready.reason}: ${ready.message}`),
+    Flow: context && `${context.name ?? ''}, to "${context.targetStatus ?? ''}"`,
+    Plan: context?.plan && planText(parseJson(context.plan) ?? context.plan),
+    Retries: rule?.retryCount
+      ? `${rule.retryCount} of ${rule.maxRetry ?? 0}, ${rule.failureStrategy ?? ''}`
+      : undefined,
+    Stopped: isStuck ? `${progressing.reason}: ${progressing.message}` : undefined,
+    Waiting: isStuck || context?.taskStatus === 'failed' ? undefined : context?.message,
+    Deadline: context?.deadline,
+  };
+  const verbs = [
+    ...(conditionOf(flow, 'Finished') === undefined
+      ? (VERBS_BY_REASON[progressing?.reason ?? ''] ?? VERBS_BY_REASON[ready?.reason ?? ''] ?? [])
+      : []),
+    ...(conditionOf(flow, 'DeletionBlocked') === undefined ? [] : ['abandon']),
+  ];
+  return [
+    ...fieldLines(
+      Object.entries(fields).map(([name, value]) => [name, oneLine(value ?? '')]),
+      style,
+    ),
+    ...(context === undefined ? [] : ['', ...taskLines(flow, options)]),
+    ...(verbs.length === 0
+      ? []
+      : [
+          '',
+          'Next:',
+          ...verbs.map((verb) => `  ${say(`flow ${verb.replace(/^\w+/, (word) => `${word} ${target}`)}`)}`),
+        ]),
+  ];
+}
+
+function taskLines(
+  { operationContext: context = {}, finished = [] }: Described,
+  { style, now }: Options,
+): string[] {
+  const current = Math.max(1, context.idx ?? 1) - 1;
+  const sign = (taskStatus = ''): string => style.sign(PHASES[taskStatus] ?? 'Pending');
+  return (context.tasks ?? [])
+    .map((name) => oneLine(name))
+    .flatMap((name, index) => {
+      const { ms = 0, skipped = false } = finished[index] ?? {};
+      if (index > current) return [`  ${sign()} ${style.dim(name)}`];
+      if (index < current)
+        return [
+          `  ${style.sign(skipped ? 'Skipped' : 'Succeeded')} ${name}${ms > 0 ? `  ${style.dim(formatDuration(ms))}` : ''}`,
+        ];
+      return [
+        `  ${sign(context.taskStatus)} ${name}${context.since === undefined ? '' : `  ${style.dim(`for ${age(context.since, now)}`)}`}`,
+        ...(context.items ?? []).map(
+          (item) => `    ${sign(item.taskStatus)} ${oneLine(item.name)}  ${style.dim(oneLine(item.task))}`,
+        ),
+      ];
+    });
+}
+
+/** `{"delete":[{"name":"a","uid":"…"}]}` reads `delete a`. */
+function planText(value: unknown): string {
+  if (Array.isArray(value)) return value.map(planText).join(', ');
+  if (!isObject(value)) return String(value);
+  const parts = Object.entries(value).filter(([key, part]) => key !== 'uid' && planText(part) !== '');
+  return parts.map(([key, part]) => (key === 'name' ? planText(part) : `${key} ${planText(part)}`)).join(' ');
+}

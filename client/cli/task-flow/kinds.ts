@@ -1,0 +1,87 @@
+/** Finds the kinds that have flows by their CRDs, so that the command line works for any operator. */
+import type { FlowObject } from '../../../api/task-flow/kind.js';
+import { KIT_LABEL } from '../../../api/task-flow/marks.js';
+import type { KubeMeta, ObjectKey } from '../../../kube/object.js';
+import { listPages } from '../../../kube/pages.js';
+import { CliError, usageError } from '../core/cli-error.js';
+import type { Cluster } from '../core/cluster.js';
+
+export interface FoundKind {
+  apiVersion: string;
+  group: string;
+  kind: string;
+  plural: string;
+  role: 'flows' | 'rescue';
+}
+
+interface Schema {
+  properties?: Record<string, Schema | undefined>;
+}
+
+interface Crd {
+  metadata: KubeMeta;
+  spec: {
+    group: string;
+    names: { kind: string; plural: string };
+    versions: { name: string; storage: boolean; schema?: { openAPIV3Schema?: Schema } }[];
+  };
+}
+
+/** By the label of the kit, or, for the CRDs of ob-operator, by their fields. */
+export async function findKinds({ kube }: Cluster): Promise<FoundKind[]> {
+  const found: FoundKind[] = [];
+  for await (const { items } of listPages<Crd>(kube, {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+  })) {
+    for (const { metadata, spec } of items) {
+      const version = spec.versions.find(({ storage }) => storage);
+      const fields = version?.schema?.openAPIV3Schema?.properties;
+      const role =
+        metadata.labels?.[KIT_LABEL] ??
+        (fields?.status?.properties?.operationContext && 'flows') ??
+        (fields?.spec?.properties?.targetResName && 'rescue');
+      if (role === 'flows' || role === 'rescue')
+        found.push({
+          ...spec.names,
+          role,
+          group: spec.group,
+          apiVersion: `${spec.group}/${version?.name ?? ''}`,
+        });
+    }
+  }
+  return found;
+}
+
+/** The one kind that a word means. */
+export function kindCalled(kinds: readonly FoundKind[], word: string): FoundKind {
+  const all = kinds.filter(({ role }) => role === 'flows');
+  const [first, second] = all.filter(({ kind, plural, group }) =>
+    [kind.toLowerCase(), plural, `${plural}.${group}`].includes(word.toLowerCase()),
+  );
+  if (first !== undefined && second === undefined) return first;
+  throw new CliError(`"${word}" means ${first === undefined ? 'no kind' : 'several kinds'} with flows`, {
+    hints: [`the cluster has: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`],
+  });
+}
+
+/** The object that `KIND/NAME` means. */
+export async function findObject(
+  cluster: Cluster,
+  target: string,
+): Promise<{ kind: FoundKind; rescue: FoundKind | undefined; key: ObjectKey; object: FlowObject }> {
+  const [word = '', name = '', ...more] = target.split('/');
+  if (name === '' || more.length > 0) throw usageError(`"${target}" is not of the form KIND/NAME`);
+  const kinds = await findKinds(cluster);
+  const kind = kindCalled(kinds, word);
+  const key = { apiVersion: kind.apiVersion, kind: kind.kind, namespace: cluster.namespace, name };
+  const object = await cluster.kube.get<FlowObject>(key);
+  if (object === undefined)
+    throw new CliError(`there is no ${kind.kind} "${name}" in namespace ${cluster.namespace}`);
+  return {
+    kind,
+    key,
+    object,
+    rescue: kinds.find(({ role, group }) => role === 'rescue' && group === kind.group),
+  };
+}

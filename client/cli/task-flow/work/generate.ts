@@ -1,0 +1,32 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Operator } from '../../../../api/task-flow/operator.js';
+import { operatorFiles } from '../../../../operator/generate/files.js';
+import { CliError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+
+/** Writes what follows from the definitions of an operator. */
+export async function generate(
+  { options, terminal }: CommandContext,
+  module: string,
+  folder: string,
+): Promise<number> {
+  const { default: operator } = (await import(pathToFileURL(module).href).catch((cause: unknown) => {
+    throw new CliError(
+      `${module} cannot be loaded: ${cause instanceof Error ? cause.message : String(cause)}`,
+      { cause },
+    );
+  })) as { default?: Operator };
+  if (operator?.definitions === undefined)
+    throw new CliError(`${module} exports no operator`, {
+      hints: ['write: export default defineOperator({ … })'],
+    });
+  await mkdir(folder, { recursive: true });
+  for (const [name, text] of Object.entries(operatorFiles(operator, options.namespace ?? 'drover-system'))) {
+    await writeFile(join(folder, name), text);
+    terminal.out(`wrote ${join(folder, name)}`);
+  }
+  return EXIT.ok;
+}

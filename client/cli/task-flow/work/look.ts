@@ -1,0 +1,135 @@
+/** `flow get`, `flow describe` and `flow watch`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { annotatedEpoch } from '../../../../api/core/epoch-annotation.js';
+import type { FlowObject } from '../../../../api/task-flow/kind.js';
+import { STATE_QUERY } from '../../../../workflows/task-flow/contract.js';
+import type { FlowReport } from '../../../../workflows/task-flow/contract.js';
+import type { Cluster } from '../../core/cluster.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { asList, printValue, withoutManagedFields } from '../../core/output.js';
+import { table } from '../../core/render/table.js';
+import { oneLine } from '../../core/render/text.js';
+import { age } from '../../core/render/time.js';
+import { openTemporalOf } from '../../core/temporal.js';
+import { conditionOf, describeFlow } from '../describe.js';
+import { findKinds, findObject, kindCalled } from '../kinds.js';
+
+const QUERY_MS = 3000;
+const WATCH_MS = 500;
+const WAITS_FOR_A_PERSON = ['AwaitingRescue', 'SelectLoop', 'StatusUnknown', 'Paused', 'Protected'];
+
+function cellsOf({ status }: FlowObject): string[] {
+  const { name = '', task = '', idx = 0, tasks = [] } = status?.operationContext ?? {};
+  return [status?.status ?? '', name, task && `${idx}/${tasks.length} ${task}`].map((cell) => oneLine(cell));
+}
+
+/** Lists objects with flows. */
+export async function get(
+  context: CommandContext,
+  target: string | undefined,
+  format: OutputFormat | undefined,
+): Promise<number> {
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const [word, name] = target?.split('/') ?? [];
+  const all = await findKinds(cluster);
+  const kinds = word === undefined ? all.filter(({ role }) => role === 'flows') : [kindCalled(all, word)];
+  const lists = await Promise.all(
+    kinds.map((kind) =>
+      kube.list<FlowObject & { kind: string }>(kind, {
+        namespace,
+        fieldSelector: name && `metadata.name=${name}`,
+      }),
+    ),
+  );
+  const objects = lists.flatMap(({ items }) => items);
+  const rows = objects.map((object) => [
+    `${object.kind.toLowerCase()}/${object.metadata.name}`,
+    ...cellsOf(object),
+    age(object.metadata.creationTimestamp, kube.now()),
+  ]);
+  if (format !== undefined)
+    await printValue(context.terminal, asList(objects.map(withoutManagedFields)), format);
+  else if (rows.length === 0) context.terminal.note(`nothing found in namespace ${namespace}`);
+  else context.terminal.out(table(['NAME', 'STATUS', 'FLOW', 'TASK', 'AGE'], rows).join('\n'));
+  return name !== undefined && rows.length === 0 ? EXIT.error : EXIT.ok;
+}
+
+/** Shows what the workflow says; or, where that cannot be asked, the status. */
+export async function describe(context: CommandContext, target: string): Promise<number> {
+  const { terminal, say } = context;
+  const cluster = await context.openCluster();
+  const { object } = await findObject(cluster, target);
+  const report = await askWorkflow(context, cluster, object).catch(() => undefined);
+  if (report === undefined) terminal.note('its workflow cannot be asked; this is what its status says');
+  terminal.out(
+    describeFlow(report ?? object.status ?? {}, {
+      target,
+      say,
+      style: terminal.outStyle,
+      now: cluster.kube.now(),
+    }).join('\n'),
+  );
+  return EXIT.ok;
+}
+
+async function askWorkflow(
+  context: CommandContext,
+  cluster: Cluster,
+  { metadata }: FlowObject,
+): Promise<FlowReport | undefined> {
+  const recorded = annotatedEpoch(metadata);
+  if (recorded === undefined) return undefined;
+  const temporal = await openTemporalOf(context, cluster, {
+    recordedNamespace: undefined,
+    whose: metadata.name,
+  });
+  try {
+    const handle = temporal.client.workflow.getHandle(recorded.workflowId);
+    const [report, { raw }] = await temporal.client.withDeadline(Date.now() + QUERY_MS, () =>
+      Promise.all([handle.query<FlowReport>(STATE_QUERY), handle.describe()]),
+    );
+    return raw.workflowExecutionInfo?.firstRunId === recorded.firstRunId ? report : undefined;
+  } finally {
+    await temporal.close();
+  }
+}
+
+/** Prints a line for each change, until the object comes to rest. */
+export async function watch(context: CommandContext, target: string): Promise<number> {
+  const { terminal } = context;
+  const cluster = await context.openCluster();
+  const { key } = await findObject(cluster, target);
+  for (let last = ''; ; await sleep(WATCH_MS)) {
+    const object = await cluster.kube.get<FlowObject>(key);
+    const line =
+      object === undefined
+        ? 'gone'
+        : [...cellsOf(object), oneLine(object.status?.operationContext?.message ?? '')]
+            .filter(Boolean)
+            .join('  ');
+    if (line !== last)
+      terminal.out(`${terminal.outStyle.dim(new Date().toISOString().slice(11, 19))}  ${line}`);
+    last = line;
+    const code = object === undefined ? EXIT.ok : exitCodeOf(object);
+    if (code === undefined) continue;
+    if (code !== EXIT.ok) terminal.note(`see: ${context.say(`flow describe ${target}`)}`);
+    return code;
+  }
+}
+
+function exitCodeOf({ metadata, status = {} }: FlowObject): number | undefined {
+  const ready = conditionOf(status, 'Ready');
+  if (ready?.status === 'True' && status.observedGeneration === metadata.generation) return EXIT.ok;
+  if (
+    ready?.reason === 'Failed' ||
+    ready?.reason === 'Archived' ||
+    conditionOf(status, 'Succeeded')?.status === 'False'
+  )
+    return EXIT.runFailed;
+  return WAITS_FOR_A_PERSON.includes(conditionOf(status, 'Progressing')?.reason ?? '')
+    ? EXIT.waits
+    : undefined;
+}

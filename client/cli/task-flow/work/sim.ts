@@ -1,0 +1,56 @@
+import { simulatorAt } from '../../../../local/oceanbase/client.js';
+import { FAULT_MODES, faultSchema } from '../../../../local/oceanbase/faults.js';
+import type { FaultOptions } from '../../../../local/oceanbase/faults.js';
+import { dataPaths } from '../../../../local/paths.js';
+import { isAlive, readState } from '../../../../local/state.js';
+import { CliError, usageError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue } from '../../core/output.js';
+import { table } from '../../core/render/table.js';
+
+export type SimFlags = Omit<FaultOptions, 'mode'>;
+
+/** Looks into the simulated database, or turns one of its knobs. */
+export async function sim(
+  { dataDir, say, terminal }: CommandContext,
+  what: string,
+  flags: SimFlags,
+): Promise<number> {
+  const state = await readState(dataPaths(dataDir).state);
+  if (!(await isAlive(state?.processes.oceanbase)))
+    throw new CliError(`no simulator of OceanBase runs in ${dataDir}`, {
+      hints: [say('up --with oceanbase')],
+    });
+  const simulator = simulatorAt(state?.ports.oceanbase ?? 0);
+  if (what === 'log') {
+    const rows = (await simulator.log(flags.cluster)).map(
+      ({ at, cluster, statement, refused = 'done', key = '' }) => [
+        at.slice(11, 23),
+        cluster.split('/', 2).join('/'),
+        statement,
+        refused,
+        key,
+      ],
+    );
+    terminal.out(table(['TIME', 'CLUSTER', 'STATEMENT', 'RESULT', 'KEY'], rows).join('\n'));
+    return EXIT.ok;
+  }
+  if (what === 'clear') {
+    await simulator.clear();
+  } else if (what !== 'state' && what !== 'faults') {
+    const { data: fault } = faultSchema.safeParse({ ...flags, mode: what });
+    if (fault === undefined)
+      throw usageError(
+        `"${what}" is no fault, or --times or --ms is no whole number above 0`,
+        ...Object.entries(FAULT_MODES).map((mode) => mode.join(': ')),
+      );
+    await simulator.addFault(fault);
+  }
+  await printValue(
+    terminal,
+    what === 'state' ? await simulator.clusters(flags.cluster) : { faults: await simulator.faults() },
+    'yaml',
+  );
+  return EXIT.ok;
+}

@@ -1,0 +1,86 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { markKey } from '../../../../api/task-flow/marks.js';
+import type { RescueObject } from '../../../../api/task-flow/rescue.js';
+import { CliError } from '../../core/cli-error.js';
+import { confirmIntent } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { oneLine } from '../../core/render/text.js';
+import { findObject } from '../kinds.js';
+
+export type Verb = 'retry' | 'skip' | 'reset' | 'cancel' | 'abandon' | 'pause' | 'resume' | 'protect';
+
+export interface SteerFlags {
+  to?: string;
+  yes?: boolean;
+  off?: boolean;
+}
+
+const ANSWER_MS = 120_000;
+const POLL_MS = 200;
+
+/** Sets an annotation, or creates a rescue and waits for its answer. */
+export async function steer(
+  context: CommandContext,
+  verb: Verb,
+  target: string,
+  flags: SteerFlags,
+): Promise<number> {
+  const { terminal } = context;
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const { key, kind, rescue } = await findObject(cluster, target);
+  if (verb === 'pause' || verb === 'resume' || verb === 'protect') {
+    const annotation = markKey(kind, verb === 'protect' ? 'ignore-deletion' : 'pause-reconciling');
+    const isOn = verb !== 'resume' && flags.off !== true;
+    await kube.patch(
+      key,
+      { metadata: { annotations: { [annotation]: isOn ? 'true' : null } } },
+      { kind: 'merge' },
+    );
+    terminal.out(`${target} is ${isOn ? '' : 'no longer '}${verb === 'protect' ? 'protected' : 'paused'}`);
+    return EXIT.ok;
+  }
+  if (rescue === undefined)
+    throw new CliError(`group ${kind.group} has no kind for rescues`, {
+      hints: ['install all CRDs of its operator'],
+    });
+  if (verb === 'abandon')
+    await confirmIntent(
+      terminal,
+      {
+        question: 'Delete it without cleaning up?',
+        facts: [
+          ['object', target],
+          ['namespace', namespace],
+        ],
+      },
+      flags.yes === true,
+    );
+  const type = { apiVersion: rescue.apiVersion, kind: rescue.kind };
+  const {
+    metadata: { name },
+  } = await kube.create({
+    ...type,
+    metadata: { name: '', generateName: `${verb}-`, namespace },
+    spec: {
+      type: verb === 'abandon' ? 'delete' : verb,
+      targetKind: kind.kind,
+      targetResName: key.name,
+      targetStatus: flags.to,
+    },
+  });
+  for (const end = Date.now() + ANSWER_MS; Date.now() < end; await sleep(POLL_MS)) {
+    const { status, message = '' } =
+      (await kube.get<RescueObject>({ ...type, namespace, name }))?.status ?? {};
+    if (status === 'Failed') throw new CliError(`${verb} of ${target} was refused: ${oneLine(message)}`);
+    if (status !== 'Successful') continue;
+    terminal.out(
+      `${verb} of ${target} is accepted (${rescue.kind} ${name})${message && `; ${oneLine(message)}`}`,
+    );
+    return EXIT.ok;
+  }
+  throw new CliError(`${rescue.kind} "${name}" has no answer yet`, {
+    hints: ['see whether the operator runs; the rescue holds for 15 minutes unless you delete it'],
+  });
+}

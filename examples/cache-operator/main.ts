@@ -1,0 +1,4 @@
+import { runOperator } from 'drover/operator';
+import cache from './operator.js';
+
+await runOperator(cache);

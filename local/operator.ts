@@ -1,0 +1,105 @@
+/** An operator of the task-flow kit beside the embedded control plane: two processes, each with no more than its generated role. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { KubeClient } from '../kube/client.js';
+import { loadKubeConfig } from '../kube/config.js';
+import { createKubeClient } from '../kube/kubeconfig-client.js';
+import { packageRoot } from '../runtime/package-root.js';
+import { answersOk } from './answers-ok.js';
+import { applyDefinitions, applyMissingDefinitions, readObjects } from './apply.js';
+import type { ChildContext } from './children.js';
+import type { ChildCommand, LocalOperator } from './options.js';
+import { allOf } from './progress.js';
+import type { Runner } from './runner.js';
+import { writeJson } from './state.js';
+import { systemNamespace } from './system-namespace.js';
+
+const TOKEN_SECONDS = 365 * 86_400;
+
+/** The operator for OceanBase, with the simulator as its database. */
+export async function oceanbaseOperator(env: Record<string, string> = {}): Promise<LocalOperator> {
+  const program = (name: string): ChildCommand => ({
+    command: process.execPath,
+    args: [join(packageRoot(), 'dist', 'programs', `${name}.js`)],
+  });
+  return {
+    name: 'oceanbase',
+    program: { ...program('oceanbase'), env },
+    simulator: program('oceanbase-simulator'),
+    manifests: await readObjects(join(packageRoot(), 'deploy', 'operators', 'oceanbase')),
+  };
+}
+
+/** Installs an operator, and starts what does not run of it. */
+export async function startOperator(
+  { name, program, manifests, simulator }: LocalOperator,
+  runner: Runner,
+  { paths, ports, temporal, namespace }: Pick<ChildContext, 'paths' | 'ports' | 'temporal' | 'namespace'>,
+): Promise<void> {
+  const admin = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
+  const crds = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition');
+  await applyMissingDefinitions(admin, crds);
+  await applyDefinitions(
+    admin,
+    manifests.filter((object) => !crds.includes(object)),
+  );
+  const start = (
+    process: 'oceanbase' | 'operatorBridge' | 'operatorWorker',
+    child: ChildCommand,
+    env: Record<string, string>,
+  ): Promise<void> =>
+    runner.ensure({
+      ...child,
+      name: process,
+      env: { ...env, ...child.env },
+      log: join(paths.logs, `${process}.log`),
+      ready: () => answersOk(`http://127.0.0.1:${ports[process]}/readyz`),
+      readyTimeoutMs: 120_000,
+    });
+  const startHalf = async (half: string, process: 'operatorBridge' | 'operatorWorker'): Promise<void> => {
+    const kubeconfig = join(paths.root, `${process}.kubeconfig`);
+    await writeJson(kubeconfig, await kubeconfigOf(admin, paths.kubeconfig, `${name}-operator-${half}`));
+    await start(process, program, {
+      TEMPORAL_ADDRESS: temporal,
+      TEMPORAL_NAMESPACE: namespace,
+      DROVER_ONLY: half,
+      DROVER_KUBECONFIG: kubeconfig,
+      DROVER_NAMESPACE: systemNamespace,
+      DROVER_HEALTH_PORT: String(ports[process]),
+      DROVER_WEBHOOK_PORT: String(ports.operatorWebhook),
+      DROVER_WEBHOOK_URL: `https://127.0.0.1:${ports.operatorWebhook}`,
+      DROVER_UNSEALED_STEERING: 'All',
+      OCEANBASE_URL: `http://127.0.0.1:${ports.oceanbase}`,
+    });
+  };
+  const flags = [
+    '--kubeconfig',
+    paths.kubeconfig,
+    '--port',
+    String(ports.oceanbase),
+    '--journal',
+    join(paths.root, 'oceanbase.jsonl'),
+  ];
+  await allOf([
+    startHalf('bridge', 'operatorBridge'),
+    startHalf('worker', 'operatorWorker'),
+    ...(simulator === undefined
+      ? []
+      : [start('oceanbase', { ...simulator, args: [...simulator.args, ...flags] }, {})]),
+  ]);
+}
+
+/** The administrator's kubeconfig with the token of a service account in place of the certificate. */
+async function kubeconfigOf(admin: KubeClient, adminFile: string, account: string): Promise<object> {
+  const { status } = await admin.raw<{ status: { token: string } }>({
+    method: 'POST',
+    path: `/api/v1/namespaces/${systemNamespace}/serviceaccounts/${account}/token`,
+    body: {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenRequest',
+      spec: { expirationSeconds: TOKEN_SECONDS },
+    },
+  });
+  const config = JSON.parse(await readFile(adminFile, 'utf8')) as { users: { name: string }[] };
+  return { ...config, users: config.users.map(({ name }) => ({ name, user: { token: status.token } })) };
+}

@@ -1,0 +1,131 @@
+/** Defaults and rules of an OBCluster (F7.2). */
+import type { Resource, SpecOf, Violation } from 'drover/operator';
+import { annotationOf } from '../family.js';
+import type { OBCluster } from '../kinds/cluster.js';
+import { amountOf } from '../kinds/shared.js';
+import { distinct, rule, unchanged, unsupported } from '../rules.js';
+
+type Spec = SpecOf<typeof OBCluster>;
+type Metadata = Resource['metadata'];
+
+const MIB = 2 ** 20;
+const GIB = 2 ** 30;
+const VOLUMES = ['dataStorage', 'redoLogStorage', 'logStorage'] as const;
+/** A volume of a Pod is called `<zone's name>-<6 characters>-data-file`, in at most 63 characters. */
+const MAX_ZONE_NAME = 46;
+/** Leaves room for `-standalone-svc` and for the names of the check Jobs. */
+const MAX_NAME = 48;
+
+export function defaults(spec: Spec): Spec {
+  const { resource, storage } = spec.observer;
+  const data = amountOf(storage.dataStorage.size) / GIB;
+  const values = {
+    memory_limit: `${Math.floor((amountOf(resource.memory) * 0.9) / MIB)}M`,
+    datafile_maxsize: `${Math.floor(data * 0.95)}G`,
+    datafile_next: `${Math.floor(data * 0.1)}G`,
+    enable_syslog_recycle: 'true',
+    max_syslog_file_count: String(Math.floor((amountOf(storage.logStorage.size) * 0.4) / GIB)),
+    ...Object.fromEntries(spec.parameters?.map(({ name, value }) => [name, value]) ?? []),
+  };
+  const secret = (user: 'proxyro' | 'monitor' | 'operator'): string =>
+    spec.userSecrets[user] || `${spec.clusterName}-${spec.clusterId}-${user}-user`;
+  return {
+    ...spec,
+    parameters: Object.entries(values)
+      .map(([name, value]) => ({ name, value }))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    userSecrets: {
+      root: spec.userSecrets.root,
+      proxyro: secret('proxyro'),
+      monitor: secret('monitor'),
+      operator: secret('operator'),
+    },
+  };
+}
+
+export function validate(spec: Spec, metadata: Metadata): Violation[] {
+  const { topology, observer, parameters = [] } = spec;
+  const servers = topology.reduce((sum, { replica }) => sum + replica, 0);
+  const classes = new Set(VOLUMES.map((volume) => observer.storage[volume].storageClass));
+  return [
+    ...rule(
+      metadata.name.length <= MAX_NAME,
+      'metadata.name',
+      `has ${metadata.name.length} characters; at most ${MAX_NAME} are allowed`,
+    ),
+    ...rule(spec.userSecrets.root !== '', 'spec.userSecrets.root', 'is empty; it has to name a Secret'),
+    ...distinct(
+      topology.map(({ zone }) => zone),
+      (index) => `spec.topology[${index}].zone`,
+    ),
+    ...topology.flatMap(({ zone, k8sCluster }, index) => {
+      const name = `${spec.clusterName}-${spec.clusterId}-${zone}`;
+      return [
+        ...rule(
+          name.length <= MAX_ZONE_NAME && /^[a-z][-a-z0-9]*[a-z0-9]$/.test(name),
+          `spec.topology[${index}].zone`,
+          `gives the name "${name}"; at most ${MAX_ZONE_NAME} lower-case letters, digits and "-" are allowed`,
+        ),
+        ...unsupported(k8sCluster, `spec.topology[${index}].k8sCluster`),
+      ];
+    }),
+    ...parameters.flatMap(({ name }, index) =>
+      rule(
+        /^[_a-z0-9]*[a-z0-9]$/.test(name),
+        `spec.parameters[${index}].name`,
+        `is "${name}"; lower-case letters, digits and "_" are allowed`,
+      ),
+    ),
+    ...rule(
+      annotationOf({ metadata }, 'mode') !== 'standalone' || servers === 1,
+      'spec.topology',
+      `has ${servers} servers; mode standalone allows one`,
+    ),
+    ...rule(
+      annotationOf({ metadata }, 'single-pvc') !== 'true' || classes.size === 1,
+      'spec.observer.storage',
+      `has ${classes.size} storage classes; single-pvc allows one`,
+    ),
+    ...unsupported(
+      annotationOf({ metadata }, 'source-cluster-address'),
+      'metadata.annotations.source-cluster-address',
+    ),
+    ...checkSizes(spec),
+  ];
+}
+
+function checkSizes({ observer: { resource, storage }, parameters }: Spec): Violation[] {
+  const valueOf = (parameter: string): string =>
+    parameters?.find(({ name }) => name === parameter)?.value ?? '0';
+  // The database counts in powers of two, and writes them without the "i".
+  const bytesOf = (parameter: string): number =>
+    amountOf(
+      valueOf(parameter)
+        .toUpperCase()
+        .replace(/([KMGTP])I?B?$/, '$1i'),
+    );
+  const atLeast = (path: string, value: number | string, bytes: number): Violation[] =>
+    rule(
+      amountOf(value) >= bytes,
+      `spec.observer.${path}`,
+      `is ${value}; at least ${Math.ceil(bytes / GIB)}Gi are needed`,
+    );
+  const within = (parameter: string, value: number | string): Violation[] =>
+    rule(
+      bytesOf(parameter) <= amountOf(value),
+      'spec.parameters',
+      `${parameter} is "${valueOf(parameter)}"; it has to be a size of at most ${value}`,
+    );
+  const disk = Math.max(30 * GIB, 3 * bytesOf('memory_limit') || 0);
+  return [
+    ...atLeast('resource.memory', resource.memory, 8 * GIB),
+    ...VOLUMES.flatMap((volume) =>
+      atLeast(`storage.${volume}.size`, storage[volume].size, volume === 'logStorage' ? 10 * GIB : disk),
+    ),
+    ...within('memory_limit', resource.memory),
+    ...within('datafile_maxsize', storage.dataStorage.size),
+  ];
+}
+
+export const validateChange = (spec: Spec, old: Spec): Violation[] =>
+  unchanged(spec, old, ['clusterName', 'clusterId']);

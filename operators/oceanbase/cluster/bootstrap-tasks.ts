@@ -1,0 +1,147 @@
+/** From nothing to a database that can be used. */
+import { createHash, randomBytes } from 'node:crypto';
+import {
+  builders,
+  failed,
+  Job,
+  pending,
+  PersistentVolumeClaim,
+  refOf,
+  Secret,
+  Service,
+} from 'drover/operator';
+import type { Attempt, Pending } from 'drover/operator';
+import { connect, ensureUser, isBootstrapped, passwordIn, unless } from '../database/session.js';
+import { allAre, annotationOf, isSound, shownAddress } from '../family.js';
+import { OBCluster, OBServer, OBZone } from '../kinds/cluster.js';
+import { claimSpec, PORTS } from '../server/manifests.js';
+
+const { task, wait } = builders(OBCluster);
+const USERS = ['operator', 'monitor', 'proxyro'] as const;
+const MIN_VERSIONS: Record<string, string> = { standalone: '4.2.0.0', service: '4.2.1.4' };
+
+/** Runs a command in the cluster's image. The Job is named after the key, so a repeated attempt finds it and a retry gets another. */
+async function check(
+  c: Attempt<typeof OBCluster>,
+  command: string[],
+  mountPath?: string,
+): Promise<Pending | undefined> {
+  const { image, storage } = c.spec.observer;
+  const name = `${c.name}-check-${createHash('sha256').update(c.key).digest('hex').slice(0, 8)}`;
+  const labels = { 'ref-obcluster': c.name };
+  const volumeMounts = mountPath === undefined ? [] : [{ name: 'checked', mountPath }];
+  const pod = {
+    restartPolicy: 'Never',
+    serviceAccountName: c.spec.serviceAccount,
+    containers: [{ name: 'check', image, command, volumeMounts }],
+    volumes: volumeMounts.map((mount) => ({ name: mount.name, persistentVolumeClaim: { claimName: name } })),
+  };
+  const job = await c.ensure(Job, {
+    metadata: { name, labels },
+    spec: { backoffLimit: 0, ttlSecondsAfterFinished: 600, template: { metadata: { labels }, spec: pod } },
+  });
+  const end = job.status?.conditions?.find(
+    ({ type, status }) => status === 'True' && ['Complete', 'Failed'].includes(type),
+  );
+  if (end === undefined) {
+    if (mountPath !== undefined)
+      await c.ensure(PersistentVolumeClaim, {
+        metadata: { name, labels },
+        spec: claimSpec(storage.redoLogStorage.storageClass, '100Mi'),
+      });
+    return pending(`Job ${name} has not ended`);
+  }
+  for (const claim of await c.children(PersistentVolumeClaim))
+    await c.remove(PersistentVolumeClaim, refOf(claim));
+  if (end.type === 'Failed')
+    throw failed('CheckFailed', `Job ${name} with image ${image} has failed; see its log`);
+  return undefined;
+}
+
+export const checkImage = task('check image ready', { deadline: '2h', run: (c) => check(c, ['true']) });
+
+export const checkEnvironment = task('check environment', {
+  deadline: '2h',
+  run: (c) =>
+    check(
+      c,
+      ['/home/admin/oceanbase/bin/oceanbase-helper', 'env-check', 'storage', '/home/admin/data-log'],
+      '/home/admin/data-log',
+    ),
+});
+
+export const checkMode = wait('check cluster mode', {
+  until({ object, spec }) {
+    const mode = annotationOf(object, 'mode') ?? '';
+    const needed = MIN_VERSIONS[mode];
+    const version = /:(\d+(?:\.\d+){3})/.exec(spec.observer.image)?.[1];
+    if (
+      needed === undefined ||
+      version === undefined ||
+      version.localeCompare(needed, 'en', { numeric: true }) >= 0
+    )
+      return true;
+    throw failed(
+      'VersionTooOld',
+      `spec.observer.image has version ${version}; mode ${mode} needs ${needed} or later`,
+    );
+  },
+});
+
+export const createSecrets = task('check and create user secrets', {
+  async run(c) {
+    const { userSecrets } = c.spec;
+    for (const name of USERS.flatMap((user) => userSecrets[user] ?? [])) {
+      if ((await c.get(Secret, name)) === undefined)
+        await c.ensure(Secret, {
+          metadata: { name },
+          stringData: { password: randomBytes(18).toString('base64url') },
+        });
+    }
+    for (const [user, name] of Object.entries(userSecrets)) {
+      if ((await unless(['SecretNotFound'], passwordIn(c, name))) === undefined)
+        return pending(`spec.userSecrets.${user} is "${name}"; create that Secret with the key "password"`, {
+          reason: 'SecretNotFound',
+        });
+    }
+    return undefined;
+  },
+});
+
+export const waitZonesBootstrapReady = wait('wait obzone bootstrap ready', {
+  until: async (c) => allAre(await c.children(OBZone), 'bootstrap ready', 'running'),
+});
+
+export const bootstrap = task('bootstrap', {
+  deadline: '35m',
+  async run(c) {
+    const db = await connect(c, c.name);
+    if (await isBootstrapped(db)) return undefined;
+    const servers = [];
+    for (const { metadata, spec } of await c.children(OBZone)) {
+      const first = (await c.list(OBServer, { 'ref-uid': metadata.uid ?? '' })).find(
+        (server) => isSound(server) && server.status?.ready === true && shownAddress(server) !== '',
+      );
+      if (first === undefined) return pending(`${metadata.name} has no server that is ready`);
+      servers.push({ zone: spec.topology.zone, address: shownAddress(first) });
+    }
+    return db.run(c, 'bootstrap', { servers });
+  },
+});
+
+export const createUsers = task('create users', {
+  async run(c) {
+    const db = await connect(c, c.name);
+    for (const user of USERS) await ensureUser(c, db, user, c.spec.userSecrets[user]);
+  },
+});
+
+export const createService = task('create obcluster service', {
+  async run(c) {
+    if (annotationOf(c.object, 'mode') !== 'standalone') return;
+    await c.ensure(Service, {
+      metadata: { name: `${c.name}-standalone-svc` },
+      spec: { selector: { 'ref-obcluster': c.name }, ports: PORTS },
+    });
+  },
+});

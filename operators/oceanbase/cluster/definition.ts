@@ -1,0 +1,109 @@
+import {
+  builders,
+  defineResource,
+  Job,
+  pending,
+  PersistentVolumeClaim,
+  Secret,
+  Service,
+} from 'drover/operator';
+import { connect } from '../database/session.js';
+import { MAX_RETRY, NOTHING_TO_DO } from '../family.js';
+import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
+import * as admission from './admission.js';
+import * as b from './bootstrap-tasks.js';
+import { parameterDifferences, zoneDifferences } from './differences.js';
+import * as t from './tasks.js';
+
+const { task, flow } = builders(OBCluster);
+const createNamespace = task('check and create ns', NOTHING_TO_DO);
+const annotate = task('annotate obcluster', NOTHING_TO_DO);
+const optimize = task('optimize cluster by scenario', NOTHING_TO_DO);
+
+export const cluster = defineResource(OBCluster, {
+  initial: 'new',
+  idle: ['running'],
+  terminal: ['failed'],
+  owns: [OBZone, Job],
+  writes: [OBParameter, Secret, Service, PersistentVolumeClaim],
+  lane: ({ metadata }) => metadata.name,
+  maxRetry: MAX_RETRY,
+  admission,
+  async observe(c) {
+    const [children, parameters] = await Promise.all([c.children(OBZone), c.children(OBParameter)]);
+    const zones = zoneDifferences(c.spec, children);
+    const pools = zones.surplus.length === 0 ? [] : await (await connect(c, c.name)).list('pools');
+    return {
+      facts: {
+        zones,
+        parameters: parameterDifferences(c.spec, parameters),
+        inTheWay: pools.find(({ zone }) => zones.surplus.some(({ spec }) => spec.topology.zone === zone)),
+      },
+      status: {
+        image: children[0]?.spec.observerTemplate.image ?? c.spec.observer.image,
+        obzones: children.map(({ metadata, status }) => ({
+          zone: metadata.name,
+          status: status?.status ?? '',
+        })),
+        parameters: parameters.map(({ spec }) => spec.parameter),
+      },
+    };
+  },
+  select({ facts: { zones, parameters, inTheWay } }) {
+    if (zones.unsupported.length > 0)
+      return pending(`no flow carries out a change of ${zones.unsupported.join(', ')}; set it back`, {
+        reason: 'UnsupportedChange',
+      });
+    if (zones.missing.length > 0) return 'add obzone';
+    if (inTheWay !== undefined)
+      return pending(
+        `zone ${inTheWay.zone} still has the pool ${inTheWay.name}; take it out of its OBTenant first`,
+        { reason: 'ZoneInUse' },
+      );
+    if (zones.surplus.length > 0) return 'delete obzone';
+    if (zones.moved.length > 0) return 'rolling update observers';
+    if (zones.resized.length > 0) return 'modify obzone replica';
+    return parameters.unset.length + parameters.surplus.length > 0 ? 'modify parameter' : 'running';
+  },
+  flows: [
+    flow('bootstrap obcluster', {
+      on: 'new',
+      to: 'bootstrapped',
+      tasks: [
+        b.checkImage,
+        b.checkEnvironment,
+        b.checkMode,
+        createNamespace,
+        b.createSecrets,
+        t.createZones,
+        b.waitZonesBootstrapReady,
+        b.bootstrap,
+      ],
+      onFailure: { failureStatus: 'failed' },
+    }),
+    flow('maintain obcluster after bootstrap', {
+      on: 'bootstrapped',
+      tasks: [t.waitZonesRunning, b.createUsers, t.maintainParameters, b.createService, annotate, optimize],
+    }),
+    flow('add obzone', {
+      on: 'add obzone',
+      plan: () => ({ delete: [] }),
+      tasks: [createNamespace, t.createZones, t.waitZonesRunning, t.modifySysReplicas, annotate],
+    }),
+    flow('delete obzone', {
+      on: 'delete obzone',
+      plan: t.planDeletion,
+      tasks: [t.modifySysReplicas, t.deleteZones, t.waitZonesDeleted],
+    }),
+    flow('modify obzone replica', {
+      on: 'modify obzone replica',
+      tasks: [t.modifyReplicas, t.waitTopologyMatch, t.waitZonesRunning],
+    }),
+    flow('rolling update observers', {
+      on: 'rolling update observers',
+      tasks: [t.rollZones],
+      onFailure: { strategy: 'retry from current' },
+    }),
+    flow('maintain obparameter', { on: 'modify parameter', tasks: [t.maintainParameters] }),
+  ],
+});

@@ -1,0 +1,98 @@
+/** How the children of a cluster differ from its spec. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import { isGoing } from 'drover/operator';
+import type { ObjectOf, SpecOf } from 'drover/operator';
+import { storageClassesOf } from '../family.js';
+import type { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
+import { amountOf } from '../kinds/shared.js';
+
+type Spec = SpecOf<typeof OBCluster>;
+type Zone = ObjectOf<typeof OBZone>;
+type ZoneSpec = Zone['spec'];
+type Pair = { zone: Zone; wanted: ZoneSpec };
+
+export interface ZoneDifferences {
+  missing: ZoneSpec[];
+  surplus: Zone[];
+  resized: Pair[];
+  /** Their storage classes have changed. */
+  moved: Pair[];
+  /** Paths of changes that no flow carries out (F7.8). */
+  unsupported: string[];
+}
+
+const fixedFields = ({
+  clusterName,
+  clusterId,
+  observerTemplate: { image, resource, storage },
+  monitorTemplate,
+  backupVolume,
+}: ZoneSpec): Record<string, unknown> => ({
+  'spec.clusterName': clusterName,
+  'spec.clusterId': clusterId || 0,
+  'spec.observer.image': image,
+  'spec.observer.resource.cpu': amountOf(resource.cpu),
+  'spec.observer.resource.memory': amountOf(resource.memory),
+  ...Object.fromEntries(
+    Object.entries(storage).map(([volume, { size }]) => [
+      `spec.observer.storage.${volume}.size`,
+      amountOf(size),
+    ]),
+  ),
+  'spec.monitor': monitorTemplate && [
+    monitorTemplate.image,
+    amountOf(monitorTemplate.resource.cpu),
+    amountOf(monitorTemplate.resource.memory),
+  ],
+  'spec.backupVolume': backupVolume,
+});
+
+/** Zones are matched by name, never counted. */
+export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDifferences {
+  const { clusterName, clusterId, backupVolume, serviceAccount } = spec;
+  const all = spec.topology.map((topology): ZoneSpec => ({
+    clusterName,
+    clusterId,
+    backupVolume,
+    serviceAccount,
+    topology,
+    observerTemplate: topology.observer ?? spec.observer,
+    monitorTemplate: topology.monitor ?? spec.monitor,
+  }));
+  const pairs = all.flatMap((wanted) =>
+    zones
+      .filter((zone) => !isGoing(zone) && zone.spec.topology.zone === wanted.topology.zone)
+      .map((zone) => ({ zone, wanted })),
+  );
+  const changed = pairs.flatMap(({ zone, wanted }) =>
+    Object.entries(fixedFields(wanted)).flatMap(([path, value]) =>
+      isDeepStrictEqual(value, fixedFields(zone.spec)[path]) ? [] : [path],
+    ),
+  );
+  return {
+    // One that somebody has deleted goes first, and is then made anew.
+    missing: all.filter(({ topology }) => !zones.some((zone) => zone.spec.topology.zone === topology.zone)),
+    surplus: zones.filter((zone) => !pairs.some((pair) => pair.zone === zone)),
+    resized: pairs.filter(({ zone, wanted }) => zone.spec.topology.replica !== wanted.topology.replica),
+    moved: pairs.filter(
+      ({ zone, wanted }) =>
+        storageClassesOf(zone.spec.observerTemplate) !== storageClassesOf(wanted.observerTemplate),
+    ),
+    unsupported: [...new Set(changed)],
+  };
+}
+
+type Parameter = ObjectOf<typeof OBParameter>;
+
+/** The parameters that no OBParameter has at their value, and the OBParameters that are no longer wanted. */
+export const parameterDifferences = (
+  { parameters = [] }: Spec,
+  present: readonly Parameter[],
+): { unset: { name: string; value: string }[]; surplus: Parameter[] } => ({
+  unset: parameters.filter(
+    (parameter) => !present.some(({ spec }) => isDeepStrictEqual(spec.parameter, parameter)),
+  ),
+  surplus: present.filter(
+    (one) => !isGoing(one) && !parameters.some(({ name }) => name === one.spec.parameter.name),
+  ),
+});

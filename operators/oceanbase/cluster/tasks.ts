@@ -1,0 +1,130 @@
+/** What keeps the zones and parameters of a cluster as its spec says. */
+import { builders, isGoing, pending, refOf } from 'drover/operator';
+import type { Look, Pending, Ref } from 'drover/operator';
+import { connect } from '../database/session.js';
+import { allAre, FINALIZERS, inheritedFrom } from '../family.js';
+import { OBCluster, OBParameter, OBServer, OBZone } from '../kinds/cluster.js';
+import { isOutdated } from '../zone/plans.js';
+import { parameterDifferences, zoneDifferences } from './differences.js';
+import type { ZoneDifferences } from './differences.js';
+
+type Context = Look<typeof OBCluster>;
+const { task, wait, each } = builders(OBCluster);
+
+const differences = async (c: Context): Promise<ZoneDifferences> =>
+  zoneDifferences(c.spec, await c.children(OBZone));
+const stayingZones = async (c: Context) => (await c.children(OBZone)).filter((zone) => !isGoing(zone));
+
+export const planDeletion = async (c: Context): Promise<{ delete: Ref[] }> => ({
+  delete: (await differences(c)).surplus.map(refOf),
+});
+
+/** Looks at the servers themselves: a zone says `running` until it has noticed its new spec. */
+async function serversMatch(c: Context): Promise<true | Pending> {
+  for (const { metadata, spec } of await stayingZones(c)) {
+    const servers = await c.list(OBServer, { 'ref-uid': metadata.uid ?? '' });
+    const fit = servers.filter(
+      (server) => server.status?.status === 'running' && !isOutdated(server, spec),
+    ).length;
+    if (fit !== spec.topology.replica || servers.length !== fit)
+      return pending(
+        `${metadata.name} has ${servers.length} servers, of which ${fit} run as wanted; ${spec.topology.replica} are wanted`,
+      );
+  }
+  return true;
+}
+
+export const createZones = task('create obzone', {
+  async run(c) {
+    for (const spec of (await differences(c)).missing) {
+      const name = `${spec.clusterName}-${spec.clusterId}-${spec.topology.zone}`;
+      await c.ensure(OBZone, {
+        metadata: {
+          name,
+          labels: { 'ref-obcluster': c.name },
+          annotations: inheritedFrom(c.object),
+          finalizers: [FINALIZERS.zone],
+        },
+        spec,
+      });
+    }
+  },
+});
+
+export const waitZonesRunning = wait('wait obzone running', {
+  async until(c) {
+    const running = allAre(await stayingZones(c), 'running');
+    return running === true ? serversMatch(c) : running;
+  },
+});
+
+export const modifySysReplicas = task<{ delete: Ref[] }>('modify sys tenant replica', {
+  deadline: '24h',
+  async run(c) {
+    const zones = (await stayingZones(c)).filter(
+      ({ metadata }) => !c.plan.delete.some(({ uid }) => uid === metadata.uid),
+    );
+    const locality = zones.map(({ spec }) => `FULL{1}@${spec.topology.zone}`).join();
+    const db = await connect(c, c.name);
+    if ((await db.list('tenants')).find(({ name }) => name === 'sys')?.locality !== locality)
+      await db.run(c, 'alter tenant', { name: 'sys', locality });
+  },
+});
+
+export const deleteZones = task<{ delete: Ref[] }>('delete obzone', {
+  async run(c) {
+    for (const zone of c.plan.delete) await c.remove(OBZone, zone);
+  },
+});
+
+export const waitZonesDeleted = wait('wait obzone deleted', {
+  deadline: '168h',
+  until: async (c) => allAre((await c.children(OBZone)).filter(isGoing)),
+});
+
+export const modifyReplicas = task('modify obzone replica', {
+  async run(c) {
+    for (const { zone, wanted } of (await differences(c)).resized)
+      await c.patch(OBZone, refOf(zone), { spec: { topology: { replica: wanted.topology.replica } } });
+  },
+});
+
+export const waitTopologyMatch = wait('wait obzone topology match', { deadline: '1h', until: serversMatch });
+
+export const rollZones = each('rolling update obzones', {
+  items: async (c) => (await differences(c)).moved.map(({ zone }) => zone.metadata.name),
+  tasks: [
+    // Never two zones at once, even where the flow was taken up in the middle of one.
+    waitTopologyMatch,
+    task('modify obzone storage', {
+      async run(c) {
+        const pair = (await differences(c)).moved.find(({ zone }) => zone.metadata.name === c.item);
+        if (pair === undefined) return;
+        const classes = Object.entries(pair.wanted.observerTemplate.storage).map(
+          ([volume, { storageClass = null }]) => [volume, { storageClass }] as const,
+        );
+        await c.patch(OBZone, refOf(pair.zone), {
+          spec: { observerTemplate: { storage: Object.fromEntries(classes) } },
+        });
+      },
+    }),
+    waitTopologyMatch,
+  ],
+});
+
+export const maintainParameters = task('maintain obparameter', {
+  async run(c) {
+    const { clusterName, clusterId } = c.spec;
+    const { unset, surplus } = parameterDifferences(c.spec, await c.children(OBParameter));
+    for (const parameter of unset) {
+      const metadata = {
+        name: `${clusterName}-${clusterId}-${parameter.name.replaceAll('_', '-')}`,
+        labels: { 'ref-obcluster': c.name },
+      };
+      const present = await c.ensure(OBParameter, { metadata, spec: { clusterName, clusterId, parameter } });
+      if (present.spec.parameter.value !== parameter.value)
+        await c.patch(OBParameter, refOf(present), { spec: { parameter } });
+    }
+    for (const parameter of surplus) await c.remove(OBParameter, refOf(parameter));
+  },
+});

@@ -1,0 +1,86 @@
+/** Sessions with the database of an OBCluster. Passwords are read here, inside the task, and go nowhere else (F7.9). */
+import { failed, Secret, TaskError } from 'drover/operator';
+import type { Attempt, Look, ObjectOf } from 'drover/operator';
+import { OBCluster } from '../kinds/cluster.js';
+import { Database } from './client.js';
+import type { Login } from './client.js';
+import type { Statements, Tables } from './statements.js';
+
+export interface Session {
+  login: Login;
+  list: <T extends keyof Tables>(table: T) => Promise<Tables[T][]>;
+  /** It takes the attempt, so nothing that may only look can change a database. */
+  run: <S extends keyof Statements>(attempt: Attempt, statement: S, args: Statements[S]) => Promise<void>;
+}
+
+/** The password in a Secret; empty where none is named. */
+export async function passwordIn(c: Look, secret: string | undefined): Promise<string> {
+  if (!secret) return '';
+  const password = (await c.get(Secret, secret))?.data?.password;
+  if (password === undefined)
+    throw failed('SecretNotFound', `there is no Secret "${secret}" with the key "password"; create it`);
+  return Buffer.from(password, 'base64').toString();
+}
+
+/** What the database of an OBCluster is known by. */
+export const databaseId = ({ metadata }: ObjectOf<typeof OBCluster>): string =>
+  [metadata.namespace, metadata.name, metadata.uid].join('/');
+
+/** A session with any login. */
+export function sessionOf(c: Look, login: Login): Session {
+  const database = c.use(Database);
+  return {
+    login,
+    list: (table) =>
+      c.shared(
+        JSON.stringify([login, table]),
+        () => database.send({ ...login, statement: `list ${table}`, args: {} }, c.signal) as Promise<never>,
+      ),
+    async run(attempt, statement, args) {
+      await attempt.beforeEffect();
+      await database.send({ ...login, statement, args, key: attempt.key }, attempt.signal);
+    },
+  };
+}
+
+/** A session as root of the tenant `sys`. */
+export async function connect(c: Look, clusterName: string): Promise<Session> {
+  const cluster = await c.get(OBCluster, clusterName);
+  if (cluster === undefined)
+    throw failed('ClusterNotFound', `there is no OBCluster "${clusterName}" in this namespace`);
+  return sessionOf(c, {
+    cluster: databaseId(cluster),
+    tenant: 'sys',
+    user: 'root',
+    password: await passwordIn(c, cluster.spec.userSecrets.root),
+  });
+}
+
+/** The answer; undefined where it fails for one of these reasons. */
+export const unless = <T>(reasons: readonly string[], answer: Promise<T>): Promise<T | undefined> =>
+  answer.catch((error: unknown) => {
+    if (error instanceof TaskError && reasons.includes(error.reason)) return undefined;
+    throw error;
+  });
+
+/** The rows of a table; none before the bootstrap. */
+export const rowsOf = async <T extends keyof Tables>(db: Session, table: T): Promise<Tables[T][]> =>
+  (await unless(['NotBootstrapped'], db.list(table))) ?? [];
+
+/** Whether the database itself says that it is bootstrapped. */
+export const isBootstrapped = async (db: Session): Promise<boolean> => (await rowsOf(db, 'zones')).length > 0;
+
+/** Whether a login is accepted. */
+export const canLogIn = async (db: Session): Promise<boolean> =>
+  (await unless(['AccessDenied'], db.list('users'))) !== undefined;
+
+/** Creates a user unless it exists. */
+export async function ensureUser(
+  c: Attempt,
+  db: Session,
+  user: string,
+  secret: string | undefined,
+): Promise<void> {
+  if (secret && !(await db.list('users')).includes(user))
+    await db.run(c, 'create user', { user, password: await passwordIn(c, secret) });
+}

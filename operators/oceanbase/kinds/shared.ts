@@ -1,0 +1,40 @@
+/** What the schemas of all kinds share. Names of fields are those of ob-operator. */
+import { z } from 'drover/operator';
+import type { Kind } from 'drover/operator';
+
+export const API = { group: 'oceanbase.oceanbase.com', version: 'v1alpha1' };
+
+const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
+const QUANTITY = /^(\d+(?:\.\d+)?)(m|[kMGTP]|[KMGTP]i)?$/;
+
+export const text = (description: string): z.ZodString => z.string().describe(description);
+
+/** An object that is passed on as it is. */
+export const open = (description: string): z.ZodType<Record<string, unknown>> =>
+  z.looseObject({}).meta(OPEN).describe(description);
+
+export const quantity = (description: string): z.ZodType<number | string> =>
+  z
+    .union([z.number(), z.string().regex(QUANTITY, 'must be a quantity such as 2, 500m or 10Gi')])
+    .meta(OPEN)
+    .describe(description);
+
+/** The value of a Kubernetes quantity. */
+export function amountOf(value: number | string = 0): number {
+  const [, digits, suffix] = QUANTITY.exec(String(value)) ?? [];
+  if (suffix === undefined) return Number(value);
+  if (suffix === 'm') return Number(digits) / 1000;
+  return (
+    Number(digits) *
+    (suffix.endsWith('i') ? 1024 : 1000) ** ('KMGTP'.indexOf(suffix.charAt(0).toUpperCase()) + 1)
+  );
+}
+
+export const setting = z.object({ name: text('Its name.'), value: text('Its value.') });
+
+export const column = (name: string, jsonPath: string): NonNullable<Kind['columns']>[number] => ({
+  name,
+  jsonPath,
+  type: 'string',
+  description: jsonPath.slice(1),
+});

@@ -1,0 +1,69 @@
+/** What is checked before an operation has any effect (F8.1). */
+import { failed } from 'drover/operator';
+import type { Look, SpecOf } from 'drover/operator';
+import { connect, passwordIn, unless } from '../database/session.js';
+import type { OBTenantOperation } from '../kinds/tenant.js';
+import { findTenant, follows } from '../tenant/lookup.js';
+import type { Found } from '../tenant/lookup.js';
+
+type Operation = typeof OBTenantOperation;
+
+/** The OBTenants that an operation works on. */
+export function tenantsOf({ type, switchover, failover, changePwd }: SpecOf<Operation>): string[] {
+  if (type === 'SWITCHOVER' && switchover !== undefined)
+    return [switchover.primaryTenant, switchover.standbyTenant];
+  if (type === 'FAILOVER' && failover !== undefined) return [failover.standbyTenant];
+  return type === 'CHANGE_PASSWORD' && changePwd !== undefined ? [changePwd.tenant] : [];
+}
+
+function demandRole(tenant: Found | undefined, role: string): void {
+  if (tenant !== undefined && tenant.row.role !== role)
+    throw failed(
+      'WrongRole',
+      `OBTenant "${tenant.object.metadata.name}" is ${tenant.row.role}; it has to be ${role}`,
+    );
+}
+
+/** @throws the failure that the operation ends with */
+export async function checkOperation(c: Look<Operation>): Promise<void> {
+  const { type, changePwd } = c.spec;
+  const names = tenantsOf(c.spec);
+  if (names.length === 0)
+    throw failed(
+      'UnsupportedType',
+      `spec.type is "${type}"; allowed are SWITCHOVER with spec.switchover, FAILOVER with spec.failover, CHANGE_PASSWORD with spec.changePwd`,
+    );
+  // What a silent side means is for the flow to decide.
+  const [first, second] = await Promise.all(
+    names.map((name) => unless(['PeerUnreachable'], findTenant(c, name))),
+  );
+  if (type === 'FAILOVER') return first && checkPrimaryIsDown(c, first);
+  demandRole(first, 'PRIMARY');
+  demandRole(second, 'STANDBY');
+  if (first !== undefined && second !== undefined) checkPair(first, second);
+  await passwordIn(c, changePwd?.secretRef);
+}
+
+/** Promoting the standby of another tenant would leave that one with two primaries. */
+export function checkPair(primary: Found, standby: Found): void {
+  if (!follows(standby, primary))
+    throw failed(
+      'WrongRole',
+      `OBTenant "${standby.object.metadata.name}" is not a standby of "${primary.object.metadata.name}"`,
+    );
+}
+
+/** The source is the one that the database names: after a switchover the spec is out of date (F8.7). */
+export async function checkPrimaryIsDown(c: Look<Operation>, { row: { source } }: Found): Promise<void> {
+  if (source === undefined || c.spec.force === true) return;
+  const [, cluster = ''] = source.cluster.split('/');
+  const tenants = await unless(
+    ['PeerUnreachable', 'ClusterNotFound', 'NotBootstrapped'],
+    connect(c, cluster).then((db) => db.list('tenants')),
+  );
+  if (tenants?.some(({ name, role }) => name === source.tenant && role === 'PRIMARY') === true)
+    throw failed(
+      'PrimaryAlive',
+      `tenant ${source.tenant} of OBCluster "${cluster}" answers as the primary; use SWITCHOVER, or set spec.force`,
+    );
+}

@@ -1,0 +1,85 @@
+import { builders, defineResource, goTo, Secret, TaskError } from 'drover/operator';
+import type { Look } from 'drover/operator';
+import { FINALIZERS, MAX_RETRY } from '../family.js';
+import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
+import { checkOperation, tenantsOf } from './checks.js';
+import { afterCut, setLogSource, switchRoles } from './switchover.js';
+import { activateStandby, changePassword, createUsers } from './tasks.js';
+
+const { flow } = builders(OBTenantOperation);
+const onFailure = { strategy: 'retry from current' } as const;
+const ofType = (type: string) =>
+  ({
+    on: 'RUNNING',
+    to: 'SUCCESSFUL',
+    when: ({ spec }: Look<typeof OBTenantOperation>) => spec.type === type,
+  }) as const;
+
+async function snapshot(c: Look, name: string): Promise<Record<string, unknown> | undefined> {
+  const tenant = await c.get(OBTenant, name);
+  return (
+    tenant && {
+      metadata: { name, namespace: tenant.metadata.namespace },
+      spec: tenant.spec,
+      status: tenant.status && { ...tenant.status, operationContext: undefined, conditions: undefined },
+    }
+  );
+}
+
+export const operation = defineResource(OBTenantOperation, {
+  initial: 'STARTING',
+  idle: ['STARTING'],
+  run: {
+    succeeded: 'SUCCESSFUL',
+    failed: 'FAILED',
+    finalizer: FINALIZERS.operation,
+    takes: (spec) =>
+      tenantsOf(spec).map((name) => ({ type: OBTenant, name, force: spec.type === 'FAILOVER' })),
+  },
+  reads: [Secret],
+  writes: [OBTenant],
+  watch: [{ type: OBTenant, concerns: ({ metadata }, { spec }) => tenantsOf(spec).includes(metadata.name) }],
+  maxRetry: MAX_RETRY,
+  async observe(c) {
+    if (c.status !== 'STARTING') return { facts: undefined };
+    const [primaryTenant, secondaryTenant] = await Promise.all(
+      tenantsOf(c.spec).map((name) => snapshot(c, name)),
+    );
+    const refusal = await checkOperation(c).then(
+      () => undefined,
+      (error: unknown) => {
+        if (error instanceof TaskError && error.kind === 'failed')
+          return { reason: error.reason, message: error.message };
+        throw error;
+      },
+    );
+    return { facts: refusal, status: { primaryTenant, secondaryTenant } };
+  },
+  select: ({ facts: refusal }) => (refusal === undefined ? 'RUNNING' : goTo('FAILED', refusal)),
+  flows: [
+    flow('switchover tenants', {
+      ...ofType('SWITCHOVER'),
+      tasks: [switchRoles, setLogSource],
+      onFailure,
+      onCut: afterCut,
+    }),
+    flow('revert switchover tenants', {
+      ...ofType('SWITCHOVER'),
+      on: 'REVERTING',
+      to: 'FAILED',
+      tasks: [switchRoles],
+      onFailure,
+      onCut: () => 'finish',
+    }),
+    flow('activate standby tenant', {
+      ...ofType('FAILOVER'),
+      tasks: [activateStandby, createUsers],
+      onFailure,
+    }),
+    flow('change tenant root password', {
+      ...ofType('CHANGE_PASSWORD'),
+      tasks: [changePassword],
+      onFailure: { failureStatus: 'FAILED' },
+    }),
+  ],
+});

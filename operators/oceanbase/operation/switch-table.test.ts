@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { backward, forward } from './switch-table.js';
+
+// Primary, standby, the side that was sent something; then forward, forward when overdue, and backward.
+test.each([
+  ['PRIMARY', 'STANDBY', 'none', 'demote', 'revert', 'unchanged'],
+  ['PRIMARY', 'STANDBY', 'primary', 'demote', 'revert', 'wait'],
+  ['PRIMARY', 'silent', 'none', 'wait', 'unchanged', 'unchanged'],
+  ['PRIMARY', 'silent', 'primary', 'wait', 'wait', 'wait'],
+  ['STANDBY', 'STANDBY', 'none', 'promote', 'revert', 'restore'],
+  ['STANDBY', 'STANDBY', 'standby', 'promote', 'promote', 'wait'],
+  ['STANDBY', 'silent', 'none', 'wait', 'revert', 'restore'],
+  ['STANDBY', 'silent', 'standby', 'wait', 'wait', 'wait'],
+  ['STANDBY', 'PRIMARY', 'standby', 'switched', 'switched', 'switched'],
+  ['silent', 'PRIMARY', 'none', 'switched', 'switched', 'switched'],
+  ['PRIMARY', 'PRIMARY', 'none', 'two primaries', 'two primaries', 'two primaries'],
+  ['silent', 'STANDBY', 'primary', 'wait', 'wait', 'wait'],
+  ['silent', 'silent', 'none', 'wait', 'wait', 'wait'],
+  ['switching', 'STANDBY', 'none', 'wait', 'revert', 'wait'],
+  ['STANDBY', 'switching', 'none', 'wait', 'wait', 'wait'],
+] as const)('[F8.4] %s and %s, sent to %s', (primary, standby, to, ...wanted) => {
+  const now = {
+    primary,
+    standby,
+    sent: { primary: to === 'primary', standby: to === 'standby' },
+    isOverdue: false,
+  };
+  expect([forward(now), forward({ ...now, isOverdue: true }), backward(now)]).toEqual(wanted);
+});

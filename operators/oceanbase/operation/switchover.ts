@@ -1,0 +1,161 @@
+/** Carries out the moves of `switch-table.ts`: each attempt reads both sides, and makes one. */
+import { builders, goTo, pending, TaskError } from 'drover/operator';
+import type { Attempt, Look, Pending, Step } from 'drover/operator';
+import { Database } from '../database/client.js';
+import { isClusterGone } from '../family.js';
+import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
+import { findTenant, follows, logSource } from '../tenant/lookup.js';
+import { checkPair, tenantsOf } from './checks.js';
+import { backward, forward } from './switch-table.js';
+import type { Reading } from './switch-table.js';
+
+type Operation = typeof OBTenantOperation;
+type Side = 'primary' | 'standby';
+const { task } = builders(OBTenantOperation);
+
+const STATEMENTS = {
+  demote: { side: 'primary', statement: 'switchover to standby' },
+  promote: { side: 'standby', statement: 'switchover to primary' },
+  restore: { side: 'primary', statement: 'switchover to primary' },
+} as const;
+
+/** What has to outlive an attempt (F8.3). Times are milliseconds since the epoch. */
+interface Notes {
+  /** Recorded before a statement leaves, so that an attempt that is lost is known to have perhaps sent it. */
+  sending?: keyof typeof STATEMENTS;
+  /** When a side was last sent something that may still take effect. */
+  sent: Partial<Record<Side, number>>;
+  /** When something was first found in the way. The time that the operator itself is away is no reason to turn back. */
+  hinderedSince?: number;
+  /** The last refusal. */
+  cause?: string;
+}
+
+const tenantOf = ({ spec }: Look<Operation>, side: Side): string => spec.switchover?.[`${side}Tenant`] ?? '';
+
+function notesOf(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp'>, now: number): Notes {
+  // Nobody knows what was sent before the operation was taken up.
+  const notes = (c.notes as Notes | undefined) ?? { sent: c.takenUp ? { primary: now, standby: now } : {} };
+  const doubt = c.interrupted && notes.sending !== undefined && { [STATEMENTS[notes.sending].side]: now };
+  return { ...notes, sent: { ...notes.sent, ...doubt } };
+}
+
+/** A cancel or a deletion turns a switchover back, unless the promotion may have been sent (F8.5). */
+export const afterCut = (c: Pick<Step, 'notes' | 'interrupted' | 'takenUp'>): 'REVERTING' | 'finish' =>
+  notesOf(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish';
+
+async function read(c: Look<Operation>, side: Side): Promise<Reading> {
+  try {
+    const { row } = await findTenant(c, tenantOf(c, side));
+    return row.switchoverStatus === 'NORMAL' ? row.role : 'switching';
+  } catch (error) {
+    if (!(error instanceof TaskError)) throw error;
+    c.log.warn(`the role of ${tenantOf(c, side)} cannot be read: ${error.message}`);
+    return 'silent';
+  }
+}
+
+/** As when the namespace is deleted, where no rescue can be created any more. */
+async function areClustersGone(c: Look<Operation>): Promise<boolean> {
+  for (const name of tenantsOf(c.spec)) {
+    const tenant = await c.get(OBTenant, name);
+    if (tenant === undefined || !(await isClusterGone(c, tenant.spec.obcluster))) return false;
+  }
+  return true;
+}
+
+export const switchRoles = task('switch tenants role', {
+  skippable: false,
+  // It must not give up while there is no primary.
+  deadline: '87600h',
+  async run(c) {
+    const { patienceMs, statementMs } = c.use(Database);
+    const now = Date.now();
+    const notes = notesOf(c, now);
+    const [primary, standby] = await Promise.all([read(c, 'primary'), read(c, 'standby')]);
+    if (primary === 'PRIMARY' && now - (notes.sent.primary ?? now) >= statementMs) delete notes.sent.primary;
+    if (standby === 'STANDBY' && now - (notes.sent.standby ?? now) >= statementMs) delete notes.sent.standby;
+    const isHindered =
+      notes.cause !== undefined ||
+      [primary, standby].some((side) => side === 'silent' || side === 'switching');
+    const isOverdue = isHindered && now - (notes.hinderedSince ?? now) >= patienceMs;
+    const isReverting = c.status === 'REVERTING';
+    const move = (isReverting ? backward : forward)({
+      primary,
+      standby,
+      isOverdue,
+      sent: { primary: 'primary' in notes.sent, standby: 'standby' in notes.sent },
+    });
+    const roles = `${tenantOf(c, 'primary')} is ${primary} and ${tenantOf(c, 'standby')} is ${standby}`;
+    const message = notes.cause === undefined ? roles : `${roles}; ${notes.cause}`;
+    const reason = isOverdue && primary !== 'PRIMARY' && standby !== 'PRIMARY' ? 'NoPrimary' : undefined;
+    const resting = { ...notes, sending: undefined };
+    switch (move) {
+      case 'demote':
+      case 'promote':
+      case 'restore':
+        return notes.sending === move
+          ? send(c, move, notes, reason)
+          : pending(roles, { notes: { ...notes, sending: move } });
+      case 'wait':
+        if (await areClustersGone(c))
+          return goTo('FAILED', { reason: 'ClusterNotFound', message: 'both clusters were deleted' });
+        return pending(message, { reason, notes: { hinderedSince: now, ...resting } });
+      case 'switched':
+        return isReverting
+          ? goTo('RUNNING', { reason: 'TooLateToRevert', message: roles, notes: { sent: { standby: now } } })
+          : undefined;
+      case 'revert':
+        return goTo('REVERTING', { reason: 'SwitchTimedOut', message, notes: resting });
+      case 'unchanged':
+        return goTo('FAILED', { reason: isReverting ? 'Reverted' : 'StandbyUnreachable', message });
+      case 'two primaries':
+        return goTo('FAILED', {
+          reason: 'TwoPrimaries',
+          message: `${roles}; decide which of them holds the data`,
+        });
+    }
+  },
+});
+
+/** A statement without an answer throws, and the next attempt is told that it was interrupted. */
+async function send(
+  c: Attempt<Operation>,
+  move: keyof typeof STATEMENTS,
+  notes: Notes,
+  reason: string | undefined,
+): Promise<Pending> {
+  const { side, statement } = STATEMENTS[move];
+  try {
+    const tenant = await findTenant(c, tenantOf(c, side));
+    // A side may have been silent when the operation was checked.
+    if (move === 'demote') checkPair(tenant, await findTenant(c, tenantOf(c, 'standby')));
+    if (move === 'promote') checkPair(await findTenant(c, tenantOf(c, 'primary')), tenant);
+    await tenant.db.run(c, statement, { name: tenant.row.name });
+  } catch (error) {
+    if (!(error instanceof TaskError) || error.kind !== 'failed') throw error;
+    return pending(error.message, {
+      reason,
+      notes: { hinderedSince: Date.now(), ...notes, cause: error.message },
+    });
+  }
+  const sent = move === 'promote' ? { ...notes.sent, standby: Date.now() } : notes.sent;
+  return pending(`proving the new role of ${tenantOf(c, side)}`, {
+    notes: { sent, cause: move === 'restore' ? notes.cause : undefined },
+  });
+}
+
+export const setLogSource = task('set tenant log restore source', {
+  async run(c) {
+    if (await areClustersGone(c)) return;
+    const [demoted, promoted] = await Promise.all([
+      findTenant(c, tenantOf(c, 'primary')),
+      findTenant(c, tenantOf(c, 'standby')),
+    ]);
+    if (!follows(demoted, promoted))
+      await demoted.db.run(c, 'set log source', {
+        name: demoted.row.name,
+        source: await logSource(c, promoted, demoted.object),
+      });
+  },
+});

@@ -1,0 +1,60 @@
+import { builders, defineResource, pending, Secret } from 'drover/operator';
+import { rowsOf } from './database/session.js';
+import { clusterNameOf, databaseOf, MAX_RETRY, ownCluster } from './family.js';
+import { OBParameter } from './kinds/cluster.js';
+
+const { task, flow } = builders(OBParameter);
+
+const allHave = (rows: readonly { value: string }[], wanted: string): boolean =>
+  rows.length > 0 && rows.every(({ value }) => value.toLowerCase() === wanted.toLowerCase());
+
+const setParameter = task('set obparameter', {
+  async run(c) {
+    const { name, value } = c.spec.parameter;
+    const db = await databaseOf(c);
+    const rows = (await db.list('parameters')).filter((row) => row.name === name);
+    if (!allHave(rows, value)) await db.run(c, 'set parameter', { name, value });
+  },
+});
+
+export const parameter = defineResource(OBParameter, {
+  initial: 'new',
+  idle: ['matched', 'new', 'pending ob'],
+  reads: [Secret],
+  watch: [
+    {
+      ...ownCluster,
+      concerns: (cluster, object) =>
+        object.status?.status === 'pending ob' && ownCluster.concerns(cluster, object),
+    },
+  ],
+  lane: clusterNameOf,
+  maxRetry: MAX_RETRY,
+  admission: {
+    validate: ({ tenantName = '' }) =>
+      ['', 'sys'].includes(tenantName)
+        ? []
+        : [
+            {
+              path: 'spec.tenantName',
+              reason: 'UnsupportedField',
+              message: `is "${tenantName}"; only parameters of a cluster are supported`,
+            },
+          ],
+  },
+  async observe(c) {
+    const all = await rowsOf(await databaseOf(c), 'parameters');
+    const rows = all.filter(({ name }) => name === c.spec.parameter.name);
+    return { facts: { isBootstrapped: all.length > 0, rows }, status: { parameter: rows } };
+  },
+  select({ status, spec, facts: { isBootstrapped, rows } }) {
+    if (!isBootstrapped)
+      return status === 'pending ob' ? pending('the database is not bootstrapped yet') : 'pending ob';
+    if (rows.length === 0)
+      return pending(`spec.parameter.name is "${spec.parameter.name}"; the database has no such parameter`, {
+        reason: 'UnknownParameter',
+      });
+    return allHave(rows, spec.parameter.value) ? 'matched' : 'not match';
+  },
+  flows: [flow('set ob parameter', { on: 'not match', tasks: [setParameter] })],
+});

@@ -1,0 +1,32 @@
+/** Words for the rules of admission. */
+import type { Violation } from 'drover/operator';
+
+/** Nothing where the rule holds. */
+export const rule = (holds: boolean, path: string, message: string): Violation[] =>
+  holds ? [] : [{ path, message }];
+
+/** For what ob-operator does and this operator does not (F7.8). */
+export const unsupported = (value: unknown, path: string): Violation[] =>
+  value ? [{ path, reason: 'UnsupportedField', message: 'is not supported; remove it' }] : [];
+
+export const distinct = (values: readonly string[], path: (index: number) => string): Violation[] =>
+  values.flatMap((value, index) =>
+    rule(
+      values.indexOf(value) === index,
+      path(index),
+      `is "${value}" a second time; each may be listed once`,
+    ),
+  );
+
+export const unchanged = <Spec>(
+  spec: Spec,
+  old: Spec,
+  fields: readonly (keyof Spec & string)[],
+): Violation[] =>
+  fields.flatMap((field) =>
+    rule(
+      spec[field] === old[field],
+      `spec.${field}`,
+      `is "${String(spec[field])}"; it cannot change from "${String(old[field])}"`,
+    ),
+  );

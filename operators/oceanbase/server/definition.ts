@@ -1,0 +1,102 @@
+import {
+  builders,
+  defineResource,
+  isPodReady,
+  pending,
+  PersistentVolumeClaim,
+  Pod,
+  refOf,
+  Secret,
+  Service,
+} from 'drover/operator';
+import { rowsOf } from '../database/session.js';
+import {
+  clusterNameOf,
+  databaseOf,
+  FINALIZERS,
+  isBeforeBootstrap,
+  isClusterGone,
+  MAX_RETRY,
+  ownCluster,
+} from '../family.js';
+import { OBServer } from '../kinds/cluster.js';
+import * as t from './tasks.js';
+
+const { flow } = builders(OBServer);
+const start = [t.createService, t.createClaims, t.createPod, t.waitReady];
+const join = [t.addServer, t.waitActive];
+
+export const server = defineResource(OBServer, {
+  initial: 'new',
+  idle: ['running', 'annotate'],
+  terminal: ['observer unrecoverable', 'finalizer finished'],
+  owns: [Pod],
+  writes: [Service, PersistentVolumeClaim],
+  reads: [Secret],
+  watch: [
+    {
+      ...ownCluster,
+      concerns: (cluster, object) =>
+        object.status?.status === 'bootstrap ready' && ownCluster.concerns(cluster, object),
+    },
+  ],
+  lane: clusterNameOf,
+  maxRetry: MAX_RETRY,
+  async observe(c) {
+    const { pod, address, serviceIp } = await t.locate(c);
+    const afterLoss = t.afterLoss(c.object);
+    // A lost Pod is dealt with without the database, which may be down for that very reason.
+    if (pod === undefined)
+      return {
+        facts: { afterLoss, hasPod: false, obStatus: '' },
+        status: { ready: false, podPhase: '', obStatus: '' },
+      };
+    const rows = ['running', 'annotate'].includes(c.status)
+      ? await rowsOf(await databaseOf(c), 'servers')
+      : [];
+    const obStatus = rows.find((row) => row.address === address)?.status ?? '';
+    const { phase = '', podIP = '', hostIP = '' } = pod.status ?? {};
+    return {
+      facts: { afterLoss, hasPod: true, obStatus },
+      status: {
+        image: c.spec.observerTemplate.image,
+        ready: isPodReady(pod),
+        podPhase: phase,
+        podIp: podIP,
+        nodeIp: hostIP,
+        nodeName: pod.spec.nodeName,
+        serviceIp,
+        obStatus,
+      },
+    };
+  },
+  select({ facts: { afterLoss, hasPod, obStatus } }) {
+    if (!hasPod) return afterLoss;
+    if (obStatus === '') return 'new';
+    return obStatus === 'ACTIVE' ? 'running' : pending(`the database says that it is ${obStatus}`);
+  },
+  flows: [
+    flow('prepare observer for bootstrap', {
+      on: 'new',
+      when: isBeforeBootstrap,
+      to: 'bootstrap ready',
+      tasks: start,
+    }),
+    flow('create observer', { on: 'new', tasks: [...start, ...join] }),
+    flow('maintain observer after bootstrap', {
+      on: 'bootstrap ready',
+      tasks: [t.waitBootstrapped, ...join],
+    }),
+    flow('recover observer', {
+      on: 'recover observer',
+      plan: async (c) => ({ lost: (await c.children(Pod)).filter(t.isLost).map(refOf) }),
+      tasks: [t.deletePod, t.waitPodDeleted, t.createPod, t.waitReady, ...join],
+    }),
+    flow('delete observer finalizer', {
+      on: 'deleting',
+      to: 'finalizer finished',
+      tasks: [t.deleteInCluster, t.waitDeletedInCluster, t.cleanUp],
+    }),
+  ],
+  deletion: { finalizer: FINALIZERS.server, status: 'deleting', skip: isClusterGone },
+});

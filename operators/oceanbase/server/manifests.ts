@@ -1,0 +1,131 @@
+/** The Pod, claims and Service of a server. */
+import type { Look, Manifest, ObjectOf, PersistentVolumeClaim, Pod, Service } from 'drover/operator';
+import { annotationOf, clusterNameOf } from '../family.js';
+import type { OBServer } from '../kinds/cluster.js';
+import { amountOf } from '../kinds/shared.js';
+
+type Context = Look<typeof OBServer>;
+
+export const PORTS = [
+  { name: 'sql', port: 2881 },
+  { name: 'rpc', port: 2882 },
+];
+
+const labelsOf = ({ name, object }: Context): Record<string, string> => ({
+  'ref-obcluster': clusterNameOf(object),
+  'ref-obzone': object.metadata.labels?.['ref-obzone'] ?? '',
+  'ref-observer': name,
+});
+
+const hasOneClaim = (c: Context): boolean => annotationOf(c.object, 'single-pvc') === 'true';
+
+function volumesOf({ spec }: Context) {
+  const { dataStorage, redoLogStorage, logStorage } = spec.observerTemplate.storage;
+  return Object.entries({ 'data-file': dataStorage, 'data-log': redoLogStorage, log: logStorage });
+}
+
+export const claimSpec = (
+  storageClassName: string | undefined,
+  size: number | string,
+): ObjectOf<typeof PersistentVolumeClaim>['spec'] => ({
+  accessModes: ['ReadWriteOnce'],
+  storageClassName: storageClassName || undefined,
+  resources: { requests: { storage: size } },
+});
+
+export function claimsOf(c: Context): Manifest<ObjectOf<typeof PersistentVolumeClaim>>[] {
+  const labels = labelsOf(c);
+  if (!hasOneClaim(c))
+    return volumesOf(c).map(([part, { storageClass, size }]) => ({
+      metadata: { name: `${c.name}-${part}`, labels },
+      spec: claimSpec(storageClass, size),
+    }));
+  const total = volumesOf(c).reduce((sum, [, { size }]) => sum + amountOf(size), 0);
+  return [
+    {
+      metadata: { name: c.name, labels },
+      spec: claimSpec(c.spec.observerTemplate.storage.dataStorage.storageClass, total),
+    },
+  ];
+}
+
+export const serviceOf = (c: Context): Manifest<ObjectOf<typeof Service>> => ({
+  metadata: { name: c.name, labels: labelsOf(c) },
+  spec: { selector: { 'ref-observer': c.name }, ports: PORTS, publishNotReadyAddresses: true },
+});
+
+export function podOf(c: Context, serviceIp: string | undefined): Manifest<ObjectOf<typeof Pod>> {
+  const {
+    observerTemplate: template,
+    monitorTemplate: monitor,
+    backupVolume,
+    nodeSelector,
+    affinity,
+    tolerations,
+  } = c.spec;
+  const { labels, annotations, hostName, ...podFields } = (template.podFields ?? {}) as Record<
+    string,
+    Record<string, string> | undefined
+  >;
+  const allowed = Object.entries(podFields).filter(([field]) => POD_FIELDS.includes(field));
+  const variables = {
+    CLUSTER_NAME: c.spec.clusterName,
+    CLUSTER_ID: String(c.spec.clusterId),
+    ZONE_NAME: c.spec.zone,
+    SVC_IP: serviceIp ?? '',
+  };
+  const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
+  const observer = {
+    name: 'observer',
+    image: template.image,
+    command: ['/home/admin/oceanbase/bin/oceanbase-helper', 'start'],
+    env,
+    ports: PORTS.map(({ name, port }) => ({ name, containerPort: port })),
+    resources: { limits: template.resource },
+    readinessProbe: { tcpSocket: { port: 'sql' } },
+    volumeMounts: [
+      ...volumesOf(c).map(([part]) => ({
+        mountPath: `/home/admin/${part}`,
+        ...(hasOneClaim(c) ? { name: c.name, subPath: part } : { name: `${c.name}-${part}` }),
+      })),
+      ...(backupVolume === undefined ? [] : [{ name: backupVolume.volume.name, mountPath: '/ob-backup' }]),
+    ],
+  };
+  return {
+    metadata: { name: c.name, labels: { ...labels, ...labelsOf(c) }, annotations },
+    spec: {
+      serviceAccountName: c.spec.serviceAccount,
+      ...Object.fromEntries(allowed),
+      hostname: hostName,
+      nodeSelector,
+      affinity,
+      tolerations,
+      containers: [
+        observer,
+        ...(monitor === undefined
+          ? []
+          : [{ name: 'obagent', image: monitor.image, env, resources: { limits: monitor.resource } }]),
+      ],
+      volumes: [
+        ...claimsOf(c).map(({ metadata: { name } }) => ({
+          name,
+          persistentVolumeClaim: { claimName: name },
+        })),
+        ...(backupVolume === undefined ? [] : [backupVolume.volume]),
+      ],
+    },
+  };
+}
+
+/** What `podFields` may set. */
+const POD_FIELDS = [
+  'schedulerName',
+  'priorityClassName',
+  'runtimeClassName',
+  'preemptionPolicy',
+  'priority',
+  'securityContext',
+  'dnsPolicy',
+  'subdomain',
+  'serviceAccountName',
+];

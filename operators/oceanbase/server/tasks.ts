@@ -1,0 +1,150 @@
+import {
+  builders,
+  failed,
+  goTo,
+  isGoing,
+  isPodReady,
+  pending,
+  PersistentVolumeClaim,
+  Pod,
+  refOf,
+  Service,
+} from 'drover/operator';
+import type { Look, ObjectOf, Ref, Resource, ResourceType, Step } from 'drover/operator';
+import { isBootstrapped, rowsOf } from '../database/session.js';
+import { annotationOf, clusterNameOf, databaseOf, isSound, shownAddress } from '../family.js';
+import { OBServer } from '../kinds/cluster.js';
+import { claimsOf, podOf, serviceOf } from './manifests.js';
+
+type Context = Look<typeof OBServer>;
+const { task, wait } = builders(OBServer);
+
+/** Behind a Service a server keeps its address, so a new Pod can take the place of a lost one. */
+const hasFixedAddress = (server: Resource): boolean =>
+  ['service', 'standalone'].includes(annotationOf(server, 'mode') ?? '');
+const keepsClaims = (c: Context): boolean => annotationOf(c.object, 'independent-pvc-lifecycle') === 'true';
+
+/** The status that the loss of the Pod leads to (F7.5). */
+export const afterLoss = (server: Resource): 'recover observer' | 'observer unrecoverable' =>
+  hasFixedAddress(server) ? 'recover observer' : 'observer unrecoverable';
+
+export const isLost = (pod: ObjectOf<typeof Pod>): boolean => isGoing(pod) || pod.status?.phase === 'Failed';
+
+/** The Pod of a server, unless it is lost, and the address at which the server answers. */
+export async function locate(
+  c: Context,
+): Promise<{ pod?: ObjectOf<typeof Pod>; serviceIp?: string; address?: string }> {
+  const pod = await c.get(Pod, c.name);
+  const serviceIp = hasFixedAddress(c.object) ? (await c.get(Service, c.name))?.spec.clusterIP : undefined;
+  return pod === undefined || isLost(pod)
+    ? { serviceIp }
+    : { pod, serviceIp, address: serviceIp ?? pod.status?.podIP };
+}
+
+const podLost = (c: Context) =>
+  goTo(afterLoss(c.object), { reason: 'PodLost', message: `Pod ${c.name} is gone` });
+
+export const createService = task('create observer svc', {
+  async run(c) {
+    if (hasFixedAddress(c.object)) await c.ensure(Service, serviceOf(c));
+  },
+});
+
+export const createClaims = task('create observer pvc', {
+  async run(c) {
+    for (const claim of claimsOf(c))
+      await c.ensure(PersistentVolumeClaim, claim, { outlives: keepsClaims(c) });
+  },
+});
+
+export const createPod = task('create observer pod', {
+  async run(c) {
+    const pod = await c.ensure(Pod, podOf(c, (await locate(c)).serviceIp));
+    if (!isLost(pod)) return;
+    await c.remove(Pod, refOf(pod));
+    throw failed('PodLost', `Pod ${c.name} has failed`);
+  },
+});
+
+export const waitReady = wait('wait observer ready', {
+  async until(c) {
+    const { pod } = await locate(c);
+    if (pod === undefined) throw failed('PodLost', `Pod ${c.name} is gone`);
+    return (isPodReady(pod) && pod.status?.podIP !== undefined) || pending(`Pod ${c.name} is not ready`);
+  },
+});
+
+export const waitBootstrapped = wait('wait obcluster bootstrapped', {
+  deadline: '35m',
+  async until(c) {
+    if (await isBootstrapped(await databaseOf(c))) return true;
+    // The database does not know it yet, so it can simply begin again.
+    if ((await locate(c)).pod === undefined)
+      return goTo('new', { reason: 'PodLost', message: `Pod ${c.name} is gone` });
+    return pending('the database is not bootstrapped yet');
+  },
+});
+
+export const addServer = task('add server', {
+  async run(c) {
+    const { address } = await locate(c);
+    if (address === undefined) return podLost(c);
+    const db = await databaseOf(c);
+    if ((await db.list('servers')).some((row) => row.address === address)) return undefined;
+    // Recorded first: if the Pod vanishes, nothing else says which server has to be taken out again.
+    if (c.notes !== address) return pending(`adding ${address}`, { notes: address });
+    return db.run(c, 'add server', { address, zone: c.spec.zone });
+  },
+});
+
+export const waitActive = wait('wait observer active in cluster', {
+  async until(c) {
+    const { address } = await locate(c);
+    if (address === undefined) return podLost(c);
+    const row = (await (await databaseOf(c)).list('servers')).find((one) => one.address === address);
+    return (
+      row?.status === 'ACTIVE' || pending(`the database says that ${address} is ${row?.status ?? 'unknown'}`)
+    );
+  },
+});
+
+export const deletePod = task<{ lost: Ref[] }>('delete pod', {
+  async run(c) {
+    for (const pod of c.plan.lost) await c.remove(Pod, pod);
+  },
+});
+
+export const waitPodDeleted = wait('wait for pod deleted', {
+  until: async (c) => !(await c.children(Pod)).some(isGoing) || pending(`Pod ${c.name} is still there`),
+});
+
+/** The database's row of a server that is to go. The address of a lost Pod may belong to another server by now. */
+async function rowToDelete(c: Step<typeof OBServer>) {
+  const live = (await locate(c)).address;
+  const address = live ?? (typeof c.notes === 'string' ? c.notes : shownAddress(c.object));
+  const others =
+    live === undefined ? await c.list(OBServer, { 'ref-obcluster': clusterNameOf(c.object) }) : [];
+  if (others.some((other) => isSound(other) && shownAddress(other) === address)) return undefined;
+  return (await rowsOf(await databaseOf(c), 'servers')).find((row) => row.address === address);
+}
+
+export const deleteInCluster = task('delete observer in cluster', {
+  async run(c) {
+    const row = await rowToDelete(c);
+    if (row !== undefined && row.status !== 'DELETING')
+      await (await databaseOf(c)).run(c, 'delete server', { address: row.address });
+  },
+});
+
+export const waitDeletedInCluster = wait('wait observer deleted in cluster', {
+  deadline: '168h',
+  until: async (c) =>
+    (await rowToDelete(c)) === undefined || pending('the database is still moving its units away'),
+});
+
+export const cleanUp = task('clean owned resources', {
+  async run(c) {
+    const types: ResourceType[] = keepsClaims(c) ? [Pod, Service] : [Pod, Service, PersistentVolumeClaim];
+    for (const type of types) for (const child of await c.children(type)) await c.remove(type, refOf(child));
+  },
+});

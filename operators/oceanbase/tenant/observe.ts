@@ -1,0 +1,59 @@
+import type { Look, ShownOf } from 'drover/operator';
+import { canLogIn, unless } from '../database/session.js';
+import type { PoolRow, TenantRow } from '../database/statements.js';
+import { annotationOf } from '../family.js';
+import type { OBTenant } from '../kinds/tenant.js';
+import { enter, isOwnRow, lookUp, rootSecretOf } from './lookup.js';
+import type { Found } from './lookup.js';
+
+type Shown = ShownOf<typeof OBTenant>;
+
+/** What the database says of a tenant. In status `running` a row is adopted, unless the object has had another one. */
+export async function observe(
+  c: Look<typeof OBTenant>,
+): Promise<{ facts: { row: TenantRow; pools: PoolRow[] } | undefined; status?: Shown }> {
+  const { object, db, row } = await lookUp(c, c.object);
+  const adopts = c.status === 'running' && !object.status?.tenantRecordInfo?.tenantID;
+  if (row === undefined || !(adopts || isOwnRow(object, row))) return { facts: undefined };
+  const pools = (await db.list('pools')).filter(({ name }) => row.pools.includes(name));
+  const { id, primaryZone, locality, whiteList, charset } = row;
+  return {
+    facts: { row, pools },
+    status: {
+      tenantRole: row.role,
+      tenantRecordInfo: {
+        tenantID: id,
+        primaryZone,
+        locality,
+        poolList: row.pools.join(),
+        connectWhiteList: whiteList,
+        charset,
+      },
+      resourcePool: pools.map((pool) => shownPool(pool, locality)),
+      credentials: { ...c.spec.credentials, root: await presentRootSecret(c, { object, db, row }) },
+    },
+  };
+}
+
+function shownPool({ zone, unitNum, unit }: PoolRow, locality: string): Shown['resourcePool'][number] {
+  const [name, replica = '0'] =
+    locality
+      .split(',')
+      .find((part) => part.endsWith(`@${zone}`))
+      ?.split(/[{}]/) ?? [];
+  return {
+    zoneList: zone,
+    unitNum,
+    units: [],
+    type: { name: name ?? '', replica: Number(replica), isActive: name !== undefined },
+    unitConfig: { maxCPU: String(unit.maxCpu), minCPU: String(unit.minCpu), memorySize: String(unit.memory) },
+  };
+}
+
+/** CHANGE_PASSWORD names its Secret in an annotation, and a person may in the spec. Either counts once the database accepts it (F8.8). */
+async function presentRootSecret(c: Look<typeof OBTenant>, tenant: Found): Promise<string | undefined> {
+  const shown = rootSecretOf(c.object);
+  const named = annotationOf(c.object, 'root-secret') ?? c.spec.credentials?.root;
+  if (named === shown) return shown;
+  return (await unless(['SecretNotFound'], enter(c, tenant, named).then(canLogIn))) === true ? named : shown;
+}

@@ -1,0 +1,198 @@
+import { isDeepStrictEqual } from 'node:util';
+import { builders, failed, pending, TaskError } from 'drover/operator';
+import type { Attempt, Look, Task } from 'drover/operator';
+import type { Login } from '../database/client.js';
+import { canLogIn, connect, ensureUser, passwordIn, rowsOf, unless } from '../database/session.js';
+import type { TenantSettings } from '../database/statements.js';
+import { OBCluster } from '../kinds/cluster.js';
+import { OBTenant } from '../kinds/tenant.js';
+import { enter, findTenant, isOwnRow, logSource, lookUp, STANDBY_USER } from './lookup.js';
+import { poolName, sourceOf, wantedPools, wantedSettings } from './wanted.js';
+
+type Context = Attempt<typeof OBTenant>;
+/** A failed creation does not clear what was there before it. */
+type Creation = { poolsBefore: string[] };
+const { task, wait } = builders(OBTenant);
+
+export async function planCreation(c: Look<typeof OBTenant>): Promise<Creation> {
+  const db = await unless(['ClusterNotFound', 'SecretNotFound'], connect(c, c.spec.obcluster));
+  const pools = db === undefined ? [] : await rowsOf(db, 'pools');
+  return { poolsBefore: pools.flatMap(({ name, zone }) => (name === poolName(c.spec, zone) ? [name] : [])) };
+}
+
+const nameIsTaken = ({ spec }: Look<typeof OBTenant>): TaskError =>
+  failed(
+    'TenantExists',
+    `spec.tenantName is "${spec.tenantName}", which the database has already; use another name, or reset the status to running to adopt it`,
+  );
+
+export const checkTenant = wait('check tenant', {
+  async until(c) {
+    const { obcluster, credentials = {} } = c.spec;
+    const cluster = await c.get(OBCluster, obcluster);
+    if (cluster === undefined)
+      return pending(`spec.obcluster is "${obcluster}"; create that OBCluster in this namespace`, {
+        reason: 'ClusterNotFound',
+      });
+    if (cluster.status?.status !== 'running') return pending(`OBCluster ${obcluster} is not running`);
+    for (const [user, secret] of Object.entries(credentials)) {
+      if ((await unless(['SecretNotFound'], passwordIn(c, secret))) === undefined)
+        return pending(
+          `spec.credentials.${user} is "${secret}"; create that Secret with the key "password"`,
+          { reason: 'SecretNotFound' },
+        );
+    }
+    const { row } = await lookUp(c, c.object);
+    if (row !== undefined && !isOwnRow(c.object, row)) throw nameIsTaken(c);
+    return true;
+  },
+});
+
+export const checkPools = wait('check pool and config', {
+  async until(c) {
+    const zones = (await (await connect(c, c.spec.obcluster)).list('zones')).map(({ name }) => name);
+    const index = c.spec.pools.findIndex(({ zone }) => !zones.includes(zone));
+    return (
+      index < 0 ||
+      pending(
+        `spec.pools[${index}].zone is "${c.spec.pools[index]?.zone ?? ''}"; the cluster has ${zones.join(', ')}`,
+        { reason: 'ZoneNotFound' },
+      )
+    );
+  },
+});
+
+export const checkPrimary = wait('check primary tenant ls integrity', {
+  async until(c) {
+    const name = sourceOf(c.spec);
+    return (
+      (await c.get(OBTenant, name))?.status?.status === 'running' ||
+      pending(`spec.source.tenant is "${name}"; no OBTenant of that name is running`)
+    );
+  },
+});
+
+async function ensurePools(c: Context): Promise<void> {
+  const db = await connect(c, c.spec.obcluster);
+  const present = await db.list('pools');
+  for (const pool of wantedPools(c.spec))
+    if (!present.some(({ name }) => name === pool.name)) await db.run(c, 'create pool', pool);
+}
+
+/** Drops the pools that are named after the tenant and are not in use. */
+async function dropFreePools(c: Context, keep: readonly string[] = []): Promise<void> {
+  const { db, row } = await lookUp(c, c.object);
+  for (const { name, zone } of await rowsOf(db, 'pools')) {
+    if (name === poolName(c.spec, zone) && !keep.includes(name) && row?.pools.includes(name) !== true)
+      await db.run(c, 'drop pool', { name });
+  }
+}
+
+/** After a definite failure, clears what the flow has made. The first error is the one that is reported. */
+const withClear = (work: (c: Context) => Promise<void>) => async (c: Attempt<typeof OBTenant, Creation>) => {
+  try {
+    await work(c);
+  } catch (error) {
+    if (error instanceof TaskError && error.kind === 'failed')
+      await dropFreePools(c, c.plan.poolsBefore).catch((later: unknown) =>
+        c.log.warn(`pools are left until the tenant is deleted: ${String(later)}`),
+      );
+    throw error;
+  }
+};
+
+async function ensureTenant(c: Context, source?: Login): Promise<void> {
+  const { db, row } = await lookUp(c, c.object);
+  if (row === undefined) {
+    await ensurePools(c);
+    await db.run(c, 'create tenant', {
+      ...wantedSettings(c.spec),
+      name: c.spec.tenantName,
+      collate: c.spec.collate,
+      comment: c.object.metadata.uid ?? '',
+      source,
+    });
+  } else if (!isOwnRow(c.object, row) && !(c.takenUp && row.comment === '')) {
+    // ob-operator leaves no comment on what it creates.
+    throw nameIsTaken(c);
+  }
+}
+
+export const createPools = task('create resource pool and config', { run: withClear(ensurePools) });
+export const createTenant = task('create tenant with clear', { run: withClear(ensureTenant) });
+export const createStandby = task('create empty standby tenant', {
+  run: withClear(async (c) =>
+    ensureTenant(c, await logSource(c, await findTenant(c, sourceOf(c.spec)), c.object)),
+  ),
+});
+
+export const createUsers = task('create user with credential secrets', {
+  async run(c) {
+    const tenant = await findTenant(c, c.name);
+    const root = await enter(c, tenant, c.spec.credentials?.root);
+    if (!(await canLogIn(root)))
+      await (
+        await enter(c, tenant, undefined)
+      ).run(c, 'set password', { user: 'root', password: root.login.password });
+    await ensureUser(c, root, STANDBY_USER, c.spec.credentials?.standbyRo);
+  },
+});
+
+/** Brings these settings to what the spec says, in one statement. */
+async function alter(c: Context, fields: readonly (keyof TenantSettings)[]): Promise<void> {
+  const { db, row } = await findTenant(c, c.name);
+  const wanted = wantedSettings(c.spec);
+  const changes = fields
+    .filter((field) => !isDeepStrictEqual(row[field], wanted[field]))
+    .map((field) => [field, wanted[field]] as const);
+  if (changes.length > 0) await db.run(c, 'alter tenant', { name: row.name, ...Object.fromEntries(changes) });
+}
+
+const tenantTask = (name: string, ...fields: (keyof TenantSettings)[]): Task<typeof OBTenant> =>
+  task(name, { run: (c) => alter(c, fields) });
+
+const poolTask = (name: string, field: 'unit' | 'unitNum'): Task<typeof OBTenant> =>
+  task(name, {
+    async run(c) {
+      const db = await connect(c, c.spec.obcluster);
+      for (const pool of await db.list('pools')) {
+        const wanted = wantedPools(c.spec).find((one) => one.name === pool.name);
+        if (wanted !== undefined && !isDeepStrictEqual(pool[field], wanted[field]))
+          await db.run(c, 'alter pool', { name: pool.name, [field]: wanted[field] });
+      }
+    },
+  });
+
+export const applyWhiteList = tenantTask('check and apply white list', 'whiteList');
+export const applyCharset = tenantTask('check and apply charset', 'charset');
+export const applyLocality = tenantTask('check and apply locality', 'locality', 'primaryZone');
+export const applyPrimaryZone = tenantTask('check and apply primary zone', 'primaryZone');
+export const applyUnitNum = poolTask('check and apply unit num', 'unitNum');
+export const applyUnitConfig = poolTask('maintain unit config', 'unit');
+
+export const addPools = task('add pool', {
+  async run(c) {
+    await ensurePools(c);
+    const { db, row } = await findTenant(c, c.name);
+    const pools = [...new Set([...row.pools, ...wantedSettings(c.spec).pools])].toSorted();
+    if (pools.length > row.pools.length) await db.run(c, 'alter tenant', { name: row.name, pools });
+  },
+});
+
+export const deletePools = task('delete pool', {
+  async run(c) {
+    await ensurePools(c);
+    await alter(c, ['primaryZone', 'locality', 'pools']);
+    await dropFreePools(c);
+  },
+});
+
+export const deleteTenant = task('delete tenant', {
+  async run(c) {
+    const { db, row } = await lookUp(c, c.object);
+    // An OBTenant that has failed because its name was taken must not take the other tenant with it.
+    if (row !== undefined && !isOwnRow(c.object, row)) return;
+    if (row !== undefined) await db.run(c, 'drop tenant', { name: row.name, force: c.spec.forceDelete });
+    await dropFreePools(c);
+  },
+});

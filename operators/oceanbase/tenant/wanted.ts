@@ -1,0 +1,96 @@
+/** The spec of a tenant in the words of the database, and its rules. Pure. */
+import type { Resource, SpecOf, Violation } from 'drover/operator';
+import type { PoolRow, TenantSettings } from '../database/statements.js';
+import { amountOf } from '../kinds/shared.js';
+import type { OBTenant } from '../kinds/tenant.js';
+import { distinct, rule, unsupported } from '../rules.js';
+
+type Spec = SpecOf<typeof OBTenant>;
+
+export const poolName = ({ tenantName }: Spec, zone: string): string => `pool_${tenantName}_${zone}`;
+
+export const wantedPools = (spec: Spec): PoolRow[] =>
+  spec.pools.map(
+    ({
+      zone,
+      resource: { maxCPU, minCPU, memorySize, logDiskSize, maxIops = 0, minIops = 0, iopsWeight = 0 },
+    }) => ({
+      name: poolName(spec, zone),
+      zone,
+      unitNum: spec.unitNum,
+      unit: {
+        maxCpu: amountOf(maxCPU),
+        minCpu: amountOf(minCPU) || amountOf(maxCPU),
+        memory: amountOf(memorySize),
+        logDisk: amountOf(logDiskSize),
+        maxIops,
+        minIops,
+        iopsWeight,
+      },
+    }),
+  );
+
+export function wantedSettings(spec: Spec): TenantSettings {
+  const active = spec.pools
+    .filter(({ type }) => type?.isActive !== false)
+    .toSorted((a, b) => (a.zone < b.zone ? -1 : 1));
+  const priorities = [...new Set(active.map(({ priority }) => priority))].toSorted((a, b) => b - a);
+  return {
+    pools: spec.pools.map(({ zone }) => poolName(spec, zone)).toSorted(),
+    locality: active
+      .map(({ zone, type }) => `${type?.name.toUpperCase() ?? 'FULL'}{${type?.replica ?? 1}}@${zone}`)
+      .join(),
+    primaryZone: priorities
+      .map((rank) => active.flatMap(({ zone, priority }) => (priority === rank ? [zone] : [])).join())
+      .join(';'),
+    whiteList: spec.connectWhiteList,
+    charset: spec.charset,
+  };
+}
+
+export const isStandby = ({ tenantRole }: Spec): boolean => tenantRole.toUpperCase() === 'STANDBY';
+
+/** The name of the OBTenant that a standby is made from; the spec may put the namespace before it. */
+export const sourceOf = ({ source }: Spec): string => source?.tenant?.split('/').at(-1) ?? '';
+
+export function validate(spec: Spec, { name, namespace = '' }: Resource['metadata']): Violation[] {
+  const source = spec.source?.tenant ?? '';
+  return [
+    ...unsupported(spec.source?.restore, 'spec.source.restore'),
+    ...rule(
+      spec.tenantName.toLowerCase() !== 'sys',
+      'spec.tenantName',
+      'is "sys", which belongs to the cluster; use another name',
+    ),
+    ...rule(
+      /^[a-z0-9][-.a-z0-9]*$/.test(spec.obcluster),
+      'spec.obcluster',
+      `is "${spec.obcluster}"; it has to be the name of an OBCluster in the same namespace`,
+    ),
+    ...rule(
+      /^(primary|standby)$/i.test(spec.tenantRole),
+      'spec.tenantRole',
+      `is "${spec.tenantRole}"; allowed are PRIMARY, STANDBY`,
+    ),
+    ...distinct(
+      spec.pools.map(({ zone }) => zone),
+      (index) => `spec.pools[${index}].zone`,
+    ),
+    ...rule(wantedSettings(spec).locality !== '', 'spec.pools', 'has no active pool; one is needed'),
+    ...rule(
+      !isStandby(spec) || source !== '',
+      'spec.source.tenant',
+      'is missing; a standby needs the OBTenant of its primary',
+    ),
+    ...rule(
+      sourceOf(spec) !== name,
+      'spec.source.tenant',
+      `is "${source}"; a tenant cannot be its own standby`,
+    ),
+    ...rule(
+      [sourceOf(spec), `${namespace}/${sourceOf(spec)}`].includes(source),
+      'spec.source.tenant',
+      `is "${source}"; only tenants of the same namespace are allowed`,
+    ),
+  ];
+}

@@ -1,0 +1,75 @@
+import { builders, defineResource, Secret } from 'drover/operator';
+import {
+  clusterNameOf,
+  FINALIZERS,
+  isBeforeBootstrap,
+  isClusterGone,
+  isSound,
+  MAX_RETRY,
+  shownAddress,
+} from '../family.js';
+import { OBServer, OBZone } from '../kinds/cluster.js';
+import { isOutdated, planGrowth, planReplacement, planShrinkage } from './plans.js';
+import * as t from './tasks.js';
+
+const { flow } = builders(OBZone);
+const onFailure = { strategy: 'retry from current' } as const;
+
+export const zone = defineResource(OBZone, {
+  initial: 'new',
+  idle: ['running'],
+  terminal: ['finalizer finished'],
+  owns: [OBServer],
+  reads: [Secret],
+  lane: clusterNameOf,
+  maxRetry: MAX_RETRY,
+  async observe(c) {
+    const servers = await c.children(OBServer);
+    const observers = servers.map((server) => ({
+      server: shownAddress(server),
+      status: server.status?.status ?? '',
+    }));
+    const isUnknown = c.status === 'running' && (await t.stateInDatabase(c)) === undefined;
+    return { facts: { servers, isUnknown }, status: { image: c.spec.observerTemplate.image, observers } };
+  },
+  select({ spec, facts: { servers, isUnknown } }) {
+    if (isUnknown) return 'new';
+    if (servers.filter(isSound).length < spec.topology.replica) return 'add observer';
+    if (servers.length > spec.topology.replica) return 'delete observer';
+    return servers.some((server) => isOutdated(server, spec)) ? 'rolling update servers' : 'running';
+  },
+  flows: [
+    flow('prepare obzone for bootstrap', {
+      on: 'new',
+      when: isBeforeBootstrap,
+      to: 'bootstrap ready',
+      plan: planGrowth,
+      tasks: [t.createServers, t.waitBootstrapReady],
+    }),
+    flow('create obzone', {
+      on: 'new',
+      plan: planGrowth,
+      tasks: [t.addZone, t.startZone, t.createServers, t.waitRunning],
+    }),
+    flow('maintain obzone after bootstrap', { on: 'bootstrap ready', tasks: [t.waitRunning] }),
+    flow('add observer', { on: 'add observer', plan: planGrowth, tasks: [t.createServers, t.waitRunning] }),
+    flow('delete observer', {
+      on: 'delete observer',
+      plan: planShrinkage,
+      tasks: [t.deleteServers, t.waitReplicaMatch],
+      onFailure,
+    }),
+    flow('rolling update observers', {
+      on: 'rolling update servers',
+      plan: planReplacement,
+      tasks: [t.replaceServers],
+      onFailure,
+    }),
+    flow('delete obzone finalizer', {
+      on: 'deleting',
+      to: 'finalizer finished',
+      tasks: [t.stopZone, t.deleteAllServers, t.waitServersDeleted, t.deleteZone],
+    }),
+  ],
+  deletion: { finalizer: FINALIZERS.zone, status: 'deleting', skip: isClusterGone },
+});

@@ -1,0 +1,56 @@
+/** Which servers come and which go. Decided once for a flow, from the objects that exist (F7.4). */
+import { randomInt } from 'node:crypto';
+import { refOf } from 'drover/operator';
+import type { Look, ObjectOf, Ref, SpecOf } from 'drover/operator';
+import { annotationOf, isSound, storageClassesOf } from '../family.js';
+import { OBServer } from '../kinds/cluster.js';
+import type { OBZone } from '../kinds/cluster.js';
+
+type Context = Look<typeof OBZone>;
+type Server = ObjectOf<typeof OBServer>;
+
+export interface Growth {
+  create: string[];
+}
+export interface Shrinkage {
+  delete: Ref[];
+}
+export interface Replacement {
+  /** Without `by`: its successor is there already. */
+  replace: (Ref & { by?: string })[];
+}
+
+const LETTERS = 'bcdfghjklmnpqrstvwxz2456789';
+
+const drawName = ({ spec }: Context): string =>
+  `${spec.clusterName}-${spec.clusterId}-${spec.topology.zone}-${Array.from({ length: 6 }, () => LETTERS.charAt(randomInt(LETTERS.length))).join('')}`;
+
+export const isOutdated = (server: Server, zone: SpecOf<typeof OBZone>): boolean =>
+  storageClassesOf(server.spec.observerTemplate) !== storageClassesOf(zone.observerTemplate);
+
+export async function planGrowth(c: Context): Promise<Growth> {
+  const length = c.spec.topology.replica - (await c.children(OBServer)).filter(isSound).length;
+  return { create: Array.from({ length }, () => drawName(c)) };
+}
+
+/** All that are going or broken; then those of the highest `deletion-priority`, and among equals the newest. */
+export async function planShrinkage(c: Context): Promise<Shrinkage> {
+  const servers = await c.children(OBServer);
+  const priority = (server: Server): number => Number(annotationOf(server, 'deletion-priority')) || 0;
+  const age = ({ metadata }: Server): number => Date.parse(metadata.creationTimestamp ?? '');
+  const staying = servers
+    .filter(isSound)
+    .toSorted((a, b) => priority(a) - priority(b) || age(a) - age(b))
+    .slice(0, c.spec.topology.replica);
+  return { delete: servers.filter((server) => !staying.includes(server)).map(refOf) };
+}
+
+export async function planReplacement(c: Context): Promise<Replacement> {
+  const servers = (await c.children(OBServer)).filter(isSound);
+  const spares = servers.length - c.spec.topology.replica;
+  return {
+    replace: servers
+      .filter((server) => isOutdated(server, c.spec))
+      .map((server, index) => ({ ...refOf(server), by: index < spares ? undefined : drawName(c) })),
+  };
+}

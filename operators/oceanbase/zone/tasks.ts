@@ -1,0 +1,113 @@
+import { builders, failed, isGoing, refOf } from 'drover/operator';
+import type { Attempt, Look } from 'drover/operator';
+import { rowsOf } from '../database/session.js';
+import { allAre, clusterNameOf, databaseOf, FINALIZERS, inheritedFrom, isSound } from '../family.js';
+import { OBServer, OBZone } from '../kinds/cluster.js';
+import type { Growth, Replacement, Shrinkage } from './plans.js';
+
+const { task, wait, each } = builders(OBZone);
+
+/** What the database says of the zone; undefined where it does not have it. */
+export const stateInDatabase = async (c: Look<typeof OBZone>): Promise<string | undefined> =>
+  (await rowsOf(await databaseOf(c), 'zones')).find(({ name }) => name === c.spec.topology.zone)?.status;
+
+/** A task that sends a statement about the zone if the zone is in the state that calls for it. */
+const zoneTask = (
+  name: string,
+  statement: `${'add' | 'start' | 'stop' | 'delete'} zone`,
+  isDue: (state: string | undefined) => boolean,
+) =>
+  task(name, {
+    async run(c) {
+      if (isDue(await stateInDatabase(c)))
+        await (await databaseOf(c)).run(c, statement, { zone: c.spec.topology.zone });
+    },
+  });
+
+export const addZone = zoneTask('add zone', 'add zone', (state) => state === undefined);
+export const startZone = zoneTask('start obzone', 'start zone', (state) => state !== 'ACTIVE');
+export const stopZone = zoneTask('stop obzone', 'stop zone', (state) => state === 'ACTIVE');
+export const deleteZone = zoneTask('delete obzone in cluster', 'delete zone', (state) => state !== undefined);
+
+async function ensureServer(c: Attempt<typeof OBZone>, name: string): Promise<void> {
+  const { topology, ...shared } = c.spec;
+  const { zone, nodeSelector, affinity, tolerations } = topology;
+  await c.ensure(OBServer, {
+    metadata: {
+      name,
+      labels: { 'ref-obcluster': clusterNameOf(c.object), 'ref-obzone': c.name },
+      annotations: inheritedFrom(c.object),
+      finalizers: [FINALIZERS.server],
+    },
+    spec: { ...shared, zone, nodeSelector, affinity, tolerations },
+  });
+}
+
+export const createServers = task<Growth>('create observer', {
+  async run(c) {
+    for (const name of c.plan.create) await ensureServer(c, name);
+  },
+});
+
+export const waitBootstrapReady = wait('wait observer bootstrap ready', {
+  async until(c) {
+    const servers = (await c.children(OBServer)).filter(isSound);
+    if (servers.length === 0) throw failed('NoServer', 'the zone has no server to bootstrap with');
+    return allAre(servers, 'bootstrap ready', 'running');
+  },
+});
+
+/** A server that breaks meanwhile is not waited for: the next flow replaces it. */
+export const waitRunning = wait('wait observer running', {
+  until: async (c) => allAre((await c.children(OBServer)).filter(isSound), 'running'),
+});
+
+export const deleteServers = task<Shrinkage>('delete observer', {
+  async run(c) {
+    for (const server of c.plan.delete) await c.remove(OBServer, server);
+  },
+});
+
+export const waitReplicaMatch = wait('wait replica match', {
+  deadline: '168h',
+  async until(c) {
+    const servers = await c.children(OBServer);
+    // Units cannot move to servers that are missing: those have to be added first.
+    return servers.filter(isSound).length < c.spec.topology.replica || allAre(servers.filter(isGoing));
+  },
+});
+
+export const deleteAllServers = task('delete all observer', {
+  async run(c) {
+    for (const server of await c.children(OBServer)) await c.remove(OBServer, refOf(server));
+  },
+});
+
+export const waitServersDeleted = wait('wait observer deleted', {
+  deadline: '168h',
+  until: async (c) => allAre(await c.children(OBServer)),
+});
+
+export const replaceServers = each<Replacement>('rolling replace observers', {
+  items: (c) => c.plan.replace.map(({ name }) => name),
+  tasks: [
+    task('create new observer', {
+      async run(c) {
+        const successor = c.plan.replace.find(({ name }) => name === c.item)?.by;
+        if (successor !== undefined) await ensureServer(c, successor);
+      },
+    }),
+    waitRunning,
+    task('delete old observer', {
+      async run(c) {
+        const old = c.plan.replace.find(({ name }) => name === c.item);
+        const others = (await c.children(OBServer)).filter(
+          (server) => isSound(server) && server.metadata.name !== c.item,
+        );
+        // If its successor has broken, the old server stays, and a later flow tries again.
+        if (old !== undefined && others.length >= c.spec.topology.replica) await c.remove(OBServer, old);
+      },
+    }),
+    waitReplicaMatch,
+  ],
+});

@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest';
+import { flowRules } from '../../crd-bridge/task-flow/review.js';
+import oceanbase from '../../operators/oceanbase/operator.js';
+import { clusterSpec, tenantSpec, topologyOf } from './oceanbase.js';
+
+const cluster = clusterSpec('db');
+const metadata = { name: 'it', namespace: 'here' };
+
+function review(path: string, kind: string, change: object) {
+  const spec = kind === 'OBCluster' ? cluster : tenantSpec('shop', 'db');
+  const request = {
+    uid: '',
+    kind,
+    operation: 'UPDATE',
+    user: 'ann',
+    namespace: 'here',
+    oldObject: { metadata, spec },
+    object: { metadata, spec: { ...spec, ...change } },
+  };
+  return flowRules(oceanbase, () => Promise.resolve(true))(path, request);
+}
+
+test.each([
+  ['OBCluster', 'spec.topology[0].replica: is 0', { topology: topologyOf(0) }],
+  ['OBCluster', 'spec.topology[0].zone: gives the name', { clusterName: 'x'.repeat(40) }],
+  ['OBCluster', 'spec.clusterId: is "2"; it cannot change', { clusterId: 2 }],
+  [
+    'OBCluster',
+    'resource.memory: is 1Gi; at least 8Gi',
+    { observer: { ...cluster.observer, resource: { memory: '1Gi' } } },
+  ],
+  ['OBCluster', 'memory_limit is "9G"', { parameters: [{ name: 'memory_limit', value: '9G' }] }],
+  ['OBTenant', 'spec.tenantName: is "9 lives"', { tenantName: '9 lives' }],
+  ['OBTenant', 'spec.obcluster: is "there/db"', { obcluster: 'there/db' }],
+  ['OBTenant', 'cannot be its own standby', { tenantRole: 'STANDBY', source: { tenant: 'it' } }],
+  [
+    'OBTenant',
+    'only tenants of the same namespace',
+    { tenantRole: 'STANDBY', source: { tenant: 'there/other' } },
+  ],
+  ['OBTenant', 'spec.source.tenant: is missing', { tenantRole: 'STANDBY' }],
+])('[F7.2] admission refuses an %s: %s', (kind, message, change) => {
+  expect(review('/validate', kind, change)).toMatchObject({
+    allowed: false,
+    message: expect.stringContaining(message),
+  });
+});
+
+test('[F7.2] admission fills in parameters and the names of Secrets, and keeps fields that it does not know', () => {
+  const value = {
+    later: true,
+    userSecrets: { monitor: 'db-1-monitor-user' },
+    parameters: expect.arrayContaining([{ name: 'memory_limit', value: '7372M' }]),
+  };
+  expect(review('/stamp', 'OBCluster', { later: true })).toMatchObject({ patch: [{ value }] });
+});

@@ -1,0 +1,113 @@
+/** Clusters, tenants and operations on a stand. */
+import { Secret } from '../../api/task-flow/built-in.js';
+import type { SpecOf } from '../../api/task-flow/kind.js';
+import type { FaultOptions } from '../../local/oceanbase/faults.js';
+import { OBCluster } from '../../operators/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../operators/oceanbase/kinds/tenant.js';
+import { eventually } from './eventually.js';
+import type { Space } from './space.js';
+
+export const PASSWORD = 'a-password-that-is-shown-nowhere';
+
+/** Zones `zone1`, `zone2` and so on, with so many servers each. */
+export const topologyOf = (...replicas: number[]): { zone: string; replica: number }[] =>
+  replicas.map((replica, index) => ({ zone: `zone${index + 1}`, replica }));
+
+export const clusterSpec = (name: string, replicas = [1]): SpecOf<typeof OBCluster> =>
+  OBCluster.spec.parse({
+    clusterName: name,
+    clusterId: 1,
+    userSecrets: { root: 'root' },
+    topology: topologyOf(...replicas),
+    observer: {
+      image: 'oceanbase/oceanbase-cloud-native:4.3.5.0',
+      resource: { cpu: '100m', memory: '8Gi' },
+      storage: {
+        dataStorage: { size: '50Gi' },
+        redoLogStorage: { size: '50Gi' },
+        logStorage: { size: '20Gi' },
+      },
+    },
+  });
+
+export const poolsOf = (maxCPU: number, zones = ['zone1']): object[] =>
+  zones.map((zone) => ({ zone, resource: { maxCPU, memorySize: '2Gi' } }));
+
+export const tenantSpec = (name: string, obcluster: string, more: object = {}): object => ({
+  obcluster,
+  tenantName: name,
+  unitNum: 1,
+  pools: poolsOf(1),
+  credentials: { root: 'root', standbyRo: 'root' },
+  ...more,
+});
+
+export async function createCluster(
+  space: Space,
+  name: string,
+  { replicas = [1], mode = '' } = {},
+): Promise<void> {
+  await space.create(Secret, 'root', { stringData: { password: PASSWORD } });
+  await space.create(OBCluster, name, {
+    metadata: { annotations: mode === '' ? {} : { [`${OBCluster.group}/mode`]: mode } },
+    spec: clusterSpec(name, replicas),
+  });
+}
+
+/** A primary `<name>p` in cluster `east` and its standby `<name>s` in `west`, both ready. @returns the spec of their switchover */
+export async function createPair(
+  space: Space,
+  name: string,
+): Promise<{ primaryTenant: string; standbyTenant: string }> {
+  const [primaryTenant, standbyTenant] = [`${name}p`, `${name}s`];
+  await space.create(OBTenant, primaryTenant, { spec: tenantSpec(primaryTenant, 'east') });
+  await space.create(OBTenant, standbyTenant, {
+    spec: tenantSpec(standbyTenant, 'west', { tenantRole: 'STANDBY', source: { tenant: primaryTenant } }),
+  });
+  await space.ready(OBTenant, standbyTenant);
+  return { primaryTenant, standbyTenant };
+}
+
+/** Waits for the end of an operation. @returns the statuses that it has shown */
+export async function ended(space: Space, name: string): Promise<string[]> {
+  await space.until(
+    OBTenantOperation,
+    name,
+    ({ status }) => status?.status === 'SUCCESSFUL' || status?.status === 'FAILED',
+  );
+  return space.trace(OBTenantOperation, name);
+}
+
+/** The roles of tenants, as the database has them. */
+export async function rolesOf({ stand, namespace }: Space, tenants: object): Promise<(string | undefined)[]> {
+  const all = (await stand.simulator.clusters(namespace)).flatMap((cluster) =>
+    Object.values(cluster.tenants),
+  );
+  return Object.values(tenants).map((name) => all.find((tenant) => tenant.name === name)?.role);
+}
+
+/** Statements that have reached a database a second time, whether it has refused them or not. */
+export async function repeatsIn({ stand, namespace }: Space): Promise<string[]> {
+  const lines = (await stand.simulator.log(namespace)).map(
+    ({ cluster, tenant, statement, args }) => `${cluster} ${tenant} ${statement} ${JSON.stringify(args)}`,
+  );
+  return lines.filter((line, index) => lines.indexOf(line) < index);
+}
+
+/** Adds a fault for the clusters of a space, or for the one that `cluster` names. */
+export async function inject(
+  { stand: { simulator }, namespace }: Space,
+  fault: FaultOptions,
+): Promise<{ hit(): Promise<unknown>; clear(): Promise<unknown> }> {
+  const { id } = await simulator.addFault({
+    ...fault,
+    cluster: fault.cluster === undefined ? namespace : `${namespace}/${fault.cluster}`,
+  });
+  return {
+    hit: () =>
+      eventually(`a hit of ${JSON.stringify(fault)}`, async () =>
+        (await simulator.faults()).some((one) => one.id === id && one.hits > 0),
+      ),
+    clear: () => simulator.clear(id),
+  };
+}

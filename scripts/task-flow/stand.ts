@@ -1,0 +1,108 @@
+/** An operator on a control plane and a Temporal of its own: for tests, the fault harness, the benchmark and the demo. */
+import { setMaxListeners } from 'node:events';
+import { join } from 'node:path';
+import type { FlowObject } from '../../api/task-flow/kind.js';
+import type { Operator } from '../../api/task-flow/operator.js';
+import cache from '../../examples/cache-operator/operator.js';
+import type { KubeClient } from '../../kube/client.js';
+import { loadKubeConfig } from '../../kube/config.js';
+import { createInformer } from '../../kube/informer.js';
+import type { Informer } from '../../kube/informer.js';
+import { createKubeClient } from '../../kube/kubeconfig-client.js';
+import { down, up } from '../../local/index.js';
+import type { UpOptions, UpResult } from '../../local/index.js';
+import { simulatorAt } from '../../local/oceanbase/client.js';
+import type { SimulatorClient } from '../../local/oceanbase/client.js';
+import type { LocalOperator } from '../../local/options.js';
+import { dataPaths } from '../../local/paths.js';
+import { isAlive, readState } from '../../local/state.js';
+import type { ProcessName } from '../../local/state.js';
+import { systemNamespace } from '../../local/system-namespace.js';
+import { crdsOf } from '../../operator/generate/crds.js';
+import { rolesOf } from '../../operator/generate/roles.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import { eventually } from './eventually.js';
+
+export interface Stand extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
+  dataDir: string;
+  operator: Operator;
+  kube: KubeClient;
+  simulator: SimulatorClient;
+  /** The objects of the operator, by kind. */
+  caches: ReadonlyMap<string, Informer<FlowObject>>;
+  /** By `<kind>/<namespace>/<name>`: each status that an object has shown, and `gone`. */
+  traces: ReadonlyMap<string, string[]>;
+  pidOf(name: ProcessName): Promise<number>;
+  /** SIGKILL. */
+  kill(...names: ProcessName[]): Promise<void>;
+  /** Starts again what has died. */
+  revive(): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+/** The example operator, as `up` takes it. */
+export const cacheOperator = (env: Record<string, string> = {}): LocalOperator => ({
+  name: cache.name,
+  program: {
+    command: process.execPath,
+    args: [join(packageRoot(), 'dist', 'examples', 'cache-operator', 'main.js')],
+    env,
+  },
+  manifests: [...crdsOf(cache), ...rolesOf(cache, systemNamespace)],
+});
+
+/** Brings a stand up. By default it keeps nothing on disk. */
+export async function openStand(operator: Operator, given: Omit<UpOptions, 'progress'>): Promise<Stand> {
+  const options = { ephemeral: true, progress: () => undefined, ...given };
+  const { endpoints, kubeconfig } = await up(options).catch(async (error: unknown) => {
+    await down(options);
+    throw error;
+  });
+  const kube = createKubeClient(loadKubeConfig({ file: kubeconfig }));
+  const state = () => readState(dataPaths(options.dataDir).state);
+  const closing = new AbortController();
+  setMaxListeners(0, closing.signal);
+  const traces = new Map<string, string[]>();
+  const informers = [...operator.definitions.map(({ kind }) => kind), operator.rescue].map(
+    ({ apiVersion, kind }) => createInformer<FlowObject>({ kube, apiVersion, kind }),
+  );
+  for (const informer of informers) {
+    informer.onChange(({ kind, object: { metadata, status } }) => {
+      const key = [informer.kind, metadata.namespace, metadata.name].join('/');
+      const trace = traces.get(key) ?? [];
+      const shown = kind === 'gone' ? 'gone' : status?.status;
+      if (shown && trace.at(-1) !== shown) traces.set(key, [...trace, shown]);
+    });
+    void informer.run(closing.signal);
+  }
+  await Promise.all(informers.map((informer) => informer.whenSynced()));
+  async function pidOf(name: ProcessName): Promise<number> {
+    const record = (await state())?.processes[name];
+    if (record === undefined || !(await isAlive(record))) throw new Error(`${name} does not run`);
+    return record.pid;
+  }
+  return {
+    dataDir: options.dataDir,
+    endpoints,
+    kubeconfig,
+    operator,
+    kube,
+    traces,
+    pidOf,
+    caches: new Map(informers.map((informer) => [informer.kind, informer])),
+    simulator: simulatorAt((await state())?.ports.oceanbase ?? 0),
+    async kill(...names) {
+      for (const name of names) process.kill(await pidOf(name), 'SIGKILL');
+      for (const name of names)
+        await eventually(
+          `the end of ${name}`,
+          async () => !(await isAlive((await state())?.processes[name])),
+        );
+    },
+    revive: () => up(options),
+    async close() {
+      closing.abort();
+      await down({ ...options, graceMs: 500 });
+    },
+  };
+}

@@ -1,0 +1,99 @@
+/** The life of two clusters, and what has to be true at its end whatever was done to the programs meanwhile. */
+import { Pod } from '../../../api/task-flow/built-in.js';
+import { OBCluster, OBServer, OBZone } from '../../../operators/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../../operators/oceanbase/kinds/tenant.js';
+import { eventually } from '../../../scripts/task-flow/eventually.js';
+import {
+  createCluster,
+  createPair,
+  ended,
+  poolsOf,
+  repeatsIn,
+  rolesOf,
+  topologyOf,
+} from '../../../scripts/task-flow/oceanbase.js';
+import type { Space } from '../../../scripts/task-flow/space.js';
+
+/** How often each statement takes effect in one journey. */
+const EFFECTS = {
+  bootstrap: 2,
+  'add zone': 1,
+  'add server': 2,
+  'delete server': 2,
+  'delete zone': 1,
+  'create tenant': 2,
+  'alter pool': 1,
+  'switchover to standby': 1,
+  'switchover to primary': 1,
+  'set log source': 1,
+  'drop tenant': 1,
+};
+
+/** @returns what was wrong */
+export async function journey(space: Space): Promise<string[]> {
+  const { stand, namespace } = space;
+  const violations: string[] = [];
+  const check = (what: string, found: unknown, wanted: unknown): void => {
+    if (JSON.stringify(found) !== JSON.stringify(wanted))
+      violations.push(`${namespace}: ${what}: ${JSON.stringify(found)}, not ${JSON.stringify(wanted)}`);
+  };
+  const serversOf = async (cluster: string): Promise<number> =>
+    Object.keys(
+      (await insisting(() => stand.simulator.clusters(`${namespace}/${cluster}`)))[0]?.servers ?? {},
+    ).length;
+  for (const name of ['east', 'west']) await createCluster(space, name);
+  const pair = await createPair(space, 'shop');
+
+  async function zones(): Promise<void> {
+    for (const topology of [topologyOf(1, 1), topologyOf(1)]) {
+      await space.patch(OBCluster, 'east', { spec: { topology } });
+      await space.ready(OBCluster, 'east');
+      check('servers of a cluster that says it runs', await serversOf('east'), topology.length);
+    }
+  }
+  async function lostPod(): Promise<void> {
+    const name =
+      (await space.list(OBServer)).find(({ spec }) => spec.clusterName === 'west')?.metadata.name ?? '';
+    await space.remove(Pod, name);
+    await space.gone(OBServer, name);
+    await space.ready(OBZone, 'west-1-zone1');
+    check('servers after a replacement', await serversOf('west'), 1);
+  }
+  async function tenants(): Promise<void> {
+    await space.patch(OBTenant, pair.primaryTenant, { spec: { pools: poolsOf(2) } });
+    await space.ready(OBTenant, pair.primaryTenant);
+    await space.create(OBTenantOperation, 'switch', { spec: { type: 'SWITCHOVER', switchover: pair } });
+    check(
+      'the switchover',
+      (await ended(space, 'switch')).filter((status) => !['STARTING', 'RUNNING'].includes(status)),
+      ['SUCCESSFUL'],
+    );
+    check('roles', await insisting(() => rolesOf(space, pair)), ['STANDBY', 'PRIMARY']);
+    await space.remove(OBTenant, pair.primaryTenant);
+    await space.gone(OBTenant, pair.primaryTenant);
+  }
+  await Promise.all([zones(), lostPod(), tenants()]);
+
+  const log = await insisting(() => stand.simulator.log(namespace));
+  for (const [statement, times] of Object.entries(EFFECTS))
+    check(
+      statement,
+      log.filter((entry) => entry.statement === statement && entry.refused === undefined).length,
+      times,
+    );
+  check('repeated statements', await insisting(() => repeatsIn(space)), []);
+  check('what the simulator has seen', await insisting(() => stand.simulator.violations(namespace)), []);
+  check(
+    'OBServers ever made',
+    [...stand.traces.keys()].filter((key) => key.startsWith(`OBServer/${namespace}/`)).length,
+    4,
+  );
+  for (const name of ['east', 'west']) await space.remove(OBCluster, name);
+  await space.remove(OBTenant, pair.standbyTenant);
+  await space.gone(OBTenant, pair.standbyTenant);
+  return violations;
+}
+
+/** The simulator is struck too. */
+const insisting = <T>(ask: () => Promise<T>): Promise<T> =>
+  eventually('the simulator', () => ask().catch(() => undefined));

@@ -1,0 +1,76 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { createLanes } from '../../../activities/task-flow/lanes.js';
+import { each, flow, task, thing, wait } from './thing.js';
+
+const done = wait('done', { until: () => true });
+const named = wait<{ names: string[] }>('named', { until: (c) => c.plan.names.length > 0 });
+
+test('[F1.1] the compiler refuses a plan that lacks what a task reads, and an effect in a look', () => {
+  // @ts-expect-error there is no plan
+  flow('a', { on: 'new', tasks: [named] });
+  // @ts-expect-error the plan has no names
+  flow('b', { on: 'new', plan: (c) => ({ name: c.name }), tasks: [named] });
+  // @ts-expect-error a wait cannot create anything
+  wait('c', { until: (c) => c.ensure !== undefined });
+  expect(
+    flow('d', { on: 'new', plan: (c) => ({ names: [c.name] }), tasks: [named, done] }).tasks,
+  ).toHaveLength(2);
+});
+
+test('[F1.1] [F1.2] one error names all that is wrong with a definition', () => {
+  const flows = [
+    // @ts-expect-error a name is no task
+    flow('one', { on: 'new', tasks: ['unknown'] }),
+    // @ts-expect-error there is no such status
+    flow('two', { on: 'new', to: 'nowhere', tasks: [done] }),
+    flow('three!', {
+      on: 'running',
+      to: 'resting',
+      tasks: [
+        each('all', {
+          items: () => [],
+          parallel: 33,
+          tasks: [task('done', { timeout: '0s', run: () => Promise.resolve() })],
+        }),
+      ],
+    }),
+  ];
+  const define = () => thing({ tasks: [done] }, { flows });
+  for (const problem of [
+    'tasks[0] is "unknown"',
+    'to is "nowhere"',
+    'flow "three!": a name has',
+    'task "done" is defined twice',
+    'all but the last need "when"',
+    '"running" has a flow',
+    '"deleting" leads nowhere',
+    'parallel is 33',
+    '"0s" is no duration',
+  ])
+    expect(define).toThrow(problem);
+});
+
+test('[F3.8] a lane that is full turns calls away, and other lanes do not notice', async () => {
+  const lanes = createLanes();
+  let release = (): void => undefined;
+  const gate = new Promise<void>((resolve) => (release = resolve));
+  const held = Array.from({ length: 8 }, () => lanes.run('dead', () => gate));
+  const tryIn = (lane: string) => lanes.run(lane, () => Promise.resolve('done'));
+  expect([await tryIn('dead'), await tryIn('other')]).toEqual([undefined, 'done']);
+  release();
+  await Promise.all(held);
+  expect(await tryIn('dead')).toBe('done');
+});
+
+test('the example operator has at most 150 lines, and the manual quotes it as it is', () => {
+  const code = ['operator.ts', 'main.ts']
+    .map((name) => readFileSync(`examples/cache-operator/${name}`, 'utf8'))
+    .join('');
+  const quoted = [...readFileSync('docs/operator-kit.md', 'utf8').matchAll(/```ts\n([^]*?)```/g)].map(
+    ([, block = '']) => block,
+  );
+  expect(code.split('\n').length).toBeLessThanOrEqual(150);
+  expect(quoted.length).toBeGreaterThan(3);
+  for (const block of quoted) expect(code).toContain(block);
+});

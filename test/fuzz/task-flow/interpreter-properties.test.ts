@@ -1,0 +1,124 @@
+/** Generated definitions under any order of answers, losses, failures and verbs. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { failed, pending, transient, unreachable } from 'drover/operator';
+import type { Attempt } from 'drover/operator';
+import { Rig } from './rig.js';
+import { DELETED, each, PAUSED, task, thing } from './thing.js';
+
+const OUTCOMES = {
+  done: undefined,
+  pending: pending(''),
+  failed: failed('No', ''),
+  transient: transient(''),
+  silent: unreachable(''),
+};
+
+const shapes = fc.record({
+  /** For each task: how many items it has; 0 for a plain one. */
+  widths: fc.array(fc.nat(3), { minLength: 1, maxLength: 4 }),
+  parallel: fc.integer({ min: 1, max: 3 }),
+  onFailure: fc.constantFrom(
+    { maxRetry: 1 },
+    { strategy: 'retry from current' },
+    { strategy: 'Pause' },
+    { failureStatus: 'failed' },
+    { failureStatus: 'running' },
+  ),
+});
+const happenings = fc.oneof(
+  {
+    weight: 14,
+    arbitrary: fc.record({
+      pick: fc.nat(5),
+      loss: fc.constantFrom(undefined, undefined, undefined, undefined, 'call', 'answer'),
+      outcome: fc.constantFrom('done', 'done', 'done', 'pending', 'failed', 'transient', 'silent'),
+    }),
+  },
+  { weight: 4, arbitrary: fc.integer({ min: 100, max: 3000 }) },
+  {
+    weight: 1,
+    arbitrary: fc.constantFrom(
+      'retry',
+      'skip',
+      'cancel',
+      'reset',
+      'edit',
+      'pause',
+      'resume',
+      'resume',
+      'delete',
+    ),
+  },
+);
+
+/** A definition whose tasks record what no entity may do. */
+function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbitrary<infer T> ? T : never) {
+  const world = {
+    outcome: 'done' as keyof typeof OUTCOMES,
+    failures: 0,
+    done: new Set<string>(),
+    wrong: [] as string[],
+  };
+  const keys = new Map<string, Set<string>>();
+  const run = (name: string) => (c: Attempt) => {
+    const effect = `${c.status}/${name}/${c.item}`;
+    const used = (keys.get(effect) ?? new Set<string>()).add(c.key);
+    keys.set(effect, used);
+    if (used.size > 1 + world.failures + rig.answers.length)
+      world.wrong.push(`${effect} has a new key without a failure or a rescue`);
+    if (rig.object.status?.status !== c.status) world.wrong.push(`${effect} runs before its status is shown`);
+    if (rig.standing.blocked !== undefined) world.wrong.push(`${effect} runs during a pause`);
+    if (world.outcome === 'done') world.done.add(effect);
+    if (world.outcome === 'failed') world.failures += 1;
+    const outcome = OUTCOMES[world.outcome];
+    return outcome instanceof Error ? Promise.reject(outcome) : Promise.resolve(outcome);
+  };
+  const tasks = widths.map((width, index) => {
+    const one = task(`t${index}`, { run: run(`t${index}`), settle: () => Promise.resolve() });
+    return width === 0
+      ? one
+      : each(`e${index}`, { items: () => ['x', 'y', 'z'].slice(0, width), parallel, tasks: [one] });
+  });
+  const rig: Rig = new Rig(thing({ tasks, plan: () => 1, onFailure }));
+  const isComplete = (status: string): boolean =>
+    [...world.done].filter((effect) => effect.startsWith(status)).length ===
+    widths.reduce((sum, width) => sum + Math.max(1, width), 0);
+  return { rig, world, isComplete };
+}
+
+test('[F3.3] [F5.3] [F5.4] no flow is called done that is not, keys change only for a reason, and some verb leaves every state', async () => {
+  const property = fc.asyncProperty(
+    shapes,
+    fc.array(happenings, { maxLength: 120, size: 'max' }),
+    async (shape, script) => {
+      const { rig, world, isComplete } = observed(shape);
+      const changes = { edit: undefined, pause: PAUSED, resume: { blocked: undefined }, delete: DELETED };
+      const mayBeIncomplete = script.includes('skip');
+      for (const happening of script) {
+        rig.start();
+        if (typeof happening === 'number') {
+          rig.now += happening;
+        } else if (typeof happening === 'object') {
+          world.outcome = happening.outcome;
+          await rig.answer([...rig.open.keys()][happening.pick % rig.open.size] ?? 'main', happening.loss);
+        } else if (happening in changes) {
+          rig.change(changes[happening as keyof typeof changes]);
+        } else {
+          rig.hint(happening, 'new');
+        }
+        if (rig.trace.includes('running') && !mayBeIncomplete && !isComplete('new'))
+          world.wrong.push('running too early');
+      }
+      world.outcome = 'done';
+      await rig.change(changes.resume).run(700_000);
+      await rig.hint(rig.trace.at(-1) === 'failed' ? 'reset' : 'retry', 'new').run(700_000);
+      const isDeleted = script.includes('delete');
+      expect(world.wrong).toEqual([]);
+      expect(isDeleted ? rig.state.ending : rig.reason('Ready')).toBe(isDeleted ? 'over' : 'Running');
+      expect(mayBeIncomplete || isComplete(isDeleted ? 'deleting' : 'new')).toBe(true);
+      expect(rig.trace[0]).toBe('new');
+    },
+  );
+  await fc.assert(property, { numRuns: Number(process.env.DROVER_FUZZ_CASES ?? 300), seed: 1 });
+}, 600_000);

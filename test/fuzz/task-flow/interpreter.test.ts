@@ -1,0 +1,204 @@
+import { describe, expect, test } from 'vitest';
+import type { FailureRule } from '../../../api/task-flow/flow.js';
+import { failed, pending, transient, unreachable } from 'drover/operator';
+import { Rig } from './rig.js';
+import { DELETED, each, PAUSED, task, thing, wait } from './thing.js';
+
+const HOUR = 3_600_000;
+const NO = failed('No', 'it does not work');
+
+/** Tasks a, b and c; b answers `outcome`, or throws it. */
+function abc(outcome: unknown, onFailure?: FailureRule<'failed' | 'running'>) {
+  const script = { outcome, calls: [] as string[], plans: 0 };
+  const step = (name: string) =>
+    task(name, {
+      run(c) {
+        script.calls.push(`${name}${c.round}`);
+        if (name !== 'b') return Promise.resolve();
+        return script.outcome instanceof Error
+          ? Promise.reject(script.outcome)
+          : Promise.resolve(script.outcome as undefined);
+      },
+    });
+  return {
+    script,
+    step,
+    rig: new Rig(thing({ tasks: ['a', 'b', 'c'].map(step), plan: () => (script.plans += 1), onFailure })),
+  };
+}
+
+describe('failures', () => {
+  test('[F2.2] [F4.1] [F4.2] [F4.4] a start-over keeps status, plan and count, up to the archive', async () => {
+    const { rig, script } = abc(NO, { maxRetry: 2, failureStatus: 'running' });
+    await rig.run(2900);
+    expect(script.calls.join()).toBe('a0,b0,a1,b1');
+    await rig.run(HOUR);
+    expect([script.calls.length, script.plans, rig.trace, rig.reason('Archived')]).toEqual([
+      6,
+      1,
+      ['new', 'Failed'],
+      'Archived',
+    ]);
+    expect(rig.object.status).not.toHaveProperty('operationContext');
+  });
+
+  test('[F2.2] [F4.1] a new generation ends the back-off and draws the plan again', async () => {
+    const { rig, script } = abc(NO);
+    await rig.run(HOUR);
+    script.outcome = undefined;
+    await rig.change().run();
+    expect([script.plans, rig.object.status?.observedGeneration]).toEqual([2, 2]);
+  });
+
+  test('[F3.3] [F3.4] [F3.5] transient errors keep the round until the deadline', async () => {
+    const { rig, script } = abc(transient('busy'), { failureStatus: 'failed' });
+    await rig.run(HOUR / 2 - 1);
+    expect([[...new Set(script.calls)], rig.reason('Progressing')]).toEqual([['a0', 'b0'], 'Retrying']);
+    await rig.run();
+    expect(rig.trace).toEqual(['new', 'failed']);
+    expect(rig.events.at(-1)).toMatch(/DeadlineExceeded.*busy/);
+  });
+
+  test('[F3.6] [F5.5] [F6.1] the deadline stands still while the peer is silent and while the object is paused', async () => {
+    const { rig, script } = abc(unreachable('silent'), { failureStatus: 'failed' });
+    expect((await rig.run(HOUR)).reason('Progressing')).toBe('PeerUnreachable');
+    script.outcome = pending('not yet');
+    await rig.run(HOUR / 4);
+    const calls = script.calls.length;
+    await rig.change(PAUSED).run(HOUR);
+    expect(script.calls).toHaveLength(calls);
+    expect((await rig.change({ blocked: undefined }).run(HOUR / 5)).trace).toEqual(['new']);
+    expect((await rig.run(HOUR / 5)).trace).toEqual(['new', 'failed']);
+  });
+
+  test('[F4.5] a deletion is never archived', async () => {
+    const { rig } = abc(NO);
+    await rig.change(DELETED).run(12 * HOUR);
+    expect([rig.trace.at(-1), rig.reason('DeletionBlocked')]).toEqual(['deleting', 'BackingOff']);
+  });
+
+  test('[F3.7] a task that was cut is settled under its old key before it runs again', async () => {
+    const calls: string[] = [];
+    const note = (what: string, key: string) => Promise.resolve(void calls.push(`${what} ${key}`));
+    const rig = new Rig(
+      thing({
+        tasks: [
+          task('t', {
+            run: (c) => note('run', c.key).then(() => pending('')),
+            settle: (c) => note('settle', c.key),
+          }),
+        ],
+      }),
+    );
+    await (await rig.run(0)).hint('retry').run(0);
+    expect(calls).toEqual(['run u/1/f1/t0/0', 'settle u/1/f1/t0/0', 'run u/1/f1/t0/1']);
+  });
+
+  test('[F3.1] after a failed item none begins, running ones finish, and a retry takes up the rest', async () => {
+    const calls: string[] = [];
+    const one = task('one', {
+      run: (c) => (calls.push(c.item) === 1 ? Promise.reject(NO) : Promise.resolve()),
+    });
+    const rig = new Rig(
+      thing({
+        tasks: [each('all', { items: () => ['x', 'y', 'z'], parallel: 2, tasks: [one] })],
+        onFailure: { strategy: 'retry from current' },
+      }),
+    );
+    await rig.run(HOUR);
+    expect(calls.join()).toBe('x,y,x,z');
+  });
+
+  test('[F1.8] nonsense from a task, and a plan that is too large, are failures', async () => {
+    expect((await abc(42).rig.run()).events.at(-1)).toContain('InvalidResult');
+    const large = new Rig(
+      thing({ plan: () => 'x'.repeat(20_000), tasks: [wait('w', { until: () => true })] }),
+    );
+    expect((await large.run()).events.at(-1)).toContain('TooLarge: the plan has 20002 bytes');
+  });
+
+  test.each([
+    ['SelectLoop', (status: string) => (status === 'running' ? 'resting' : 'running')],
+    ['InvalidResult', () => 'elsewhere'],
+    ['Error', (status: string) => JSON.parse(status) as string],
+  ])('[F2.1] a select that misbehaves shows %s', async (reason, select) => {
+    const rig = new Rig(
+      thing(
+        { tasks: [wait('w', { until: () => true })] },
+        { select: ({ status }) => select(status) as 'running' },
+      ),
+    );
+    expect((await rig.run(HOUR)).reason('Ready')).toBe(reason);
+  });
+});
+
+describe('[F6.4] verbs', () => {
+  const STATES = {
+    idle: () => abc(undefined),
+    waiting: () => abc(pending('not yet')),
+    'backing off': () => abc(NO),
+    held: () => abc(NO, { strategy: 'Pause' }),
+    archived: () => abc(NO, { maxRetry: 0 }),
+    terminal: () => abc(NO, { failureStatus: 'failed' }),
+    deleting() {
+      const made = abc(NO);
+      made.rig.change(DELETED);
+      return made;
+    },
+  };
+  // A refusal; or the tasks that run, and the status in the end.
+  test.each([
+    ['idle', 'running', 'NothingToRetry', 'NothingToSkip', 'resting'],
+    ['waiting', 'new', 'b1 c1 running', 'c1 running', 'resting'],
+    ['backing off', 'new', 'b1 c1 running', 'c1 running', 'resting'],
+    ['held', 'new', 'b1 c1 running', 'c1 running', 'resting'],
+    ['archived', 'Failed', 'b1 c1 running', 'c1 running', 'resting'],
+    ['terminal', 'failed', 'NothingToRetry', 'NothingToSkip', 'resting'],
+    ['deleting', 'deleting', 'b1 c1 deleting', 'c1 deleting', 'Deleting'],
+  ] as const)('%s: cancel, retry, skip, reset', async (state, ...wanted) => {
+    const found = ['cancel', 'retry', 'skip', 'reset'].map(async (verb) => {
+      const { rig, script } = STATES[state]();
+      await rig.run();
+      Object.assign(script, { outcome: undefined, calls: [] });
+      await rig.hint(verb, 'resting').run(HOUR);
+      return rig.answers[0] === 'Successful' ? [...script.calls, rig.trace.at(-1)].join(' ') : rig.answers[0];
+    });
+    expect(await Promise.all(found)).toEqual(wanted);
+  });
+});
+
+describe('another version, or another operator', () => {
+  test('[F1.3] a flow under way keeps its order, and waits for a task that was renamed', async () => {
+    const { rig, script, step } = abc(pending('not yet'));
+    await rig.run();
+    Object.assign(script, { outcome: undefined, calls: [] });
+    const tasks = ['c', 'renamed', 'a'].map(step);
+    rig.definition = thing({ tasks });
+    expect((await rig.run(HOUR)).reason('Progressing')).toBe('TaskUnknown');
+    rig.definition = thing({ tasks }, { formerTasks: [step('b')] });
+    await rig.run(HOUR);
+    expect([script.calls, rig.trace]).toEqual([
+      ['b0', 'c0'],
+      ['new', 'running'],
+    ]);
+  });
+
+  const at = { name: 'work', tasks: ['a', 'b', 'c'], task: 'b', idx: 2 };
+  test.each([
+    ['b0,c0', 'new', { ...at, taskStatus: 'running' }],
+    ['c0', 'new', { ...at, taskStatus: 'successful' }],
+    ['a1,b1,c1', 'new', { ...at, taskStatus: 'failed' }],
+    ['a0,b0,c0', 'new', { ...at, tasks: ['b', 'a', 'c'], idx: 1 }],
+    ['a0,b0,c0', 'new', { name: 'work' }],
+    ['StatusUnknown', 'new', { task: 'b' }],
+    ['StatusUnknown', 'new', { ...at, task: 'z' }],
+    ['StatusUnknown', 'upgrade', at],
+    ['Failed', 'Failed', undefined],
+  ])('[F2.6] %s after taking up "%s" at %j', async (wanted, status, operationContext) => {
+    const { rig, script } = abc(undefined);
+    rig.object.status = { status, operationContext };
+    await rig.run(HOUR);
+    expect(script.calls.join() || rig.reason('Ready')).toBe(wanted);
+    expect((await rig.hint('reset', 'resting').run()).reason('Ready')).toBe('Resting');
+  });
+});

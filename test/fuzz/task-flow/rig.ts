@@ -1,0 +1,139 @@
+/** The interpreter and the worker's side of a definition, joined without Temporal: a test decides what is answered, and when. */
+import { replyTo } from '../../../activities/task-flow/errors.js';
+import { perform } from '../../../activities/task-flow/perform.js';
+import { canonicalJson } from '../../../api/core/json.js';
+import type { Attempt, Look } from '../../../api/task-flow/context.js';
+import type { Definition } from '../../../api/task-flow/definition.js';
+import type { FlowObject } from '../../../api/task-flow/kind.js';
+import { withView } from '../../../crd-bridge/task-flow/status.js';
+import { callOf, takeDue } from '../../../workflows/task-flow/agenda.js';
+import type { FlowCall, FlowReply, Rescue, Standing } from '../../../workflows/task-flow/contract.js';
+import { takeReply } from '../../../workflows/task-flow/replies.js';
+import { initialState } from '../../../workflows/task-flow/state.js';
+import type { Slot } from '../../../workflows/task-flow/state.js';
+import { takeHint, wake } from '../../../workflows/task-flow/steering.js';
+
+const IDENTITY = { kind: 'Thing', namespace: 'n', name: 'thing', uid: 'u' };
+const overTheWire = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
+
+export class Rig {
+  definition: Definition;
+  /** What contexts have beside what the entity sends. */
+  context: Partial<Attempt> = {};
+  state = initialState('u/1');
+  now = 1_000_000;
+  object: FlowObject = { metadata: { ...IDENTITY, generation: 1 }, spec: {} };
+  standing: Standing = {};
+  readonly open = new Map<Slot, FlowCall>();
+  /** The statuses that were written. */
+  readonly trace: string[] = [];
+  readonly events: string[] = [];
+  readonly answers: string[] = [];
+
+  constructor(definition: Definition) {
+    this.definition = definition;
+  }
+
+  /** Starts what is due. @returns when something is due next */
+  start(): number {
+    // As when the workflow continues as new.
+    if (this.open.size === 0) this.state = overTheWire(this.state);
+    if (this.state.ending === 'over') return Infinity;
+    const { due, nextAt } = takeDue(this.state, this.now);
+    for (const { slot, request } of due) {
+      if (this.open.has(slot)) throw new Error(`two calls at once in slot ${slot}`);
+      this.open.set(slot, overTheWire(callOf(this.state, IDENTITY, request)));
+    }
+    return nextAt;
+  }
+
+  /** Carries out an open call. One that was cut is stopped by the fence. */
+  async answer(slot: Slot, loss?: 'call' | 'answer'): Promise<void> {
+    const call = this.open.get(slot);
+    if (call === undefined) return;
+    const reply =
+      loss === 'call' || this.state.calls[slot]?.isCut === true ? undefined : await this.serve(call);
+    this.open.delete(slot);
+    takeReply(
+      this.state,
+      slot,
+      reply === undefined || loss !== undefined ? { kind: 'lost' } : overTheWire(reply),
+      this.now,
+    );
+  }
+
+  /** Answers everything while so much time passes. */
+  async run(ms = 900): Promise<this> {
+    const end = this.now + ms;
+    for (let steps = 0; steps < 100_000; steps += 1) {
+      const nextAt = this.start();
+      const [slot] = this.open.keys();
+      if (slot !== undefined) await this.answer(slot);
+      else this.now = Math.min(nextAt, end);
+      if (slot === undefined && nextAt > end) return this;
+    }
+    throw new Error('the entity never rests');
+  }
+
+  hint(verb: string, targetStatus?: string): this {
+    takeHint(this.state, { verb, targetStatus });
+    return this;
+  }
+
+  /** Changes the standing of the object; without one, its generation. */
+  change(standing?: Standing): this {
+    if (standing === undefined) this.object.metadata.generation = (this.object.metadata.generation ?? 0) + 1;
+    this.standing = { ...this.standing, ...standing };
+    wake(this.state, 'object');
+    return this;
+  }
+
+  reason(type: string): string | undefined {
+    return this.object.status?.conditions?.find((condition) => condition.type === type)?.reason;
+  }
+
+  private async serve(call: FlowCall): Promise<FlowReply> {
+    const { request } = call;
+    const { definition, object, standing } = this;
+    switch (request.op) {
+      case 'mirror':
+        object.status = withView(definition.kind, object, request.view, new Date(this.now));
+        if (this.trace.at(-1) !== request.view.status) this.trace.push(request.view.status);
+        this.events.push(...request.events.map(({ reason, message }) => `${reason}: ${message}`));
+        return { kind: 'done' };
+      case 'confirm':
+        return { kind: 'confirmed', rescue: { ...request.hint, by: 'a test' } as Rescue };
+      case 'answer':
+        this.answers.push(request.refusal?.reason ?? 'Successful');
+        return { kind: 'done' };
+      case 'acquire':
+      case 'release':
+        return { kind: 'done' };
+      default: {
+        const { generation } = object.metadata;
+        if (canonicalJson(standing) !== canonicalJson(call.standing))
+          return { kind: 'changed', standing, generation };
+        const quiet = (): void => undefined;
+        const look = {
+          ...this.context,
+          object,
+          spec: object.spec,
+          status: call.status,
+          takenUp: call.takenUp === true,
+          log: { debug: quiet, info: quiet, warn: quiet },
+        } as Look;
+        const timing = { backoffMs: 1000, quietMs: 0 };
+        const reply = await perform(
+          { ...call, request },
+          {
+            definition,
+            look,
+            timing,
+            withEffects: (step, { key, round }) => ({ ...step, key, round }) as Attempt,
+          },
+        ).catch(replyTo);
+        return { generation, ...reply };
+      }
+    }
+  }
+}

@@ -1,0 +1,129 @@
+/** The real switchover against the simulator's database, with sides that fall silent, statements that come late, and cancels. */
+import { devNull } from 'node:os';
+import { failed, unreachable } from 'drover/operator';
+import type { Attempt } from 'drover/operator';
+import fc from 'fast-check';
+import { afterEach, expect, test, vi } from 'vitest';
+import { openDatabase } from '../../../local/oceanbase/database.js';
+import type { Call } from '../../../local/oceanbase/model.js';
+import { Rig } from './rig.js';
+import { operation } from '../../../operators/oceanbase/operation/definition.js';
+import { initialState } from '../../../workflows/task-flow/state.js';
+
+afterEach(() => void vi.useRealTimers());
+
+const STATEMENT_MS = 600_000;
+const login = (side: string) => ({ cluster: `n/${side}/u`, tenant: 'sys', user: 'root', password: '' });
+
+/** Tenant `p` in cluster `p`, and its standby `s` in cluster `s`. */
+function openPair() {
+  const database = openDatabase(devNull, { isAlive: () => true, has: () => false });
+  for (const side of ['p', 's']) {
+    const run = (statement: string, args: Call['args'], tenant = 'sys') =>
+      database.run({ ...login(side), tenant, statement, args });
+    const source = side === 's' ? { ...login('p'), tenant: 'p', user: 'standbyro' } : undefined;
+    run('bootstrap', { servers: [{ address: side, zone: 'z' }] });
+    run('create pool', { name: 'pool', zone: 'z', unitNum: 1, unit: { maxCpu: 1, memory: 1 } });
+    run('create tenant', {
+      name: side,
+      pools: ['pool'],
+      locality: 'FULL{1}@z',
+      primaryZone: 'z',
+      charset: 'gbk',
+      source,
+    });
+    run('create user', { user: 'standbyro', password: '' }, side);
+  }
+  return {
+    database,
+    roles: () =>
+      ['p', 's'].map((side) => database.clusters.get(login(side).cluster)?.tenants.get(side)?.role).join(),
+  };
+}
+
+function openWorld() {
+  const { database, roles } = openPair();
+  const rig = new Rig(operation);
+  const world = { silent: '', write: 'done' as string | number, late: [] as { at: number; call: Call }[] };
+  function arrive(): void {
+    for (const { call } of world.late.filter(({ at }) => at <= rig.now).toSorted((a, b) => a.at - b.at))
+      database.run(call);
+    world.late = world.late.filter(({ at }) => at > rig.now);
+  }
+  function send(call: Call): unknown {
+    arrive();
+    const fate = call.key === undefined ? 'done' : world.write;
+    if (call.cluster === login(world.silent).cluster) throw unreachable('silent');
+    if (fate === 'refused') throw failed('Refused', 'refused');
+    if (typeof fate === 'number') world.late.push({ at: rig.now + fate, call });
+    const answer = typeof fate === 'number' ? undefined : database.run(call);
+    if (answer === undefined || fate === 'lost') throw unreachable('no answer');
+    if ('error' in answer) throw failed(answer.error.code, answer.error.message);
+    return answer.rows;
+  }
+  rig.object.spec = { type: 'SWITCHOVER', switchover: { primaryTenant: 'p', standbyTenant: 's' } };
+  rig.context = {
+    get: (_type, name) =>
+      Promise.resolve({
+        metadata: { namespace: 'n', name, uid: 'u' },
+        spec: { obcluster: name, tenantName: name, userSecrets: {} },
+      } as never),
+    shared: (_key, ask) => ask(),
+    beforeEffect: () => Promise.resolve(),
+    use() {
+      vi.setSystemTime(rig.now);
+      return {
+        patienceMs: 81_000,
+        statementMs: STATEMENT_MS,
+        send: (call: Call) => Promise.resolve(call).then(send),
+      } as never;
+    },
+  } satisfies Partial<Attempt>;
+  return { rig, world, database, roles, arrive };
+}
+
+const steps = fc.record({
+  silent: fc.constantFrom('', '', '', '', 'p', 's'),
+  write: fc.constantFrom('done', 'done', 'refused', 'lost', 1000, 200_000, STATEMENT_MS - 1),
+  loss: fc.constantFrom(undefined, undefined, undefined, undefined, undefined, 'call', 'answer'),
+  ms: fc.constantFrom(100, 5000, 5000, 90_000),
+  event: fc.oneof(
+    { weight: 8, arbitrary: fc.constant('none') },
+    fc.constantFrom('cancel', 'retry', 'terminate'),
+  ),
+});
+
+test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with the one that its status says', async () => {
+  const ends = new Set<string>();
+  const property = fc.asyncProperty(fc.array(steps, { maxLength: 40, size: 'max' }), async (script) => {
+    const { rig, world, database, roles, arrive } = openWorld();
+    for (const { silent, write, loss, ms, event } of script) {
+      Object.assign(world, { silent, write });
+      if (event === 'terminate') rig.state = initialState('u/next');
+      else if (event !== 'none') rig.hint(event);
+      rig.start();
+      for (const slot of rig.open.keys()) await rig.answer(slot, loss);
+      rig.now += ms;
+    }
+    Object.assign(world, { silent: '', write: 'done' });
+    await rig.run(4 * STATEMENT_MS);
+    arrive();
+    ends.add(rig.trace.join());
+    expect(database.violations).toEqual([]);
+    expect(['SUCCESSFUL STANDBY,PRIMARY', 'FAILED PRIMARY,STANDBY']).toContain(
+      `${rig.trace.at(-1) ?? ''} ${roles()}`,
+    );
+  });
+  await fc.assert(property, { numRuns: Number(process.env.DROVER_FUZZ_CASES ?? 400), seed: 1 });
+  expect([...ends]).toEqual(
+    expect.arrayContaining(['STARTING,RUNNING,SUCCESSFUL', 'STARTING,RUNNING,REVERTING,FAILED']),
+  );
+}, 600_000);
+
+test('[F11.2] the simulator refuses a second bootstrap, logs it, and notices two primaries', () => {
+  const { database } = openPair();
+  database.run({ ...login('p'), statement: 'bootstrap', args: {}, key: 'again' });
+  expect(database.log.at(-1)).toMatchObject({ key: 'again', refused: 'AlreadyExists' });
+  database.run({ ...login('s'), statement: 'switchover to primary', args: { name: 's' } });
+  expect(database.violations).toHaveLength(1);
+});

@@ -1,0 +1,310 @@
+/** The kit on a real API server and Temporal, through the example operator and with its generated roles. */
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { historyToJSON } from '@temporalio/common/lib/proto-utils.js';
+import { Worker } from '@temporalio/worker';
+import { ConfigMap, Pod, refOf } from 'drover/operator';
+import { describe, test } from 'vitest';
+import { ANNOTATIONS } from '../../api/core/group.js';
+import cache, { Cache } from '../../examples/cache-operator/operator.js';
+import { compressingConverter } from '../../runtime/compression.js';
+import { packageVersion } from '../../runtime/package-version.js';
+import { eventually } from '../../scripts/task-flow/eventually.js';
+import { Space } from '../../scripts/task-flow/space.js';
+import { cacheOperator } from '../../scripts/task-flow/stand.js';
+import { initialState } from '../../workflows/task-flow/state.js';
+import { grant } from '../support/accounts.js';
+import { drover, PATIENT, SHORT_WAITS, useStand, workflowIdOf } from './support/stand.js';
+
+const stand = useStand(
+  cache,
+  cacheOperator({ ...SHORT_WAITS, DROVER_SILENCE: '3s', DROVER_UNSEALED_STEERING: 'Stop' }),
+);
+const spec = { replicas: 2, image: 'cache:1' };
+
+async function running(): Promise<Space> {
+  const space = await Space.open(stand);
+  await space.create(Cache, 'c', { spec });
+  await space.ready(Cache, 'c');
+  return space;
+}
+
+/** An upgrade that has failed at its first member, for the API server refuses the image. */
+async function stuck(): Promise<Space> {
+  const space = await running();
+  await space.patch(Cache, 'c', { spec: { image: ' ' } });
+  await space.says(Cache, 'c', 'AwaitingRescue');
+  return space;
+}
+
+const pods = async (space: Space) =>
+  (await space.list(Pod)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+const handleOf = async (space: Space) =>
+  stand.temporal.workflow.getHandle(workflowIdOf(await space.get(Cache, 'c')));
+
+describe.concurrent('the cache operator', PATIENT, () => {
+  test('[F1.5] [F2.3] [F2.4] [F5.3] [F6.3] creates, grows, shrinks, restarts and deletes, and shows every status', async ({
+    expect,
+  }) => {
+    const space = await running();
+    for (const replicas of [3, 2]) {
+      await space.patch(Cache, 'c', { spec: { replicas } });
+      expect((await space.ready(Cache, 'c')).status).toMatchObject({ ready: replicas });
+      expect((await space.get(ConfigMap, 'c'))?.data?.members).toBe(
+        (await pods(space)).map(({ metadata }) => metadata.name).join(),
+      );
+    }
+    const before = (await pods(space)).map(refOf);
+    await space.patch(Cache, 'c', { spec: { restartedAt: 'now' } });
+    expect((await space.ready(Cache, 'c')).status).not.toHaveProperty('operationContext');
+    expect((await pods(space)).map(refOf)).toEqual(
+      before.map(({ name, uid }) => ({ name, uid: expect.not.stringContaining(uid) })),
+    );
+    const handle = await handleOf(space);
+    await space.remove(Cache, 'c');
+    await space.gone(Cache, 'c');
+    expect(space.trace(Cache, 'c').join()).toBe(
+      'new,running,growing,running,shrinking,running,restarting,running,deleting,gone',
+    );
+    expect(await handle.result()).toEqual({ kind: 'retired' });
+  });
+
+  test('[F4.3] [F5.1] [F5.2] [F6.6] a failed upgrade says what to type, and a retry finishes it', async ({
+    expect,
+  }) => {
+    const space = await stuck();
+    expect((await space.get(Cache, 'c'))?.status?.operationContext).toMatchObject({
+      name: 'upgrade',
+      idx: 1,
+      taskStatus: 'failed',
+      taskId: expect.stringMatching(/^[-0-9a-f]{36}$/),
+      items: [{ taskStatus: 'failed' }, { taskStatus: 'pending' }],
+    });
+    expect((await drover(space, 'flow', 'describe', 'cache/c')).text).toMatch(
+      /Plan: +leaving c-[^]*AwaitingRescue[^]*drover flow retry cache\/c/,
+    );
+    await space.patch(Cache, 'c', { spec: { image: 'cache:2' } });
+    expect(await drover(space, 'flow', 'retry', 'cache/c')).toMatchObject({ code: 0 });
+    await space.ready(Cache, 'c');
+    expect((await pods(space)).map((pod) => pod.spec.containers[0]?.image)).toEqual(['cache:2', 'cache:2']);
+    expect(await space.event('Rescued')).toMatch(/^retry by .+ at task "replace members"/);
+    expect(await drover(space, 'flow', 'watch', 'cache/c')).toMatchObject({ code: 0 });
+    expect(await drover(space, 'flow', 'retry', 'cache/c')).toMatchObject({
+      code: 3,
+      text: expect.stringContaining('NothingToRetry'),
+    });
+  });
+
+  test('[F6.7] [F6.8] a rescue that makes no sense, is old, or comes from somebody without rights is refused', async ({
+    expect,
+  }) => {
+    const space = await running();
+    const answers = await Promise.all([
+      space.rescue('skip', Cache, 'c'),
+      space.rescue('retry', Cache, 'nothing'),
+      space.rescue('retry', Pod, 'c'),
+      space.rescue('mend', Cache, 'c'),
+      space.rescue('reset', Cache, 'c', { targetStatus: 'deleting' }),
+      space.rescue('delete', Cache, 'c', { namespace: 'default' }),
+      space.rescue('delete', Cache, 'c', {
+        metadata: { annotations: { 'cache.example.com/requested-at': '2020-01-01T00:00:00Z' } },
+      }),
+      space.rescue('delete', Cache, 'c', { metadata: { labels: { 'argocd.argoproj.io/instance': 'app' } } }),
+      space.rescue('delete', Cache, 'c', { metadata: { labels: { 'velero.io/restore-name': 'r' } } }),
+    ]);
+    expect(answers.map((answer) => answer.split(':')[0]).join()).toBe(
+      'NothingToSkip,TargetNotFound,UnknownKind,UnknownType,UnknownStatus,OtherNamespace,RequestTooOld,RequestTooOld,RestoredCopy',
+    );
+    const { namespace } = space;
+    await grant(
+      stand.kube,
+      { namespace, name: 'eve' },
+      [{ apiGroups: [Cache.group], resources: ['cacherescues'], verbs: ['create'] }],
+      { kind: 'User', name: 'eve' },
+    );
+    const rescue = {
+      apiVersion: Cache.apiVersion,
+      kind: 'CacheRescue',
+      metadata: { name: 'eve', namespace },
+      spec: { type: 'delete', targetKind: 'Cache', targetResName: 'c' },
+    };
+    await eventually('the refusal', () =>
+      stand.kube
+        .as({ user: 'eve' })
+        .create(rescue)
+        .then(
+          () => false,
+          (error: Error) => error.message.includes('needs the right to delete'),
+        ),
+    );
+    expect(space.trace(Cache, 'c')).toEqual(['new', 'running']);
+  });
+
+  test('[F6.1] [F6.2] a pause holds changes and deletion, protection refuses deletion, and abandoning overrides both', async ({
+    expect,
+  }) => {
+    const space = await running();
+    await space.mark(Cache, 'c', 'pause-reconciling', 'true');
+    await space.patch(Cache, 'c', { spec: { replicas: 3 } });
+    expect(await space.rescue('ignore-deletion', Cache, 'c')).toBe('Successful');
+    // Reviews fail open, so one that a busy machine answers too late lets a deletion pass.
+    await eventually('the refusal', () =>
+      stand.kube.delete(space.key(Cache, 'c'), { dryRun: true }).then(
+        () => false,
+        (error: Error) => error.message.includes('protected'),
+      ),
+    );
+    await space.until(Cache, 'c', ({ metadata }) => metadata.finalizers?.length === 2);
+    await space.mark(Cache, 'c', 'ignore-deletion', null);
+    await space.remove(Cache, 'c');
+    await space.until(
+      Cache,
+      'c',
+      ({ status }) => status?.conditions?.some(({ type }) => type === 'DeletionBlocked') === true,
+    );
+    expect(await pods(space)).toHaveLength(2);
+    expect(await drover(space, 'flow', 'abandon', 'cache/c', '--yes')).toMatchObject({ code: 0 });
+    await space.gone(Cache, 'c');
+    expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'gone']);
+  });
+
+  test('[F3.2] [F4.2] [F6.5] an object of somebody else is not taken over, and starting over makes no further members', async ({
+    expect,
+  }) => {
+    const space = await Space.open(stand);
+    await space.create(ConfigMap, 'c', { data: { members: 'theirs' } });
+    await space.create(Cache, 'c', { spec });
+    await space.until(
+      Cache,
+      'c',
+      ({ status }) => (status?.operationContext?.failureRule?.retryCount ?? 0) >= 2,
+    );
+    expect(await space.event('TaskFailed')).toContain('NotOurs');
+    await (await handleOf(space)).cancel();
+    expect(await space.says(Cache, 'c', 'AwaitingRescue')).toContain('cancelled');
+    await space.remove(ConfigMap, 'c');
+    await space.rescue('retry', Cache, 'c');
+    await space.ready(Cache, 'c');
+    expect(await pods(space)).toHaveLength(2);
+    expect(space.trace(Cache, 'c')).toEqual(['new', 'running']);
+  });
+
+  test('[F5.4] [F2.7] an edited status and a removed annotation are put back, and a copy begins as new', async ({
+    expect,
+  }) => {
+    const space = await running();
+    const { metadata } = await space.ready(Cache, 'c');
+    // A write that was under way anyway puts an edit back without an Event.
+    for (const edited of ['deleting', 'growing', 'nonsense']) {
+      await space.patch(Cache, 'c', { status: { status: edited } });
+      await space.until(Cache, 'c', ({ status }) => status?.status === 'running');
+    }
+    expect(await space.event('StatusEdited')).toContain('rescue');
+    await space.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: null } } });
+    await space.until(Cache, 'c', (object) => workflowIdOf(object) === workflowIdOf({ metadata }));
+    await space.create(Cache, 'copy', { spec, metadata: { annotations: metadata.annotations } });
+    await space.ready(Cache, 'copy');
+    expect(await space.event('RestoredCopy')).toContain('begins as new');
+  });
+
+  test('[F1.6] [F2.6] [F9.3] forged signals and workflows move nothing, and a terminated entity is taken up where it stood', async ({
+    expect,
+  }) => {
+    const space = await stuck();
+    const before = (await pods(space)).map(refOf);
+    const handle = await handleOf(space);
+    for (const hint of [{ verb: 'skip' }, { name: 'none', uid: 'none' }, 7])
+      await handle.signal('rescue', hint);
+    await handle.signal('retire', {});
+    // Hints are answered in order.
+    expect(await space.rescue('cancel', Cache, 'c')).toBe('Successful');
+    const { taskQueue, memo } = await handle.describe();
+    const state = {
+      ...initialState('forged'),
+      isOpen: true,
+      wasAsked: true,
+      status: 'deleting',
+      unwritten: ['deleting'],
+    };
+    const args = [{ entity: { ...memo, kind: 'Cache' }, carried: { state } }];
+    const forged = await stand.temporal.workflow.start('flowEntity', {
+      workflowId: handle.workflowId,
+      workflowIdConflictPolicy: 'TERMINATE_EXISTING',
+      taskQueue,
+      args,
+    });
+    await eventually(
+      'its answers',
+      async () =>
+        ((await forged.fetchHistory()).events ?? []).filter(
+          (event) => event.activityTaskCompletedEventAttributes,
+        ).length >= 3,
+    );
+    await space.until(
+      Cache,
+      'c',
+      (object) => workflowIdOf(object).endsWith('/2') && object.status?.operationContext?.flowRun === 1,
+    );
+    expect(await space.says(Cache, 'c', 'AwaitingRescue')).toContain('replace members');
+    expect((await pods(space)).map(refOf)).toEqual(before);
+    expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'upgrading']);
+  });
+
+  test('[F9.1] [F9.2] [F9.4] an entity continues as new, and its histories replay, as do those of earlier releases', async ({
+    expect,
+  }) => {
+    const space = await running();
+    const handle = await handleOf(space);
+    const first = stand.temporal.workflow.getHandle(
+      handle.workflowId,
+      (await handle.describe()).raw.workflowExecutionInfo?.firstRunId ?? '',
+    );
+    for (let round = 0, isOld = true; isOld; round += 1) {
+      isOld = (await first.describe()).status.name === 'RUNNING';
+      await space.patch(Cache, 'c', { spec: { replicas: 3 - (round % 2) } });
+      await space.ready(Cache, 'c');
+    }
+    const histories = await Promise.all([first.fetchHistory(), handle.fetchHistory()]);
+    expect(handle.workflowId).toMatch(/^fl\/\w{8}\/caches\.cache\.example\.com\/t-\w+\/c\/\w{8}\/1$/);
+    expect(JSON.stringify(histories[0])).toContain('Cache: create members');
+    const folder = 'test/task-flow/histories';
+    if (process.env.DROVER_RECORD !== undefined) {
+      await mkdir(folder, { recursive: true });
+      for (const [index, history] of histories.entries())
+        await writeFile(
+          join(folder, `${packageVersion()}-${index}.json`),
+          JSON.stringify(JSON.parse(historyToJSON(history).replaceAll(/\d+@[\w.-]+/g, 'worker'))),
+        );
+    }
+    const recorded = await Promise.all(
+      (await readdir(folder)).map(
+        async (name) => JSON.parse(await readFile(join(folder, name), 'utf8')) as unknown,
+      ),
+    );
+    const all = [...histories, ...recorded].map((history, index) => ({ workflowId: String(index), history }));
+    for await (const { error } of Worker.runReplayHistories(
+      { workflowBundle: { codePath: 'dist/flow-bundle.js' }, dataConverter: compressingConverter() },
+      all,
+    ))
+      expect(error).toBeUndefined();
+  });
+
+  test('drover generate operator writes CRDs with their descriptions, roles and a picture', async ({
+    expect,
+  }) => {
+    const to = join(stand.dataDir, 'generated');
+    expect(
+      await drover(
+        await Space.open(stand),
+        'generate',
+        'operator',
+        'dist/examples/cache-operator/operator.js',
+        '--to',
+        to,
+      ),
+    ).toMatchObject({ code: 0 });
+    expect(await readFile(join(to, 'crds.yaml'), 'utf8')).toContain('How many members it has.');
+    expect(await readFile(join(to, 'rbac.yaml'), 'utf8')).toContain('caches/status');
+    expect(await readFile(join(to, 'reference.md'), 'utf8')).toContain('```mermaid');
+  });
+});
