@@ -105,7 +105,7 @@ export const CORES = {
 /** What workflow code may import of `api/`: what runs in Temporal's sandbox has no schemas, YAML, Node or clients. */
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|sha256|trace-context)',
-  'placement/token',
+  'placement/(control|names|recorded-plan|requests|token)',
   'plan/(progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
   'plan/order/(hooks|nesting)',

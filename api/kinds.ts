@@ -1,5 +1,6 @@
 /** The kinds of all systems: definitions and the reference are made from these. */
 import type { KindDescriptor } from './core/kind-descriptor.js';
+import { PLACEMENT_KINDS } from './placement/kinds.js';
 import { DR_KINDS } from './plan/kinds.js';
 import { TERRAFORM_KINDS } from './terraform/kinds.js';
 
@@ -8,6 +9,7 @@ export const ALL_KINDS: readonly KindDescriptor[] = [
   // One line a system.
   ...DR_KINDS,
   ...TERRAFORM_KINDS,
+  ...PLACEMENT_KINDS,
 ];
 
 /** The kinds of Drover's own API groups: every installation has them. */

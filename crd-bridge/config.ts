@@ -6,7 +6,15 @@ import { isAccountName } from '../api/plan/authority.js';
 import { PREVIOUS_CONTROLLER_NAMES } from '../kube/previous-controller.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, Program, ValueType } from '../runtime/options/option.js';
-import { IAC_SERVER, INSTALLATION, KEYS, portClashes, portsOf, probes } from '../runtime/options/shared.js';
+import {
+  IAC_SERVER,
+  INSTALLATION,
+  KEYS,
+  portClashes,
+  portsOf,
+  probes,
+  RAMEN,
+} from '../runtime/options/shared.js';
 import {
   count,
   host,
@@ -241,6 +249,23 @@ const IAC = group('Terraform runs', {
   }),
 });
 
+const stuckAfter = (time: string, what: string) =>
+  setting(duration, time, { means: `a placement is Stuck after it has waited so long ${what}` });
+
+const PLACEMENTS = group('Placements', {
+  'placement-answer-wait': stuckAfter('2m', 'for the hub or a cluster to answer'),
+  'placement-applied-wait': stuckAfter('2m', 'for a cluster to take up a manifest'),
+  'placement-gate-wait': stuckAfter('10m', 'for a target, a fence or a MaintenanceMode'),
+  'placement-secondary-wait': stuckAfter('15m', 'for a cluster to become Secondary'),
+  'placement-final-sync-wait': stuckAfter('30m', 'for a final sync'),
+  'placement-restore-wait': stuckAfter('30m', 'for a restore'),
+  'placement-delete-wait': stuckAfter('5m', 'for a VolumeReplicationGroup to go'),
+  'placement-minute': setting(duration, '1m', {
+    means: 'length of a minute for the polls, repairs and reminders of placements',
+    hidden: true,
+  }),
+});
+
 const SYSTEMS = group('Installation', {
   systems: setting(listOf({ ...oneOf(...FOREIGN_SYSTEMS), placeholder: 'system' }), '', {
     means: `systems that take over the kinds of another project, and are off unless named here: ${FOREIGN_SYSTEMS.join(', ')}`,
@@ -257,6 +282,8 @@ const OPTIONS = {
   ...CODEC,
   ...IAC_SERVER,
   ...IAC,
+  ...RAMEN,
+  ...PLACEMENTS,
   ...TIMES,
   ...RETENTION,
   ...PACE,

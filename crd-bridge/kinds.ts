@@ -1,6 +1,7 @@
 /** The bridge's table: one line a system. */
 import type { Row } from './core/row.js';
 import type { Services } from './core/services.js';
+import { placementRows } from './placement/rows.js';
 import { planRows } from './plan/rows.js';
 import { terraformSystem } from './terraform/rows.js';
 
@@ -11,5 +12,6 @@ export function createRows(services: Services): Row[] {
     // One line a system; actions of plans make runs of workspaces.
     ...planRows(services, terraform.actionRuns),
     ...terraform.rows,
+    ...placementRows(services),
   ];
 }

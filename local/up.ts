@@ -124,7 +124,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   state.ports = await choosePortsFor(state);
   const ports = state.ports as Record<PortName, number>;
   await stopMisled(state, before);
-  await chooseSystems(state, {});
+  await chooseSystems(state, { placement });
   const runner = new Runner({ state, paths, progress, signal: options.signal });
   await runner.save();
   await ensureSealRing(paths.sealRing);

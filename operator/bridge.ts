@@ -13,7 +13,7 @@ import { createMetrics } from '../crd-bridge/core/metrics.js';
 import type { BridgeMetrics } from '../crd-bridge/core/metrics.js';
 import { createKeyedMutex } from '../crd-bridge/core/mutex.js';
 import { createRowQueue } from '../crd-bridge/core/row-queue.js';
-import { signsOfLife } from '../crd-bridge/core/signs-of-life.js';
+import { signsOfLife } from '../runtime/signs-of-life.js';
 import { createStatusWriter } from '../crd-bridge/core/status-writer.js';
 import { createBridgeActivity } from '../crd-bridge/task-flow/activity.js';
 import type { FlowBridge, Served } from '../crd-bridge/task-flow/parts.js';

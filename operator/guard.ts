@@ -5,7 +5,7 @@ import type { Guard } from '../api/task-flow/guard.js';
 import type { FlowObject } from '../api/task-flow/kind.js';
 import { isAbandoned } from '../api/task-flow/marks.js';
 import { TaskError } from '../api/task-flow/outcomes.js';
-import { createFirstRuns } from '../crd-bridge/core/first-runs.js';
+import { createFirstRuns } from '../runtime/first-runs.js';
 import type { KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
 import type { HalfParts } from './half.js';

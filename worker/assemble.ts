@@ -6,6 +6,7 @@ import { createNotes } from '../activities/core/notes.js';
 import { ownPlaces } from '../activities/core/own-places.js';
 import { readPlace } from '../activities/core/places.js';
 import { createActivities } from '../activities/index.js';
+import { createFirstRuns } from '../runtime/first-runs.js';
 import { bundlePath } from '../runtime/bundle-path.js';
 import { isEncrypted } from '../runtime/encryption/data-converter.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
@@ -64,6 +65,7 @@ export async function assemble(
         placement: {
           ...{ kube, controllerIdentity, sealer, log },
           confirmIdentity: createIdentityCheck(),
+          firstRunOf: firstRunsIn(client),
           ramenNamespace: config['ramen-namespace'],
           ...(account !== undefined && { account }),
         },
@@ -86,6 +88,14 @@ export async function assemble(
   const ofHost = await createHostWorkers({ cluster, pool: undefined, iac: here, common });
   return { build, workers: [...workers, ...ofHost], end: keepSweeping(here) };
 }
+
+const firstRunsIn = (client: Connected['client']) =>
+  createFirstRuns({
+    async describe(workflowId, runId) {
+      const { raw } = await client.workflow.getHandle(workflowId, runId).describe();
+      return { firstRunId: raw.workflowExecutionInfo?.firstRunId ?? runId };
+    },
+  });
 
 function egressOf(config: WorkerConfig, connected: Connected, ports: readonly number[]): EgressPolicy {
   const server = readPlace(config['iac-server-url'] ?? '');

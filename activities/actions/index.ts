@@ -13,6 +13,7 @@ import { createHttpHandler } from './http/http.js';
 import { jobHandler } from './job/job.js';
 import { createNotifyHandler } from './notify/notify.js';
 import { createKubernetesResourceHandler } from './objects/kubernetes-resource.js';
+import { createPlacementHandler } from './placement/placement.js';
 import { createWaitHandler } from './wait/wait.js';
 
 /** What handlers are made with. */
@@ -27,7 +28,7 @@ export interface HandlerDeps {
 type HandlerOf<Descriptor> = Handler &
   (Descriptor extends { preflight: 'writes' } ? Can<'writes'> : unknown) &
   (Descriptor extends { preflight: 'look' } ? Can<'look'> : unknown) &
-  (Descriptor extends { operations: readonly string[] } ? Can<'capture'> : unknown) &
+  (Descriptor extends { operations: readonly string[] } | { captures: true } ? Can<'capture'> : unknown) &
   (Descriptor extends { creates: true } ? Can<'leftovers'> : unknown) &
   (Descriptor extends { perCluster: true } ? Can<'targets'> : unknown);
 type Can<Method extends keyof Handler> = Required<Pick<Handler, Method>>;
@@ -50,4 +51,6 @@ export const HANDLERS: Handlers<typeof ACTIONS> = {
   KubernetesResource: () => createKubernetesResourceHandler(),
   Wait: () => createWaitHandler(createWatchPool()),
   Notify: ({ egress, traceRequest }) => createNotifyHandler(egress, traceRequest),
+  Failover: () => createPlacementHandler('Failover', createWatchPool()),
+  Relocate: () => createPlacementHandler('Relocate', createWatchPool()),
 };

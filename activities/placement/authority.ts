@@ -1,14 +1,14 @@
 /** Who may ask for an effect: the workflow that looks after the object, with what the bridge has said to it (P16). */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { PLACEMENT_ANNOTATIONS } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import type { SealState } from '../../api/core/seal.js';
 import { sealedDesired, sealedEntity, sealedRetirement } from '../../workflows/core/sealed-entity.js';
 import { sealedResolve, type PlacementAuthority, type Resolve } from '../../workflows/placement/contract.js';
 import type { EntityIdentity } from '../../workflows/core/contract-entity.js';
 import type { PlacementDeps } from './deps.js';
-import { readPlan } from './plan.js';
+import { planOf } from '../../api/placement/recorded-plan.js';
 
 /** Why an effect is refused, for good. */
 export interface NotSealed {
@@ -50,19 +50,44 @@ function unless(seals: readonly SealState[], message: string): NotSealed | undef
   return seals.every((seal) => seal.kind === 'sealed') ? undefined : notSealed(message);
 }
 
-/** Refuses what is older than the recorded plan, and what is about another object of the same name. */
-export function refuseOutdated(
-  { entity, desired }: PlacementAuthority<unknown>,
-  drpc: DRPlacementControl | undefined,
-): NotSealed | undefined {
-  if (drpc === undefined) return undefined;
-  if (drpc.metadata.uid !== entity.uid)
-    return notSealed(`${entity.name} is another object by now: uid ${drpc.metadata.uid ?? ''}`);
-  const plan = readPlan(drpc.metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
-  if (plan?.uid !== entity.uid || plan.generation <= desired.generation) return undefined;
-  return notSealed(
-    `the recorded plan is of generation ${plan.generation}, what asks of ${desired.generation}`,
-  );
+/**
+ * Refuses all but the chain of runs that the bridge has recorded on the object: seals can be copied out of a history. Of an
+ * object that is gone only the retirement goes on.
+ *
+ * @throws ApplicationFailure, which is tried again, while the object does not show this epoch yet
+ */
+export async function refuseOutdated(
+  { firstRunOf }: Pick<PlacementDeps, 'firstRunOf'>,
+  { entity, desired, retire }: PlacementAuthority<unknown>,
+  object: Pick<DRPlacementControl, 'metadata'> | undefined,
+): Promise<NotSealed | undefined> {
+  if (object === undefined) return retire === undefined ? notSealed(`${entity.name} is gone`) : undefined;
+  if (object.metadata.uid !== entity.uid)
+    return notSealed(`${entity.name} is another object by now: uid ${object.metadata.uid ?? ''}`);
+  const recorded = annotatedEpoch(object.metadata);
+  if (recorded === undefined || recorded.epoch < entity.epoch)
+    throw ApplicationFailure.retryable(
+      `epoch ${entity.epoch} of ${entity.name} is not recorded`,
+      'NotRecorded',
+    );
+  const asking = activityInfo().workflowExecution;
+  if (
+    asking === undefined ||
+    recorded.epoch > entity.epoch ||
+    (await firstRunOf(asking)) !== recorded.firstRunId
+  )
+    return notSealed(
+      `${entity.name} is looked after by run ${recorded.firstRunId} of "${recorded.workflowId}"`,
+    );
+  const plan = planOf(object);
+  // One of a generation that the object has not reached is invented.
+  const isNewer =
+    plan?.uid === entity.uid &&
+    plan.generation > desired.generation &&
+    plan.generation <= (object.metadata.generation ?? 0);
+  return isNewer
+    ? notSealed(`the recorded plan is of generation ${plan.generation}, what asks of ${desired.generation}`)
+    : undefined;
 }
 
 /** Whether the bridge has said this word of a person. A local activity. */

@@ -63,14 +63,13 @@ export async function claim(
     }
     if (found.metadata.deletionTimestamp !== undefined)
       return { kind: 'Deleting', message: `ManifestWork ${cluster}/${name} is being deleted` };
-    if (claimantsOf(found).includes(uid)) return { kind: 'Unchanged' };
-    const annotations = { [claimOf(uid)]: '' };
-    await hub.kube.patch(
+    // Without a version: in a disaster all applications claim the same mode at once.
+    const { metadata } = await hub.kube.patch<ManifestWork>(
       KEYS.work(cluster, name),
-      { metadata: { resourceVersion: found.metadata.resourceVersion, annotations } },
+      { metadata: { labels: { [RAMEN_LABELS.maintenanceModes]: '' }, annotations: { [claimOf(uid)]: '' } } },
       { kind: 'merge' },
     );
-    return { kind: 'Written' };
+    return metadata.deletionTimestamp === undefined ? { kind: 'Written' } : 'again';
   });
 }
 
@@ -105,6 +104,7 @@ async function releaseOne(
       ...(resourceVersion !== undefined && { resourceVersion }),
       ...(uid !== undefined && { uid }),
     });
+    await hub.kube.delete(KEYS.view(cluster, maintenanceViewName(modeIn(found)?.targetID ?? '')));
   } else {
     const annotations = Object.fromEntries(own.map((each) => [claimOf(each), null]));
     await hub.kube.patch(
@@ -117,7 +117,7 @@ async function releaseOne(
 }
 
 /** The view by which a DRCluster sees a mode. */
-const modeView = (cluster: string, replicationId: string): KubeObject => ({
+export const modeView = (cluster: string, replicationId: string): KubeObject => ({
   ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
   metadata: {
     ...{ name: maintenanceViewName(replicationId), namespace: cluster },

@@ -1,36 +1,9 @@
 /** What a managed cluster says of a VRG, read from its view: Found, Absent or Unknown (P3.3). Pure. */
+import { isHeard, isVrg, viewState } from '../../api/placement/managed-objects.js';
 import { compareTokens } from '../../api/placement/token.js';
-import type { ManagedCluster, ManagedClusterView, RamenCondition } from '../../api/placement/types.js';
+import type { ManagedCluster, ManagedClusterView } from '../../api/placement/types.js';
 import type { ClusterAnswer } from '../../workflows/placement/contract-activities.js';
-import { isVrg, vrgFacts } from './vrg-facts.js';
-
-/** The ends of a message by which an agent says that there is no such object. */
-const ABSENT = [/not found$/, /could not find the requested resource$/];
-const AVAILABLE = 'ManagedClusterConditionAvailable';
-
-/** What a view's one condition says. */
-export type ViewState = 'processing' | 'found' | 'absent' | 'failed' | 'malformed';
-
-/** Reads the one condition of a view. None yet: `processing`. More than one, or another: `malformed`. */
-export function viewState({ status }: ManagedClusterView): ViewState {
-  const conditions: unknown = status?.conditions ?? [];
-  if (!Array.isArray(conditions)) return 'malformed';
-  const [condition, ...more] = conditions as RamenCondition[];
-  if (condition === undefined) return 'processing';
-  if (more.length > 0 || condition.type !== 'Processing') return 'malformed';
-  if (condition.status === 'True' && condition.reason === 'GetResourceProcessing') return 'found';
-  if (condition.status !== 'False') return 'malformed';
-  const isAbsent =
-    condition.reason === 'GetResourceFailed' &&
-    ABSENT.some((end) => end.test((condition.message ?? '').trim()));
-  return isAbsent ? 'absent' : 'failed';
-}
-
-/** Whether a managed cluster's agent is heard; what it last said stays in its views when it is not (P3.4). */
-export function isHeard(cluster: ManagedCluster | undefined): boolean {
-  const conditions = cluster?.status?.conditions ?? [];
-  return conditions.some(({ type, status }) => type === AVAILABLE && status === 'True');
-}
+import { vrgFacts } from './vrg-facts.js';
 
 /**
  * The answer of a cluster.
@@ -56,7 +29,8 @@ export function answerOf(
     ...when,
   });
   if (cluster === undefined) return unknown('NoManagedCluster', 'there is no such ManagedCluster');
-  if (!isHeard(cluster)) return unknown('NotAvailable', `${AVAILABLE} is not True: its agent is not heard`);
+  if (!isHeard(cluster))
+    return unknown('NotAvailable', 'ManagedClusterConditionAvailable is not True: its agent is not heard');
   if (view === undefined) return unknown('NoAnswer', 'its view was removed');
   const state = viewState(view);
   const message = view.status?.conditions?.[0]?.message ?? '';

@@ -9,6 +9,7 @@ import {
 } from '../../api/placement/names.js';
 import { compareTokens } from '../../api/placement/token.js';
 import type { Placement, PlacementDecision } from '../../api/placement/types.js';
+import type { TypedObject } from '../../kube/object.js';
 import type { WriteResult } from '../../workflows/placement/contract-activities.js';
 import { KEYS, type Hub } from './hub.js';
 import { retried } from './retried.js';
@@ -118,7 +119,7 @@ const emptyDecision = (
   placement: Placement,
   place: { namespace: string; name: string },
   token: string,
-): { apiVersion: string; kind: string; metadata: PlacementDecision['metadata'] } => ({
+): TypedObject => ({
   ...{ apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
   metadata: {
     ...{ name: decisionName(place.name), namespace: place.namespace },

@@ -16,5 +16,7 @@ export interface PlacementDeps {
   ramenNamespace: string;
   /** Verifies what comes by way of Temporal. */
   sealer: Pick<Sealer, 'verify'>;
+  /** The run that a workflow's chain of runs began with, as Temporal states it. */
+  firstRunOf: (run: { workflowId: string; runId: string }) => Promise<string | undefined>;
   log: Logger;
 }

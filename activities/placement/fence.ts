@@ -111,7 +111,7 @@ const agentRole = (name: string, group: string, resource: string): object => ({
   ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole' },
   metadata: {
     name: `open-cluster-management:klusterlet-work-sa:agent:${name}`,
-    labels: { 'rbac.authorization.k8s.io/aggregate-to-admin': 'true' },
+    labels: { 'open-cluster-management.io/aggregate-to-work': 'true' },
   },
   rules: [
     {

@@ -1,10 +1,10 @@
 /** The hub, as the account of placements: its objects by their names (P1.5, P1.6). */
 import { accountUser } from '../../api/plan/authority.js';
+import { isHeld, leaseKey, type Lease } from '../../api/placement/lease.js';
 import {
   OCM_APIS,
   RAMEN_API,
   RAMEN_LABELS,
-  RAMEN_LEASE,
   decisionName,
   namespaceWorkName,
   viewName,
@@ -22,7 +22,7 @@ import type {
 } from '../../api/placement/types.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
-import type { KubeObject, ObjectKey } from '../../kube/object.js';
+import type { ObjectKey } from '../../kube/object.js';
 import { confirmed } from '../core/identity.js';
 import type { PlacementDeps } from './deps.js';
 
@@ -46,8 +46,8 @@ export interface Hub {
   managedCluster(name: string): Promise<ManagedCluster | undefined>;
   work(cluster: string, name: string): Promise<ManifestWork | undefined>;
   view(cluster: string, name: string): Promise<ManagedClusterView | undefined>;
-  /** Whether another than Drover holds the Lease of the original (P1.4). */
-  isLeaseHeld(): Promise<boolean>;
+  /** Whether the original holds its Lease, and when it last did (P1.4). */
+  lease(): Promise<{ isHeld: boolean; renewedAt: string | undefined }>;
 }
 
 /** Keys of hub objects. */
@@ -126,27 +126,12 @@ export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
     managedCluster: (name) => get({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }),
     work: (cluster, name) => get(KEYS.work(cluster, name)),
     view: (cluster, name) => get(KEYS.view(cluster, name)),
-    async isLeaseHeld() {
-      const lease = await get<Lease>({
-        ...{ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' },
-        ...{ namespace: deps.ramenNamespace, name: RAMEN_LEASE },
-      });
-      const {
-        holderIdentity = '',
-        renewTime,
-        leaseDurationSeconds = DEFAULT_LEASE_SECONDS,
-      } = lease?.spec ?? {};
-      if (holderIdentity === '' || renewTime === undefined) return false;
-      return Date.parse(renewTime) + leaseDurationSeconds * 1000 > kube.now();
+    async lease() {
+      const lease = await get<Lease>(leaseKey(deps.ramenNamespace));
+      return { isHeld: isHeld(lease, kube.now()), renewedAt: lease?.spec?.renewTime };
     },
   };
 }
-
-type Lease = KubeObject & {
-  spec?: { holderIdentity?: string | null; renewTime?: string; leaseDurationSeconds?: number };
-};
-/** As the original's library has it, where a Lease does not say. */
-const DEFAULT_LEASE_SECONDS = 137;
 
 function actingKube(
   { kube, account, confirmIdentity, controllerIdentity }: PlacementDeps,

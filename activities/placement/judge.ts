@@ -1,6 +1,6 @@
 /** Judges a DRPlacementControl by what the hub holds (P2). */
-import { RAMEN_ANNOTATIONS, RAMEN_API } from '../../api/placement/names.js';
-import { judgeSpec, type Neighbour } from '../../api/placement/judge.js';
+import { RAMEN_API } from '../../api/placement/names.js';
+import { judgeSpec, neighboursOf, type Neighbour } from '../../api/placement/judge.js';
 import type {
   DRPlacementControl,
   DRPolicy,
@@ -22,6 +22,9 @@ export interface JudgeFacts {
   answers: Record<string, ClusterAnswer>;
 }
 
+/** Refusals after which what the clusters hold under its name must not be touched. */
+const NOT_OURS: ReadonlySet<string> = new Set(['VrgConflict', 'UnsupportedField', 'LeftBehind']);
+
 /** Judges it; undefined where it is gone. Of several reasons the first is said, in the order of P2. */
 export async function judge(
   hub: Hub,
@@ -31,8 +34,9 @@ export async function judge(
   const { drpc, policy, drClusters, names, isMetro } = scene;
   if (drpc === undefined) return undefined;
   const [hasPlacementRule, neighbours, opsNamespace] = await Promise.all([
-    isPlacementRule(hub, drpc),
-    neighboursOf(hub, drpc),
+    placement === undefined && isPlacementRule(hub, drpc),
+    // All of a hub are many, and the name of a VRG that is ours cannot come into conflict any more.
+    deployed && drpc.spec.protectedNamespaces === undefined ? [] : readNeighbours(hub, drpc),
     opsNamespaceOf(hub),
   ]);
   const findings = judgeSpec(drpc, {
@@ -45,9 +49,16 @@ export async function judge(
     unsupported: unsupportedIn(answers),
   });
   const { generation = 0 } = drpc.metadata;
-  const refused = findings.find(({ kind }) => kind === 'refused');
+  const foreign = findings.find((one) => one.kind === 'refused' && NOT_OURS.has(one.reason));
+  const refused = foreign ?? findings.find(({ kind }) => kind === 'refused');
   if (refused?.kind === 'refused')
-    return { kind: 'Refused', generation, reason: refused.reason, message: refused.message };
+    return {
+      kind: 'Refused',
+      generation,
+      reason: refused.reason,
+      message: refused.message,
+      ...(foreign !== undefined && { isForeign: true }),
+    };
   const awaited = findings.find(({ kind }) => kind === 'awaited');
   if (awaited !== undefined) return { kind: 'Awaited', generation, message: awaited.message };
   return {
@@ -76,20 +87,12 @@ async function opsNamespaceOf(
 }
 
 /** The others of the hub. A namespace that has been recorded for one of them counts, as it does for its manifests. */
-async function neighboursOf(hub: Hub, self: DRPlacementControl): Promise<Neighbour[]> {
+async function readNeighbours(hub: Hub, self: DRPlacementControl): Promise<Neighbour[]> {
   const [controls, policies] = await Promise.all([
     hub.list<DRPlacementControl>({ apiVersion: RAMEN_API, kind: 'DRPlacementControl' }),
     hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   ]);
-  const clustersOf = new Map(policies.map(({ metadata, spec }) => [metadata.name, spec.drClusters]));
-  return controls
-    .filter(({ metadata }) => metadata.uid !== self.metadata.uid)
-    .map(({ metadata, spec }) => ({
-      ...{ namespace: metadata.namespace ?? '', name: metadata.name },
-      vrgNamespace: metadata.annotations?.[RAMEN_ANNOTATIONS.appNamespace] ?? metadata.namespace ?? '',
-      clusters: clustersOf.get(spec.drPolicyRef.name ?? '') ?? [],
-      protectedNamespaces: spec.protectedNamespaces ?? [],
-    }));
+  return neighboursOf(self, controls, policies);
 }
 
 function unsupportedIn(answers: Record<string, ClusterAnswer>): Record<string, string> {

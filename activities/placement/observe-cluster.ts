@@ -1,12 +1,12 @@
 /** `placement.observeCluster`: what the hub holds of a DRCluster (P14.2, P14.3). */
+import { isHeard, viewState } from '../../api/placement/managed-objects.js';
 import {
   CLUSTER_WORK,
+  DRPC,
   NO_S3,
-  PLACEMENT_ANNOTATIONS,
   RAMEN_API,
   fenceViewName,
   fenceWorkName,
-  maintenanceViewName,
 } from '../../api/placement/names.js';
 import type {
   DRCluster,
@@ -17,12 +17,12 @@ import type {
   RamenCondition,
 } from '../../api/placement/types.js';
 import type { DrClusterObservation } from '../../workflows/placement/contract-activities.js';
-import { claimantsOf, maintenanceWorks, modeIn } from './claims.js';
-import { isHeard, viewState } from './cluster-answer.js';
+import { claimantsOf, maintenanceWorks, modeIn, modeView } from './claims.js';
 import { fenceSpec, fenceStateIn, isFencedNow } from './fence.js';
 import type { Hub } from './hub.js';
 import { decisionFacts } from './observe.js';
-import { readPlan } from './plan.js';
+import { planOf } from '../../api/placement/recorded-plan.js';
+import { ensureView } from './views.js';
 import { readSettings } from './settings.js';
 import { withProfile, type Stores } from './store.js';
 
@@ -33,8 +33,8 @@ export async function observeCluster(
 ): Promise<DrClusterObservation> {
   const { hub } = stores;
   const at = new Date(hub.kube.now()).toISOString();
-  const [leaseHeld, drCluster, policies] = await Promise.all([
-    hub.isLeaseHeld(),
+  const [{ isHeld: leaseHeld }, drCluster, policies] = await Promise.all([
+    hub.lease(),
     hub.drCluster(name),
     hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   ]);
@@ -45,8 +45,10 @@ export async function observeCluster(
   const work = await hub.work(name, CLUSTER_WORK);
   const fenceable = drCluster === undefined ? undefined : fenceSpec(drCluster, 'Fenced');
   const fence = await fenceOf(hub, name, peers);
-  const drpcs = await hub.list<DRPlacementControl>({ apiVersion: RAMEN_API, kind: 'DRPlacementControl' });
-  const heldBy = await holderOf(hub, name, drpcs);
+  // Claims first: a plan is recorded before it claims, so none of these is taken for one without a plan.
+  const modes = await maintenanceWorks(hub, name);
+  const drpcs = modes.length > 0 || fence !== undefined ? await hub.list<DRPlacementControl>(DRPC) : [];
+  const heldBy = fence === undefined ? undefined : await holderOf(hub, name, drpcs);
   return {
     ...{ at, leaseHeld, peers, policies: own.map(({ metadata }) => metadata.name).sort() },
     ...(drCluster !== undefined && {
@@ -59,7 +61,7 @@ export async function observeCluster(
       fenceable === undefined || fenceable.ok ? { ok: true } : { ok: false, message: fenceable.message },
     ...(fence !== undefined && { fence }),
     ...(heldBy !== undefined && { heldBy }),
-    maintenanceModes: await modesOf(hub, name, drpcs),
+    maintenanceModes: await modesOf(hub, name, { works: modes, drpcs }),
   };
 }
 
@@ -105,7 +107,7 @@ async function fenceOf(
       hub.view(peer, fenceViewName(name)),
       hub.managedCluster(peer),
     ]);
-    const shown = shownFence(view, isHeard(managed));
+    const shown = isHeard(managed) ? shownFence(view, fenceStateIn(work)) : {};
     return {
       ...{ peer, uid: work.metadata.uid ?? '', deleting: work.metadata.deletionTimestamp !== undefined },
       state: fenceStateIn(work),
@@ -115,20 +117,18 @@ async function fenceOf(
   return undefined;
 }
 
-/** What the view says of the state that its own result was asked for; of an agent that is not heard, nothing. */
+/** What became of the state that the manifest asks for. A NetworkFence has no observedGeneration: its message tells which. */
 function shownFence(
   view: ManagedClusterView | undefined,
-  isPeerHeard: boolean,
+  state: string,
 ): { result?: string; message?: string } {
-  if (view === undefined || !isPeerHeard || viewState(view) !== 'found') return {};
+  if (view === undefined || viewState(view) !== 'found') return {};
   const fence = view.status?.result as
     | { spec?: { fenceState?: string }; status?: { result?: string; message?: string } }
     | undefined;
-  const { result, message } = fence?.status ?? {};
-  return {
-    ...(result !== undefined && { result: `${fence?.spec?.fenceState ?? ''}/${result}` }),
-    ...(message !== undefined && { message }),
-  };
+  const { result, message = '' } = fence?.status ?? {};
+  const isOfOtherState = result === 'Succeeded' && /unfenc/i.test(message) !== (state === 'Unfenced');
+  return fence?.spec?.fenceState !== state || isOfOtherState ? {} : { result, message };
 }
 
 /** The DRPlacementControl for which a fence is kept: two clusters would write (P14.2). */
@@ -138,7 +138,7 @@ async function holderOf(
   drpcs: readonly DRPlacementControl[],
 ): Promise<string | undefined> {
   for (const { metadata, spec } of drpcs) {
-    const plan = readPlan(metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
+    const plan = planOf({ metadata });
     if (plan?.action !== 'Failover' || plan.done !== undefined || plan.home !== name) continue;
     const place = { namespace: metadata.namespace ?? '', name: spec.placementRef.name ?? '' };
     const { current, retained } = decisionFacts(await hub.decisions(place));
@@ -157,20 +157,21 @@ async function isFenced(hub: Hub, name: string): Promise<boolean> {
 async function modesOf(
   hub: Hub,
   name: string,
-  drpcs: readonly DRPlacementControl[],
+  { works, drpcs }: { works: readonly ManifestWork[]; drpcs: readonly DRPlacementControl[] },
 ): Promise<DrClusterObservation['maintenanceModes']> {
-  const works = await maintenanceWorks(hub, name);
   const managed = await hub.managedCluster(name);
   const open = new Set(
     drpcs.flatMap(({ metadata }) => {
-      const plan = readPlan(metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
+      const plan = planOf({ metadata });
       return plan?.uid === metadata.uid && plan?.done === undefined ? [metadata.uid ?? ''] : [];
     }),
   );
   return Promise.all(
     works.map(async (work) => {
       const { targetID = '', storageProvisioner = '' } = modeIn(work) ?? {};
-      const view = await hub.view(name, maintenanceViewName(targetID));
+      // The last claim takes the view with it, and a new one may have come in between.
+      const isGoing = work.metadata.deletionTimestamp !== undefined;
+      const view = isGoing ? undefined : await ensureView(hub, modeView(name, targetID));
       const isShown = isHeard(managed) && view !== undefined && viewState(view) === 'found';
       const { state = 'Unknown', conditions = [] } = isShown
         ? ((view.status?.result as { status?: { state?: string; conditions?: RamenCondition[] } } | undefined)

@@ -1,4 +1,7 @@
 /** `placement.observe`: what the hub holds of a DRPlacementControl, and what its clusters answer (P3). */
+import { conditionOf } from '../../api/placement/control.js';
+import { schedulingIntervalMs } from '../../api/placement/policy.js';
+import { isHeard, vrgInWork } from '../../api/placement/managed-objects.js';
 import {
   PLACEMENT_ANNOTATIONS,
   RAMEN_ANNOTATIONS,
@@ -10,7 +13,6 @@ import type {
   DRCluster,
   DRPlacementControl,
   DRPolicy,
-  ManagedCluster,
   ManifestWork,
   Placement,
   PlacementDecision,
@@ -25,21 +27,21 @@ import type {
   ObserveTask,
 } from '../../workflows/placement/contract-activities.js';
 import { claimsIn, maintenanceWorks } from './claims.js';
-import { answerOf, isHeard } from './cluster-answer.js';
+import { answerOf } from './cluster-answer.js';
 import { isFencedNow } from './fence.js';
 import type { Hub } from './hub.js';
 import { judge } from './judge.js';
 import { readScene, type Scene } from './scene.js';
 import { ensureView, renewView, vrgView } from './views.js';
 import { isSameManifest, rebuilt, usedClassesIn } from './vrg-current.js';
-import { vrgInWork, workFacts } from './work-facts.js';
+import { workFacts } from './work-facts.js';
 
 /** How long a new view's answer is awaited, in milliseconds (P3.4). */
 const FRESH_MS = 5000;
 
 /** Reads all of it. Views are made, or made anew, where the task wants it. */
 export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal): Promise<Observation> {
-  const { namespace, name, uid } = task.authority.entity;
+  const { namespace, name } = task.authority.entity;
   const scene = await readScene(hub, { namespace, name }, task.site);
   const asked = task.clusters === 'both' ? scene.clusters : task.clusters;
   const fresh = task.fresh === 'both' ? scene.clusters : task.fresh;
@@ -53,7 +55,7 @@ export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal):
   );
   return {
     at: new Date(hub.kube.now()).toISOString(),
-    hub: await hubFacts(hub, scene, { uid, answers: clusters, judgedBy: task.judge }),
+    hub: await hubFacts(hub, scene, task, clusters),
     clusters,
   };
 }
@@ -84,17 +86,15 @@ async function ask(
 async function hubFacts(
   hub: Hub,
   scene: Scene,
-  {
-    uid,
-    answers,
-    judgedBy,
-  }: { uid: string; answers: Record<string, ClusterAnswer>; judgedBy: ObserveTask['judge'] },
+  { authority: { entity, desired, retire }, judge: judgedBy }: ObserveTask,
+  answers: Record<string, ClusterAnswer>,
 ): Promise<HubFacts> {
+  const { uid } = entity;
+  const placementName = desired.spec.placement;
   const { drpc, policy, clusters, names } = scene;
-  const placementName = drpc?.spec.placementRef.name;
   const place = { namespace: names.drpc.namespace, name: placementName ?? '' };
-  const [leaseHeld, placement, decisions, works] = await Promise.all([
-    hub.isLeaseHeld(),
+  const [lease, placement, decisions, works] = await Promise.all([
+    hub.lease(),
     placementName === undefined ? undefined : hub.placement(place),
     placementName === undefined ? [] : hub.decisions(place),
     Promise.all(clusters.map((cluster) => hub.work(cluster, names.work))),
@@ -103,7 +103,14 @@ async function hubFacts(
   const ofClusters = await Promise.all(
     clusters.map(async (cluster): Promise<[string, HubClusterFacts]> => [
       cluster,
-      await clusterFacts(hub, { scene, cluster, works: byCluster, uid, answers }),
+      await clusterFacts(hub, {
+        scene,
+        cluster,
+        works: byCluster,
+        uid,
+        answers,
+        isRetiring: retire !== undefined,
+      }),
     ]),
   );
   const judgement =
@@ -111,7 +118,8 @@ async function hubFacts(
       ? undefined
       : await judge(hub, judgedBy, { scene, placement, decisions, works, answers });
   return {
-    leaseHeld,
+    leaseHeld: lease.isHeld,
+    leaseRenewedAt: lease.renewedAt,
     ...(drpc !== undefined && { drpc: drpcFacts(drpc) }),
     vrgNamespace: names.vrgNamespace,
     ...(policy !== undefined && { policy: policyFacts(policy, scene.isMetro) }),
@@ -123,6 +131,7 @@ async function hubFacts(
 }
 
 interface ClusterScene {
+  isRetiring: boolean;
   scene: Scene;
   cluster: string;
   works: Record<string, ManifestWork | undefined>;
@@ -132,26 +141,18 @@ interface ClusterScene {
 
 async function clusterFacts(
   hub: Hub,
-  { scene, cluster, works, uid, answers }: ClusterScene,
+  { scene, cluster, works, uid, answers, isRetiring }: ClusterScene,
 ): Promise<HubClusterFacts> {
   const { names, drClusters } = scene;
-  const [managed, namespaceWork, view, modes]: [
-    ManagedCluster | undefined,
-    ManifestWork | undefined,
-    { metadata: { uid?: string } } | undefined,
-    ManifestWork[],
-  ] = await Promise.all([
-    hub.managedCluster(cluster),
-    hub.work(cluster, names.namespaceWork),
-    hub.view(cluster, names.view),
+  const [namespaceWork, view, modes] = await Promise.all([
+    isRetiring ? hub.work(cluster, names.namespaceWork) : undefined,
+    isRetiring ? hub.view(cluster, names.view) : undefined,
     maintenanceWorks(hub, cluster),
   ]);
   const work = works[cluster];
   const peer = Object.entries(works).find(([other]) => other !== cluster)?.[1];
   const drCluster = drClusters.find(({ metadata }) => metadata.name === cluster);
   return {
-    managed: managed !== undefined,
-    available: isHeard(managed),
     ...(work !== undefined && {
       work: workFacts(work, (vrg) => {
         const usedClasses = usedClassesIn(answers[cluster]);
@@ -178,10 +179,7 @@ function drClusterFacts({ metadata, status }: DRCluster): NonNullable<HubCluster
   };
 }
 
-const UNITS = { m: 60_000, h: 3_600_000, d: 86_400_000 };
-
 function policyFacts({ metadata, spec, status }: DRPolicy, metro: boolean): NonNullable<HubFacts['policy']> {
-  const [, amount = '0', unit = 'm'] = /^(\d+)([mhd])$/.exec(spec.schedulingInterval ?? '') ?? [];
   const [first = '', second = ''] = spec.drClusters;
   return {
     deleting: metadata.deletionTimestamp !== undefined,
@@ -190,7 +188,7 @@ function policyFacts({ metadata, spec, status }: DRPolicy, metro: boolean): NonN
     ),
     isMetro: metro,
     clusters: [first, second],
-    schedulingIntervalMs: Number(amount) * UNITS[unit as keyof typeof UNITS],
+    schedulingIntervalMs: schedulingIntervalMs({ spec }),
   };
 }
 
@@ -238,6 +236,7 @@ function drpcFacts({ metadata, status }: DRPlacementControl): DrpcFacts {
   const [available, peerReady] = [condition('Available'), condition('PeerReady')];
   return {
     generation: metadata.generation ?? 0,
+    isStatusStale: conditionOf({ status }, 'Progressing')?.observedGeneration === undefined,
     deleting: metadata.deletionTimestamp !== undefined,
     ...defined({
       plan: text(PLACEMENT_ANNOTATIONS.plan)?.slice(0, MAX_PLAN),

@@ -1,4 +1,5 @@
 /** A store of a profile, over S3. The addresses are the installation's, not a user's: no egress policy stands between. */
+import { isVrg } from '../../api/placement/managed-objects.js';
 import { createGunzip } from 'node:zlib';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
@@ -6,7 +7,6 @@ import type { Readable } from 'node:stream';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { isObject, parseJson } from '../../api/core/json.js';
 import type { S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
-import { isVrg } from './vrg-facts.js';
 
 /** Of an object as it is stored, in bytes (P3.7). */
 export const MAX_STORED_BYTES = 1 << 20;

@@ -1,16 +1,11 @@
 /** What a DRPlacementControl stands among: its policy, clusters, Placement and names. Read once for each activity. */
-import {
-  PLACEMENT_ANNOTATIONS,
-  RAMEN_ANNOTATIONS,
-  RAMEN_LABELS,
-  workName,
-} from '../../api/placement/names.js';
+import { isMetro } from '../../api/placement/policy.js';
+import { vrgInWork } from '../../api/placement/managed-objects.js';
+import { RAMEN_ANNOTATIONS, RAMEN_LABELS, workName } from '../../api/placement/names.js';
 import type { DRCluster, DRPlacementControl, DRPolicy, ManifestWork } from '../../api/placement/types.js';
 import type { Site } from '../../workflows/placement/contract-activities.js';
 import { namesOf, type Hub, type Names } from './hub.js';
-import { readPlan } from './plan.js';
-import { isMetro } from './vrg-manifest.js';
-import { vrgInWork } from './work-facts.js';
+import { planOf } from '../../api/placement/recorded-plan.js';
 
 /** What was found. */
 export interface Scene {
@@ -34,7 +29,7 @@ export async function readScene(
   const drpc = await hub.drpc(place);
   const policyName = drpc?.spec.drPolicyRef.name;
   const policy = policyName === undefined ? undefined : await hub.policy(policyName);
-  const plan = readPlan(drpc?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
+  const plan = planOf(drpc);
   const clusters = site.clusters ?? policy?.spec.drClusters ?? plan?.clusters ?? [];
   const drClusters = (await Promise.all(clusters.map((name) => hub.drCluster(name)))).filter(
     (found) => found !== undefined,

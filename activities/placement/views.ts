@@ -1,13 +1,16 @@
 /** Views of VRGs: made, made anew, and waited for (P3.4, P3.6). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '../../api/core/backoff.js';
+import { viewState } from '../../api/placement/managed-objects.js';
 import { OCM_APIS, RAMEN_GROUP, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { ManagedClusterView } from '../../api/placement/types.js';
 import { isAlreadyExists, isConflict } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import { viewState } from './cluster-answer.js';
 import { KEYS, type Hub, type Names } from './hub.js';
 import { markOf } from './marks.js';
 
-const LOOK_MS = 150;
+/** Between two looks at a new view: an agent that is well answers within the first. */
+const LOOK = { minMs: 40, maxMs: 500 };
 const UPDATE_SECONDS = { fast: 1, slow: 30 } as const;
 
 /** How often an agent looks again: while a step waits, or else. */
@@ -79,7 +82,7 @@ export async function renewView(
   await hub.kube.delete(KEYS.view(namespace, name));
   let uid: string | undefined;
   let newest: ManagedClusterView | undefined;
-  while (!signal.aborted) {
+  for (let looks = 1; !signal.aborted; looks += 1) {
     // Held by a finalizer of somebody else, the old one is still there: it proves nothing.
     const made = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
     if (made !== undefined && made.metadata.deletionTimestamp === undefined) {
@@ -89,19 +92,7 @@ export async function renewView(
       if (viewState(made) !== 'processing') return made;
     } else uid = undefined;
     if (Date.now() >= end) return newest;
-    await pause(LOOK_MS, signal);
+    await sleep(backoffMs(LOOK, looks), undefined, { signal }).catch(() => undefined);
   }
   return newest;
-}
-
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal.addEventListener('abort', done, { once: true });
-  });
 }

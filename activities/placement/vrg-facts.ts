@@ -1,4 +1,5 @@
 /** What steps read of a VolumeReplicationGroup: pure. */
+import { listOf } from '../../api/placement/managed-objects.js';
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../../api/core/json.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
@@ -9,20 +10,6 @@ import type { ReplicationId, VrgFacts } from '../../workflows/placement/contract
 const MAX_MESSAGE = 300;
 const MAX_PVCS = 10;
 const READ_CONDITIONS = ['DataReady', 'DataProtected', 'ClusterDataReady', 'ClusterDataProtected'];
-
-/** Whether a value from a view, a store or a manifest is a VRG that can be read. */
-export function isVrg(value: unknown): value is VolumeReplicationGroup {
-  const { metadata, spec } = (value ?? {}) as Partial<VolumeReplicationGroup>;
-  return (
-    typeof value === 'object' &&
-    typeof metadata === 'object' &&
-    metadata !== null &&
-    typeof metadata.name === 'string' &&
-    typeof spec === 'object' &&
-    spec !== null &&
-    typeof spec.replicationState === 'string'
-  );
-}
 
 /** The facts of a VRG. Unknown strings pass as they are: they equal nothing that is awaited. */
 export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFacts {
@@ -69,10 +56,6 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     ...(unsupported !== undefined && { unsupported }),
   };
 }
-
-/** What a managed cluster has written may have any shape. */
-const listOf = <T>(value: readonly T[] | undefined): T[] =>
-  Array.isArray(value) ? (value as T[]).filter((item) => typeof item === 'object' && item !== null) : [];
 
 const pvcsOf = ({ status }: VolumeReplicationGroup): ProtectedPvc[] => listOf(status?.protectedPVCs);
 

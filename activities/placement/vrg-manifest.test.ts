@@ -1,3 +1,4 @@
+import { isMetro } from '../../api/placement/policy.js';
 import { describe, expect, it } from 'vitest';
 import type {
   DRPlacementControl,
@@ -6,7 +7,7 @@ import type {
   VolumeReplicationGroup,
 } from '../../api/placement/types.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import { buildVrg, isMetro, type ManifestSources } from './vrg-manifest.js';
+import { buildVrg, type ManifestSources } from './vrg-manifest.js';
 
 const OWN = 'drplacementcontrol.ramendr.openshift.io';
 const drpc: DRPlacementControl = {

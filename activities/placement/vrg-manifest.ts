@@ -1,4 +1,5 @@
 /** The content of a VRG's manifest: what a step wants, and all else from DRPlacementControl, DRPolicy, DRClusters and settings. Pure. */
+import { isMetro } from '../../api/placement/policy.js';
 import {
   COPIED_ANNOTATIONS,
   PLACEMENT_ANNOTATIONS,
@@ -37,13 +38,6 @@ export interface ManifestSources {
 export type BuiltManifest =
   | { kind: 'built'; vrg: VolumeReplicationGroup }
   | { kind: 'invalid'; message: string };
-
-/** Whether a policy replicates synchronously: two clusters on one storage. */
-export function isMetro({ spec, status }: DRPolicy): boolean {
-  if ((status?.sync?.peerClasses ?? []).length > 0) return true;
-  if ((status?.async?.peerClasses ?? []).length > 0) return false;
-  return spec.schedulingInterval === undefined || /^0*[mhd]?$/.test(spec.schedulingInterval);
-}
 
 /** Builds the manifest. */
 export function buildVrg(sources: ManifestSources, want: VrgWant, token: string): BuiltManifest {

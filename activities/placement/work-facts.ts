@@ -1,19 +1,8 @@
 /** What a ManifestWork of a VRG says. Pure. */
+import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { WorkFacts } from '../../workflows/placement/contract-activities.js';
-import { isVrg } from './vrg-facts.js';
-
-/** The VRG in a ManifestWork; undefined where it holds none that can be read. */
-export function vrgInWork(work: ManifestWork | undefined): VolumeReplicationGroup | undefined {
-  const manifests: unknown = work?.spec?.workload?.manifests;
-  if (!Array.isArray(manifests)) return undefined;
-  const [vrg] = manifests.filter(
-    (manifest) =>
-      (manifest as { kind?: unknown } | null)?.kind === 'VolumeReplicationGroup' && isVrg(manifest),
-  ) as VolumeReplicationGroup[];
-  return vrg;
-}
 
 /**
  * The facts of a ManifestWork.

@@ -1,4 +1,5 @@
 /** ManifestWorks: of the application's namespace, and of the VRG (P3.1, P3.2). */
+import { isHeard, isVrg, viewState, vrgInWork } from '../../api/placement/managed-objects.js';
 import {
   OCM_APIS,
   PLACEMENT_ANNOTATIONS,
@@ -9,16 +10,12 @@ import { compareTokens } from '../../api/placement/token.js';
 import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { VrgWant, WriteResult } from '../../workflows/placement/contract-activities.js';
-import { isHeard, viewState } from './cluster-answer.js';
 import { KEYS, type Hub, type Names } from './hub.js';
 import { markOf } from './marks.js';
 import { retried } from './retried.js';
 import type { Scene } from './scene.js';
-import { ensureView, vrgView } from './views.js';
 import { isSameManifest } from './vrg-current.js';
-import { isVrg } from './vrg-facts.js';
 import { buildVrg } from './vrg-manifest.js';
-import { vrgInWork } from './work-facts.js';
 
 /** A ManifestWork of ours. */
 const workOf = (options: {
@@ -65,7 +62,7 @@ export function writeNamespace(hub: Hub, { names }: Scene, cluster: string): Pro
   });
 }
 
-/** Writes the manifest of a VRG as a step wants it, and makes sure of its view. */
+/** Writes the manifest of a VRG as a step wants it. */
 export async function writeVrg(
   hub: Hub,
   scene: Scene,
@@ -74,9 +71,9 @@ export async function writeVrg(
   const { cluster, want, token } = options;
   const { names, drpc } = scene;
   if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl is gone' };
-  const view = await ensureView(hub, vrgView(cluster, names, 'fast'));
+  const view = await hub.view(cluster, names.view);
   const peerName = scene.clusters.find((each) => each !== cluster);
-  const result = await retried(async () => {
+  return retried(async () => {
     const [found, peerWork] = await Promise.all([
       hub.work(cluster, names.work),
       peerName === undefined ? undefined : hub.work(peerName, names.work),
@@ -102,7 +99,6 @@ export async function writeVrg(
     if (before !== undefined && isSameManifest(built.vrg, before)) return { kind: 'Unchanged' };
     return put(hub, workOf({ cluster, name: names.work, names, manifests: [built.vrg] }), found);
   });
-  return result;
 }
 
 /** Makes a manifest from the VRG that a cluster has, its spec unchanged: agents delete what has none (P13.3). */

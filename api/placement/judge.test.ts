@@ -244,7 +244,7 @@ describe('a DRPlacementControl', () => {
       'a VRG that another has',
       drpc(),
       around({ neighbours: [neighbour({ vrgNamespace: 'shop' })] }),
-      /^refused PlacementConflict: "other\/web" has .*"shop\/web"/,
+      /^refused VrgConflict: "other\/web" has .*"shop\/web"/,
     ],
     [
       'what a former one has left',

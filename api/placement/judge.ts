@@ -1,4 +1,5 @@
 /** Whether what a DRPlacementControl asks for can be taken up at all (P2). Pure: admission may say the same as the run. */
+import { vrgNamespaceOf } from './control.js';
 import { RAMEN_ANNOTATIONS, RETAINED, namespaceWorkName, viewName, workName } from './names.js';
 import type {
   DRCluster,
@@ -51,6 +52,7 @@ export type RefusalReason =
   | 'Invalid'
   | 'UnsupportedField'
   | 'PlacementConflict'
+  | 'VrgConflict'
   | 'ForeignNamespace'
   | 'LeftBehind';
 
@@ -80,6 +82,32 @@ export function judgeSpec(drpc: DRPlacementControl, around: Surroundings): Findi
     ...names(drpc, around),
     ...ignored(drpc, around),
   ];
+}
+
+/** What no other object can mend: the cluster that is asked for, and `dryRun` (P2.3, P2.4, P2.6). */
+export const judgeRequest = (drpc: DRPlacementControl, around: Surroundings): Finding[] => [
+  ...clusterOf(askedOf(drpc, around)),
+  ...dryRun(drpc, around),
+];
+
+/** The DRPlacementControls that were there first. A later one that conflicts is refused, and never holds up an earlier one. */
+export function neighboursOf(
+  self: DRPlacementControl,
+  controls: readonly DRPlacementControl[],
+  policies: readonly DRPolicy[],
+): Neighbour[] {
+  const clustersOf = new Map(policies.map(({ metadata, spec }) => [metadata.name, spec.drClusters]));
+  const rankOf = ({ metadata }: DRPlacementControl): string =>
+    `${metadata.creationTimestamp ?? 'new'} ${metadata.namespace ?? ''}/${metadata.name}`;
+  return controls
+    .filter((other) => rankOf(other) < rankOf(self))
+    .map((other) => ({
+      namespace: ownNamespace(other),
+      name: other.metadata.name,
+      vrgNamespace: vrgNamespaceOf(other),
+      clusters: clustersOf.get(other.spec.drPolicyRef.name ?? '') ?? [],
+      protectedNamespaces: other.spec.protectedNamespaces ?? [],
+    }));
 }
 
 const refused = (message: string, reason: RefusalReason = 'Invalid'): Finding => ({
@@ -332,7 +360,7 @@ function names(drpc: DRPlacementControl, around: Surroundings): Finding[] {
     return [
       refused(
         `"${twin.namespace}/${twin.name}" has the VolumeReplicationGroup "${vrgNamespace}/${name}" already`,
-        'PlacementConflict',
+        'VrgConflict',
       ),
     ];
   const left = around.isDeployed ? undefined : around.works.find((work) => isLeftBehind(work, uid));

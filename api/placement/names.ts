@@ -52,11 +52,28 @@ export const PLACEMENT_ANNOTATIONS = {
   /** Requests of people. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,
+  /** By admission: those requests with who made them, sealed, until the workflow has them. */
+  requests: `${GROUP}/requests`,
   /** Lets the object go although its workflow cannot be reached (P12.4). */
   forceDelete: `${GROUP}/force-delete`,
   /** On MaintenanceMode ManifestWorks, followed by the uid of a DRPlacementControl: it needs the mode (P14.3). */
   claimPrefix: `${GROUP}/claim.`,
 } as const;
+
+/** Annotations of a DRPlacementControl that only its workflow writes (P1.5). */
+export const RECORDED_ANNOTATIONS: readonly string[] = [
+  PLACEMENT_ANNOTATIONS.plan,
+  RAMEN_ANNOTATIONS.lastAction,
+  RAMEN_ANNOTATIONS.lastCluster,
+  RAMEN_ANNOTATIONS.appNamespace,
+  RAMEN_ANNOTATIONS.testFailover,
+];
+
+/** The kind that protects an application. */
+export const DRPC = { apiVersion: RAMEN_API, kind: 'DRPlacementControl' } as const;
+
+/** States of a MaintenanceMode. */
+export const MODE_STATES = ['Unknown', 'Error', 'Progressing', 'Completed'] as const;
 
 /** Labels of the original. */
 export const RAMEN_LABELS = {

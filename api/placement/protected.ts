@@ -1,4 +1,5 @@
 /** Whether what a VRG looks after is protected: the original's checks in their order (P10.5). Pure: bridge and activities agree on it. */
+import { listOf } from './managed-objects.js';
 import type { RamenCondition, VolumeReplicationGroup } from './types.js';
 
 /** What condition Protected says of a VRG. */
@@ -29,7 +30,7 @@ const FAULTS = new Set([
 export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync: boolean }): Protection {
   const { metadata, spec, status } = vrg;
   if (status === undefined) return waiting('the VRG has no status yet');
-  const conditions: RamenCondition[] = Array.isArray(status.conditions) ? status.conditions : [];
+  const conditions = listOf(status.conditions);
   const check = (type: string, isNeeded = true): Protection | undefined => {
     const found = conditions.find((condition) => condition.type === type);
     if (found === undefined) return isNeeded ? waiting(`the VRG does not say ${type} yet`) : undefined;

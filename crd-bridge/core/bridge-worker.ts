@@ -7,7 +7,7 @@ import { createMirrorEndpoint } from './mirror-endpoint.js';
 import { sinceScheduled } from './mirror-lag.js';
 import type { Row } from './row.js';
 import type { Services } from './services.js';
-import { SIGN_OF_LIFE_MS, signsOfLife } from './signs-of-life.js';
+import { SIGN_OF_LIFE_MS, signsOfLife } from '../../runtime/signs-of-life.js';
 
 /** What the worker is made of. */
 export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config' | 'metrics'> {

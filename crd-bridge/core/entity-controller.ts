@@ -15,8 +15,8 @@ export interface EntityController<T extends Cacheable> {
    * @returns after how many milliseconds to look again, if at all
    */
   reconcile(object: T): Promise<number | undefined>;
-  /** The workflow is to look at what it watches. */
-  look(object: T): Promise<void>;
+  /** The workflow is to look at what it watches. @returns false where it has ended, so that the object is due */
+  look(object: T): Promise<boolean>;
   /** A workflow has sent an update about itself. */
   heard(uid: string): void;
   forget(uid: string): void;
@@ -80,7 +80,10 @@ export function createEntityController<T extends Cacheable>(
     },
     async look(object) {
       const { recorded, over } = kind.view(object);
-      if (recorded !== undefined && !over) await workflows.signal(recorded.workflowId, ENTITY_SIGNALS.look);
+      if (recorded === undefined || over) return true;
+      if ((await workflows.signal(recorded.workflowId, ENTITY_SIGNALS.look)) === 'accepted') return true;
+      context.memoryOf(object).lookAt = 0;
+      return false;
     },
     heard(uid) {
       const memory = memories.get(uid);

@@ -12,6 +12,8 @@ import { isElsewhere } from './temporal-identity.js';
 
 /** An epoch that lasts less than this has achieved nothing: the next one waits. */
 const QUICK_MS = 60_000;
+/** An idle workflow is described this many times less often. A signal that finds it gone has it described at once. */
+const IDLE_SILENCES = 20;
 const PAUSE = { firstMs: 1_000, maxMs: 300_000 };
 
 /** @returns after how many milliseconds to look again, if at all */
@@ -30,7 +32,7 @@ export async function followEntity<T extends Cacheable>(
       : mismatch(context, object, recorded);
   await tell(context, epochs, object, view);
   await deliver(context, object, view);
-  const wait = memory.lookAt - now();
+  const wait = memory.lookAt + (view.isIdle === true ? IDLE_SILENCES * silenceMs : 0) - now();
   if (wait > 0) return view.deleting ? Math.min(wait, POLL_WHILE_DELETING_MS) : wait;
   const found = await workflows.describe(recorded.workflowId);
   // Somebody else's workflow under the same id speaks for nobody.
@@ -53,7 +55,7 @@ export async function followEntity<T extends Cacheable>(
 
 /** Says what is wanted, and that the object is being deleted, until the workflow has taken it up. */
 async function tell<T extends Cacheable>(
-  { log, memoryOf, now, workflows }: EntityContext<T>,
+  { kind, log, memoryOf, now, workflows }: EntityContext<T>,
   epochs: Epochs<T>,
   object: T,
   view: EntityView & { recorded: RecordedEpoch },
@@ -61,14 +63,13 @@ async function tell<T extends Cacheable>(
   const { epoch, workflowId } = view.recorded;
   const memory = memoryOf(object);
   const generation = generationOf(object);
-  if (view.deleting) {
-    if (memory.retireSent === true) return;
+  if (view.deleting && memory.retireSent !== true) {
     const sent = await workflows.signal(workflowId, ENTITY_SIGNALS.retire, epochs.retirement(object));
     memory.retireSent = true;
     memory.lookAt = sent === 'accepted' ? now() + POLL_WHILE_DELETING_MS : 0;
     log.info({ object: keyOf(object), workflowId, sent }, 'retirement sent');
-    return;
   }
+  if (view.deleting && kind.actsWhileDeleting !== true) return;
   if ((view.observed ?? 0) >= generation || memory.signalled === generation) return;
   const sent = await workflows.signal(workflowId, ENTITY_SIGNALS.desired, epochs.desired(object, epoch));
   memory.signalled = generation;

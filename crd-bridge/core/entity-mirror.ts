@@ -10,7 +10,7 @@ import { createBatches } from './batches.js';
 import type { EntityKind } from './entity.js';
 import type { MirrorRow } from './mirror-endpoint.js';
 import type { Services } from './services.js';
-import { createFirstRuns } from './first-runs.js';
+import { createFirstRuns } from '../../runtime/first-runs.js';
 
 /** What a kind says about laying updates into its status. */
 export interface EntityProjection<T extends Cacheable> {
@@ -22,6 +22,10 @@ export interface EntityProjection<T extends Cacheable> {
   withMark(status: object, speaker: string, mark: Mark): object;
   /** Labels and annotations that its workflow may write. */
   recordable(key: string): boolean;
+  /** Throws, to be tried again, while nothing may be written. */
+  admit?(): void;
+  /** An update is in status: the time for its Events. After a lost answer it is called again. */
+  written?(object: T, said: MirrorEnvelope): void;
 }
 
 /** Place of an update in the order of those of one speaker. */
@@ -88,15 +92,13 @@ export function createEntityMirror<T extends Cacheable>(
   const batch = createBatches<MirrorEnvelope>({
     mutex,
     write: async (updates) => {
-      const [first] = updates;
-      if (first === undefined) return;
-      await writer.status(cache, first.object, (object) => project(object, updates.map(contentOf)));
+      await writeStatus(options, updates.map(contentOf), project);
     },
   });
 
   return {
     kind: cache.kind,
-    vouch,
+    vouch: (said) => vouch(said).then(() => projection.admit?.()),
     mirror: (said) => batch(keyOf(said), said),
     async record(said) {
       const { labels, annotations, status } = contentOf(said).update as RecordUpdate;
@@ -114,9 +116,7 @@ export function createEntityMirror<T extends Cacheable>(
           });
         }
         if (status === undefined) return;
-        await writer.status(cache, said.object, (object) => project(object, [{ ...said, update: status }]), {
-          confirm: true,
-        });
+        await writeStatus(options, [{ ...said, update: status }], project, { confirm: true });
       });
     },
     release: (said) =>
@@ -130,6 +130,19 @@ export function createEntityMirror<T extends Cacheable>(
         });
       }),
   };
+}
+
+/** Writes updates of one object, and tells the kind of them. */
+async function writeStatus<T extends Cacheable>(
+  { cache, projection, writer }: EntityMirrorOptions<T>,
+  updates: readonly MirrorEnvelope[],
+  project: (object: T, updates: readonly MirrorEnvelope[]) => object | undefined,
+  how?: { confirm: true },
+): Promise<void> {
+  const [first] = updates;
+  if (first === undefined) return;
+  const result = await writer.status(cache, first.object, (object) => project(object, updates), how);
+  if (result.kind !== 'gone') for (const said of updates) projection.written?.(result.object, said);
 }
 
 /** Keys that the kind does not let its workflow write are left as they are. */

@@ -3,6 +3,7 @@ import type { Cacheable, Informer } from '../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import { sealedRetirement } from '../../workflows/core/sealed-entity.js';
 import { createEntityController } from './entity-controller.js';
+import type { EntityController } from './entity-controller.js';
 import { createEntityMirror } from './entity-mirror.js';
 import type { EntityProjection } from './entity-mirror.js';
 import type { EntityKind } from './entity.js';
@@ -18,6 +19,8 @@ export interface EntityRowOptions<T extends Cacheable> extends Pick<Row, 'activi
   cache: Informer<T>;
   kind: EntityKind<T>;
   projection: EntityProjection<T>;
+  /** Stands around each reconcile, for what the bridge does for an object without its workflow. */
+  around?: (object: T, reconcile: () => Promise<number | undefined>) => Promise<number | undefined>;
   /** What brings an object up beside its own changes. */
   wakes?: readonly Wake[];
   /** What its workflow waits for: for each key it is told to look. It costs neither the object a look nor the worker a slot. */
@@ -27,7 +30,7 @@ export interface EntityRowOptions<T extends Cacheable> extends Pick<Row, 'activi
 /** Makes a row of such a kind, with its controller and the search for orphans. */
 export function entityRow<T extends Cacheable>(services: Services, options: EntityRowOptions<T>): Row {
   const { config, runs, sealer, workflows } = services;
-  const { cache, kind, review, activities } = options;
+  const { cache, kind, review, activities, around = (_object, reconcile) => reconcile() } = options;
   const controller = createEntityController({
     ...services,
     kind,
@@ -40,17 +43,7 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
       services.metrics.starts.inc();
     },
   });
-  const looks = createRowQueue(
-    `${cache.kind} looks`,
-    {
-      async reconcile(key) {
-        const object = objectOf(cache, key);
-        if (object !== undefined) await controller.look(object);
-        return undefined;
-      },
-    },
-    services,
-  );
+  const looks = createLooks(services, options, controller);
   const orphans = orphansOf(services, {
     cache,
     idPrefix: kind.idPrefix,
@@ -66,19 +59,14 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
     controller.forget(object.metadata.uid ?? '');
     return [];
   });
-  const connectLooks: Wake = {
-    connect() {
-      for (const look of options.looks ?? []) look.connect(looks);
-    },
-  };
   return {
     cache: cache,
     work: {
       async reconcile(key) {
         const object = objectOf(cache, key);
-        return object === undefined ? undefined : controller.reconcile(object);
+        return object === undefined ? undefined : around(object, () => controller.reconcile(object));
       },
-      wakes: [own, connectLooks, ...(options.wakes ?? [])],
+      wakes: [own, looks, ...(options.wakes ?? [])],
       due: () => cache.list().map(keyOf),
       stop: () => looks.stop(),
     },
@@ -98,5 +86,27 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
     ...(activities !== undefined && { activities }),
     sweeps: [orphans, ...(options.sweeps ?? [])],
     ...(review !== undefined && { review }),
+  };
+}
+
+/** Tells workflows to look. An object whose workflow has ended is brought up, for its next epoch. */
+function createLooks<T extends Cacheable>(
+  services: Services,
+  { cache, looks = [] }: EntityRowOptions<T>,
+  controller: EntityController<T>,
+): Wake & { stop: () => Promise<void> } {
+  let bringUp: ((key: string) => void) | undefined;
+  const reconcile = async (key: string): Promise<undefined> => {
+    const object = objectOf(cache, key);
+    if (object !== undefined && !(await controller.look(object))) bringUp?.(key);
+    return undefined;
+  };
+  const queue = createRowQueue(`${cache.kind} looks`, { reconcile }, services);
+  return {
+    connect(objects) {
+      bringUp = (key) => objects.add(key);
+      for (const look of looks) look.connect(queue);
+    },
+    stop: () => queue.stop(),
   };
 }

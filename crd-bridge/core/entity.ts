@@ -28,6 +28,8 @@ export interface EntityView {
   observed?: number;
   /** Whether a person released it although its workflow cannot be reached. */
   forceRelease: boolean;
+  /** Whether its workflow has nothing to do, so that its silence is expected. */
+  isIdle?: boolean;
   /** Whether a person has asked for the next epoch here, although the recorded one is in another Temporal. */
   adopt?: boolean;
   /** What its workflow has to be told, earlier messages included. */
@@ -55,6 +57,8 @@ export interface EntityKind<T extends Cacheable> {
   readonly finalizer: string | undefined;
   /** Whether an object that is deleted before its first epoch gets one all the same: another controller may have worked for it. */
   readonly retiresUnstarted?: boolean;
+  /** Whether an object that is being deleted is still told new specs (default false). */
+  readonly actsWhileDeleting?: boolean;
   view(object: T): EntityView;
   /** What the workflow is told of the object, with its generation. */
   desired(object: T): { spec: unknown; requestedBy?: string };

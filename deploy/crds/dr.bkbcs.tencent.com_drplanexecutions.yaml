@@ -620,6 +620,34 @@ spec:
                                             type: string
                                         required:
                                           - statusCode
+                                      placement:
+                                        description: "Failover and Relocate: the move."
+                                        type: object
+                                        properties:
+                                          from:
+                                            description: The cluster that it ran on before.
+                                            type: string
+                                          to:
+                                            description: The cluster that was asked for.
+                                            type: string
+                                          phase:
+                                            description: Phase of the DRPlacementControl when the action ended.
+                                            type: string
+                                          availableSeconds:
+                                            description: From the start of the move until the application was available.
+                                            type: integer
+                                            format: int64
+                                          durationSeconds:
+                                            description: From the start of the move until it was completed, if the action waited for that.
+                                            type: integer
+                                            format: int64
+                                          lastGroupSyncTime:
+                                            description: "The last sync before the move: a failover loses what was written later."
+                                            type: string
+                                        required:
+                                          - from
+                                          - to
+                                          - phase
                                       created:
                                         description: Objects that did not exist before; a revert deletes only these.
                                         maxItems: 256

@@ -190,6 +190,10 @@ spec:
                         message: an action of type Plan needs the field plan
                       - rule: self.type != 'Terraform' || has(self.terraform)
                         message: an action of type Terraform needs the field terraform
+                      - rule: self.type != 'Failover' || has(self.placement)
+                        message: an action of type Failover needs the field placement
+                      - rule: self.type != 'Relocate' || has(self.placement)
+                        message: an action of type Relocate needs the field placement
                       - rule: "!has(self.localization) || !has(self.localization.operation) || self.localization.operation != 'Patch' || has(self.rollback)"
                         message: "localization.operation Patch needs a rollback in the action: say how the patch is undone"
                       - rule: "!has(self.globalization) || !has(self.globalization.operation) || self.globalization.operation != 'Patch' || has(self.rollback)"
@@ -208,7 +212,7 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: One of HTTP, Job, Localization, Globalization, HelmChart, Subscription, KubernetesResource, Wait, Notify, Approval, Plan, Terraform.
+                        description: One of HTTP, Job, Localization, Globalization, HelmChart, Subscription, KubernetesResource, Wait, Notify, Approval, Plan, Terraform, Failover, Relocate.
                         enum:
                           - HTTP
                           - Job
@@ -222,6 +226,8 @@ spec:
                           - Approval
                           - Plan
                           - Terraform
+                          - Failover
+                          - Relocate
                         minLength: 1
                         type: string
                       http:
@@ -1028,6 +1034,37 @@ spec:
                             type: string
                         required:
                           - workspaceRef
+                      placement:
+                        description: The application to move (types Failover and Relocate).
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the DRPlacementControl. May be a placeholder.
+                            minLength: 1
+                            maxLength: 1024
+                            type: string
+                          namespace:
+                            description: "Its namespace (default: the execution's). May be a placeholder."
+                            minLength: 1
+                            maxLength: 1024
+                            type: string
+                          cluster:
+                            description: The cluster that the application moves to. May be a placeholder.
+                            minLength: 1
+                            maxLength: 1024
+                            type: string
+                          dryRun:
+                            description: "Failover only: start a test copy, and leave the application at home (default false). A Drill always tests."
+                            type: boolean
+                          until:
+                            description: "Available: until it runs on that cluster; the default of Failover. Completed: until its peer is ready too; the default of Relocate."
+                            enum:
+                              - Available
+                              - Completed
+                            type: string
+                        required:
+                          - name
+                          - cluster
                       timeout:
                         description: Longest time of one attempt (default 5m); 0s means none, which is 30 days at most. A Notify has 15s by default, a Plan and a Terraform no limit.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$

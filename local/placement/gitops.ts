@@ -18,7 +18,7 @@ const OWNER_LABEL = 'simulator.drover.dev/application';
 const KEEP = 'simulator.drover.dev/keep';
 const LOOK_MS = 200;
 /** Drift is repaired this often. */
-const HEAL_MS = 2000;
+const HEAL_MS = 10_000;
 
 interface Application extends KubeObject {
   data?: { namespace?: string; manifests?: string };
@@ -44,7 +44,6 @@ export function createGitopsAgent(at: Surroundings): Agent {
         if (metadata.namespace === namespace) queue.add(`${metadata.namespace}/${metadata.name}`);
     },
   });
-  const synced = { decisions: false };
   async function look(key: string): Promise<number | undefined> {
     if (link.cut) return LOOK_MS * 5;
     const { namespace = '', name } = partsOf(key);
@@ -52,21 +51,19 @@ export function createGitopsAgent(at: Surroundings): Agent {
     // An application that is not in Git any more stays where it is.
     if (application === undefined) return undefined;
     const placement = application.metadata.labels?.[APPLICATION_LABEL];
-    if (!synced.decisions) {
-      // Nothing is removed before the decisions were listed once.
-      await hub.list(KINDS.decision, { limit: 1 });
-      synced.decisions = true;
-      return LOOK_MS;
-    }
-    const isHere = decisions
+    const said = decisions
       .list()
       .filter(
-        ({ metadata }) =>
-          metadata.namespace === namespace && metadata.labels?.[PLACEMENT_LABEL] === placement,
-      )
-      .some(
-        ({ status }) => status?.decisions?.some(({ clusterName }) => clusterName === at.cluster) === true,
+        ({ metadata, status }) =>
+          metadata.namespace === namespace &&
+          metadata.labels?.[PLACEMENT_LABEL] === placement &&
+          status !== undefined,
       );
+    // As with Argo CD's generator, no answer is not the answer "nowhere": on a restored hub applications stay where they are.
+    if (said.length === 0) return undefined;
+    const isHere = said.some(
+      ({ status }) => status?.decisions?.some(({ clusterName }) => clusterName === at.cluster) === true,
+    );
     return isHere ? deploy(at, application) : undeploy(at, application);
   }
   return {

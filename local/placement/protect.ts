@@ -116,8 +116,10 @@ async function retain({ own }: Surroundings, volume: Volume, isHeld: boolean): P
 }
 
 /** Lets a claim go, and with it its volume: what becomes of the content depends on whether the image is primary here. */
-export async function release(at: Surroundings, { claim, volume }: Selected): Promise<void> {
-  if (volume !== undefined) await retain(at, volume, false);
+export async function release(at: Surroundings, { spec }: Vrg, { claim, volume }: Selected): Promise<void> {
+  // On shared storage the volume of a secondary is the primary's, and stays retained.
+  const isPeers = spec.sync !== undefined && spec.replicationState !== 'primary';
+  if (volume !== undefined && !isPeers) await retain(at, volume, false);
   await dropFinalizer(at.own, claim, CLAIM_FINALIZER, KINDS.claim);
 }
 
@@ -134,7 +136,7 @@ export async function unprotect(at: Surroundings, vrg: Vrg, selected: Selected):
     await deleteAll(profile, key).catch(() => undefined);
   }
   if (image !== undefined) await at.storage.stopMirror(image);
-  await release(at, selected);
+  await release(at, vrg, selected);
 }
 
 /** What came of restoring. */
@@ -151,7 +153,10 @@ export async function restore(at: Surroundings, vrg: Vrg): Promise<Restored> {
       if (profile === undefined) throw new StoreError('cannot be reached');
       const volumes = await download<Volume>(profile, keys.volumes);
       const claims = await download<Claim>(profile, keys.claims);
-      for (const volume of volumes) await create(at, bareVolume(volume));
+      for (const volume of volumes) {
+        await create(at, bareVolume(volume));
+        if (vrg.spec.sync !== undefined) await unbindReleased(at, volume.metadata.name);
+      }
       for (const claim of claims) await create(at, bareClaim(claim));
       return { kind: 'restored', count: volumes.length + claims.length };
     } catch (error) {
@@ -169,6 +174,13 @@ const download = async <T>(profile: StoreProfile, prefix: string): Promise<T[]> 
   }
   return found;
 };
+
+/** A shared volume that was retained when the application left can be claimed again. */
+async function unbindReleased({ own }: Surroundings, name: string): Promise<void> {
+  const key = { ...KINDS.volume, name };
+  if ((await own.get<Volume>(key))?.status?.phase === 'Released')
+    await own.patch(key, { spec: { claimRef: { uid: null, resourceVersion: null } } }, { kind: 'merge' });
+}
 
 /** What is there already is taken for what was to be restored. */
 async function create({ own }: Surroundings, object: KubeObject): Promise<void> {

@@ -39,8 +39,16 @@ export async function runAgents(
   const config = await readConfig<AgentsConfig>(configFile);
   const knobs = new KnobBoard(turn(DEFAULT_KNOBS, config.knobs));
   const { cluster, peer, volumes: folder, shared } = config;
-  let nudge = (): void => undefined;
-  const storage = await Storage.open({ cluster, folder, shared, peer, knobs, log, onChange: () => nudge() });
+  let nudge: (image: string) => void = () => undefined;
+  const storage = await Storage.open({
+    cluster,
+    folder,
+    shared,
+    peer,
+    knobs,
+    log,
+    onChange: (image) => nudge(image),
+  });
   const at: Surroundings = {
     config,
     cluster,

@@ -61,7 +61,8 @@ export async function startStand(options: {
 
 async function putIntoHub(admin: KubeClient, stores: Parameters<typeof hubObjects>[1]): Promise<void> {
   const root = join(packageRoot(), 'local', 'placement', 'crds', 'hub');
-  await applyMissingDefinitions(admin, await readObjects(root));
+  const ramen = join(packageRoot(), 'deploy', 'crds', 'placement');
+  await applyMissingDefinitions(admin, [...(await readObjects(root)), ...(await readObjects(ramen))]);
   for (const object of hubObjects(SITES, stores)) await applyObject(admin, object);
 }
 

@@ -47,8 +47,8 @@ export interface StorageOptions {
   peer: string;
   knobs: KnobBoard;
   log: (line: string) => void;
-  /** Called when something changed that agents look at. */
-  onChange: () => void;
+  /** Called with an image when something changed that agents look at. */
+  onChange: (id: string) => void;
 }
 
 /** Images on disk: they outlive the process. */
@@ -163,7 +163,7 @@ export class Storage {
         recursive: true,
         force: true,
       });
-      this.#options.onChange();
+      this.#options.onChange(id);
     });
   }
 
@@ -309,7 +309,7 @@ export class Storage {
     if (before !== undefined && text === JSON.stringify(before)) return;
     this.#images.set(image.id, image);
     await writeWhole(join(folder, 'state.json'), text);
-    this.#options.onChange();
+    this.#options.onChange(image.id);
   }
 
   #logOf(id: string): string {

@@ -62,7 +62,18 @@ export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Findi
       state: isSecondary ? 'Secondary' : 'Unknown',
       prepareForFinalSyncComplete: false,
       finalSyncComplete: false,
-      protectedPVCs: selected.map((one) => protectedPvc(at, vrg, one)),
+      protectedPVCs: selected.map((one, index) => {
+        const { isReady = true, message = '' } = progress[index] ?? {};
+        const lastTransitionTime = vrg.metadata.creationTimestamp ?? '';
+        const held = {
+          type: 'DataReady',
+          status: 'False' as const,
+          reason: 'Progressing',
+          message,
+          lastTransitionTime,
+        };
+        return { ...protectedPvc(at, vrg, one), conditions: isReady ? [] : [held] };
+      }),
       ...(vrg.status?.lastGroupSyncTime !== undefined && { lastGroupSyncTime: vrg.status.lastGroupSyncTime }),
     },
     again: isSecondary && unprotected.length === 0 && selected.length === 0 ? IDLE_MS : BUSY_MS,
@@ -93,7 +104,7 @@ async function lookAtClaim({ at, usage, delays }: Looking, vrg: Vrg, selected: S
     deletionTimestamp !== undefined &&
     (claim.metadata.finalizers ?? []).includes(CLAIM_FINALIZER)
   )
-    await release(at, selected);
+    await release(at, vrg, selected);
   return {
     isReady: true,
     isProtected: inSync,

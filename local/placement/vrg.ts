@@ -11,16 +11,20 @@ import { lookAsSecondary } from './vrg-secondary.js';
 
 const FINALIZER = 'volumereplicationgroups.ramendr.openshift.io/vrg-protection';
 
-/** Makes the agent; `nudge` has it look at every VRG. */
-export function createVrgAgent(at: Surroundings, usage: Usage): Agent & { nudge: () => void } {
+/** Makes the agent; `nudge` has it look at the VRGs that may have an image, or at all. */
+export function createVrgAgent(at: Surroundings, usage: Usage): Agent & { nudge: (image?: string) => void } {
   const { own, knobs, log } = at;
   const looking: Looking = { at, usage, delays: new Delays() };
   /** What was written to the stores last, by VRG. */
   const archived = new Map<string, string>();
   const queue = createQueue({ name: 'vrg', log, handle: (key) => look(looking, archived, key) });
   const vrgs = createCache<Vrg>({ ...KINDS.vrg, kube: own, log, onKey: (key) => queue.add(key) });
-  const nudge = (): void => {
-    for (const { metadata } of vrgs.list()) queue.add(`${metadata.namespace}/${metadata.name}`);
+  const nudge = (image?: string): void => {
+    // The name of an image has the namespace of its claim in it.
+    const mayHave = (namespace = ''): boolean => image?.includes(`${namespace}.`) !== false;
+    for (const { metadata, spec } of vrgs.list())
+      if ([metadata.namespace, ...(spec.protectedNamespaces ?? [])].some(mayHave))
+        queue.add(`${metadata.namespace}/${metadata.name}`);
   };
   return {
     nudge,
@@ -100,7 +104,7 @@ async function finish(at: Surroundings, vrg: Vrg): Promise<undefined> {
   for (const selected of await selectedBy(at, vrg)) {
     if (vrg.spec.replicationState === 'primary' && selected.image !== undefined)
       await at.storage.stopMirror(selected.image);
-    await release(at, selected);
+    await release(at, vrg, selected);
   }
   await dropFinalizer(at.own, vrg as never, FINALIZER, KINDS.vrg);
   return undefined;

@@ -59,10 +59,14 @@ const account: ValueType<{ namespace: string; name: string }> = {
 };
 
 /** The kinds of Ramen's hub. */
-export const PLACEMENTS = group('Placements', {
+export const RAMEN = group('Placements', {
   'ramen-namespace': setting({ ...text, placeholder: 'name' }, 'ramen-system', {
     means: "namespace of the settings and of the Lease of Ramen's hub operator",
   }),
+});
+
+/** Whom the worker acts as on that hub. */
+export const PLACEMENT_ACCOUNT = group('Placements', {
   'placement-service-account': optional(account, {
     means: 'service account that writes on the hub for placements',
     otherwise: 'placements fail with Forbidden, unless --controller-identity is set',

@@ -84,7 +84,13 @@ function whereServed(webhook: string, name: string): string {
 
 /** Path and text of the template with the accounts and rights of a system that is off unless it is named. */
 export function systemRights(system: string, rights: string): [string, string] {
-  const documents = rights.split(/^---\n/m).filter((document) => !/^kind: Namespace$/m.test(document));
+  const documents = rights
+    .replaceAll(
+      'ramen-system',
+      '{{ index $.Values.bridge.settings "ramen-namespace" | default "ramen-system" }}',
+    )
+    .split(/^---\n/m)
+    .filter((document) => !/^kind: Namespace$/m.test(document));
   return [
     `${CHART}/templates/generated/${system}-rbac.yaml`,
     template(`deploy/${system}/rbac.yaml`, `and .Values.rbac.create ${isServed(system)}`, documents),

@@ -107,6 +107,7 @@ const ADDED: readonly unknown[] = [
       condition: 'object.status.phase == "Running"',
     },
   },
+  { name: 'leave', type: 'Failover', placement: { name: 'shop', cluster: 'west', dryRun: true } },
   { name: 'sub', type: 'Plan', plan: { name: 'p' } },
   { name: 'site', type: 'Terraform', terraform: { workspaceRef: { name: 'w' }, undo: 'Destroy' } },
   { name: 'say', type: 'Notify', notify: { type: 'Webhook', url: 'https://x.example/' } },

@@ -10,6 +10,8 @@ import { servers } from './servers.js';
 export interface Attacker {
   /** Asks for things from a workflow of his own under this id. */
   forgeFrom(workflowId: string, ...forgeries: Forgery[]): Promise<Forged[]>;
+  /** The same under the name of a workflow type of ours. */
+  forgeAs(as: { type: 'drPlacement'; workflowId: string }, ...forgeries: Forgery[]): Promise<Forged[]>;
   /** Takes a workflow id and ends at once with a result of his choice. */
   sayFrom(workflowId: string, result: unknown): Promise<void>;
   /** Takes a workflow id for as long as it is wanted: nobody carries the workflow out. */
@@ -45,6 +47,8 @@ export async function openAttacker(
   return {
     forgeFrom: (workflowId, ...forgeries) =>
       temporal.workflow.execute<typeof forge>('forge', { taskQueue, workflowId, args: [forgeries] }),
+    forgeAs: ({ type, workflowId }, ...forgeries) =>
+      temporal.workflow.execute<typeof forge>(type, { taskQueue, workflowId, args: [forgeries] }),
     async sayFrom(workflowId, result) {
       await temporal.workflow.execute<typeof say>('say', { taskQueue, workflowId, args: [result] });
     },

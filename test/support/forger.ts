@@ -43,3 +43,6 @@ async function ask(forgery: Forgery): Promise<Forged> {
     return { failure: cause?.type ?? '', message: cause?.message ?? '' };
   }
 }
+
+/** A type is only a name: anybody may use ours on a queue of their own. */
+export const drPlacement: typeof forge = (forgeries) => forge(forgeries);

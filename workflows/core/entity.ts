@@ -2,6 +2,7 @@ import {
   ActivityCancellationType,
   allHandlersFinished,
   ApplicationFailure,
+  CancellationScope,
   condition,
   continueAsNew,
   defineSignal,
@@ -39,6 +40,8 @@ export interface Entity<S, C, U> {
    * @param also whether something of the kind's own is new
    */
   news: (ms: number | undefined, also?: () => boolean) => Promise<void>;
+  /** Drops the looks that have come: for who is about to look anyway. */
+  forgetLooks: () => void;
   /** An envelope for what the kind asks of the bridge itself. */
   say: <T>(content: T) => MirrorEnvelope<EntitySaid<T>>;
   /** Says that there is something to mirror. */
@@ -105,6 +108,7 @@ export async function openEntity<S, C, U>(
     desired: inbox.desired,
     retiring: inbox.retiring,
     news: inbox.news,
+    forgetLooks: inbox.forgetLooks,
     say,
     touch: mirror.touch,
     // A step of the mirror that overtook it would make it an older one, which is dropped.
@@ -136,6 +140,7 @@ function listen<S>(input: EntityInput<S>) {
   let retire = input.retire;
   let arrived = input.carried?.news === true ? 1 : 0;
   let seen = 0;
+  let hasLook = false;
   setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.desired), async (said) => {
     if (!isObject(said) || typeof said.generation !== 'number') return;
     const wanted = said as unknown as Desired<S>;
@@ -153,17 +158,21 @@ function listen<S>(input: EntityInput<S>) {
     arrived += 1;
   });
   setHandler(defineSignal(ENTITY_SIGNALS.look), () => {
-    arrived += 1;
+    hasLook = true;
   });
   return {
     desired: () => desired,
     retiring: () => retire,
-    hasNews: () => arrived > seen,
+    hasNews: () => arrived > seen || hasLook,
+    forgetLooks: () => {
+      hasLook = false;
+    },
     news: async (ms: number | undefined, also?: () => boolean) => {
-      const isNew = (): boolean => arrived > seen || also?.() === true;
+      const isNew = (): boolean => arrived > seen || hasLook || also?.() === true;
       if (ms === undefined) await condition(isNew);
       else await condition(isNew, ms);
       seen = arrived;
+      hasLook = false;
     },
   };
 }
@@ -177,8 +186,9 @@ async function vouch(
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
   });
-  const found = await ('desired' in said
-    ? vouchDesired({ entity, ...said })
-    : vouchRetirement({ entity, ...said }));
+  // A kind may outlive a cancel, and signals are handled in the scope that was cancelled.
+  const found = await CancellationScope.nonCancellable(() =>
+    'desired' in said ? vouchDesired({ entity, ...said }) : vouchRetirement({ entity, ...said }),
+  );
   return found.kind === 'vouched';
 }

@@ -1,10 +1,16 @@
 /** Activities of placements (P16). While an API server is away they are tried again without end. */
-import { ActivityCancellationType, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
+import {
+  ActivityCancellationType,
+  ActivityFailure,
+  ApplicationFailure,
+  proxyActivities,
+  proxyLocalActivities,
+} from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
 import { cutSummary } from '../core/text.js';
 import type { PlacementActivities } from './contract-activities.js';
 
-const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '30s' } as const;
+const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 const TIMES: Record<keyof PlacementActivities, number> = {
   'placement.observe': 15_000,
   'placement.observeCluster': 15_000,
@@ -23,6 +29,7 @@ export function placementActivity<Name extends keyof PlacementActivities>(
   const activities = proxyActivities<PlacementActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: TIMES[name],
+    heartbeatTimeout: '5s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: RETRY,
     summary: cutSummary(summary),
@@ -37,3 +44,11 @@ export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchRes
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
   });
+
+/** What the hub has said, where an activity failed because it may not read there. */
+export const forbiddenBy = (error: unknown): string | undefined =>
+  error instanceof ActivityFailure &&
+  error.cause instanceof ApplicationFailure &&
+  error.cause.type === 'Forbidden'
+    ? error.cause.message
+    : undefined;

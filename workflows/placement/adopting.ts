@@ -1,16 +1,29 @@
 /** Taking a placement over, and what holds while that is not allowed (P13.3, P13.4). */
+import { parsePlan } from '../../api/placement/recorded-plan.js';
 import { formatToken } from '../../api/placement/token.js';
 import type { RecordedPlan } from './contract.js';
-import type { VrgFacts, VrgWant } from './contract-activities.js';
-import { adopt, highestFence, lostDecision, orphansOf, parsePlan, resumeAt } from './adoption.js';
+import type { Observation, VrgFacts, VrgWant } from './contract-activities.js';
+import { adopt, highestFence, inheritedPlan, lostDecision, orphansOf, resumeAt } from './adoption.js';
 import type { Adoption, AdoptionContext } from './adoption.js';
 import { answerOf, found, isSecondaryProven, otherOf, workOf } from './facts.js';
-import { clearWait, learn, noteWait, record, show, tell, timesFor, write } from './life.js';
+import {
+  clearWait,
+  EpochOver,
+  isPutBack,
+  isRewound,
+  learn,
+  noteWait,
+  record,
+  show,
+  tell,
+  timesFor,
+  write,
+} from './life.js';
 import type { Life } from './life.js';
 import { ANNOTATIONS, atStep, awaitedOf, stepNameOf } from './plan.js';
 import { begin, enter, indexOf, keep } from './planning.js';
-import { gateFor, homeOf, wishOf } from './requests.js';
-import type { PlacementState, RunningPlan, Wish } from './state.js';
+import { gateFor, homeOf, isSameWish, wishOf } from './requests.js';
+import type { Paused, PlacementState, RunningPlan, Wish } from './state.js';
 import type { SequenceName } from './terms.js';
 import { pollAfter } from './waits.js';
 
@@ -22,18 +35,13 @@ export async function adoptNow(life: Life): Promise<boolean> {
     'look at both clusters',
   );
   learn(life, obs);
-  if (obs.hub.leaseHeld) return pauseFor(life, 'the original controller runs: nothing is done while it does');
-  const recorded = parsePlan(obs.hub.drpc?.plan);
-  if (obs.hub.drpc?.plan !== undefined && recorded === undefined)
-    tell(
-      life,
-      'Warning',
-      'PlanIgnored',
-      'annotation dr.bkbcs.tencent.com/plan cannot be read; it is ignored',
-    );
-  state.clusters ??= recorded?.clusters;
+  if (await yieldsToOriginal(life, obs)) return false;
+  state.clusters ??= parsePlan(obs.hub.drpc?.plan)?.clusters;
   const { clusters } = state;
-  if (clusters === undefined) return noClusters(life);
+  const { judgement } = obs.hub;
+  if (clusters === undefined || (judgement?.kind === 'Refused' && judgement.isForeign === true))
+    return refuseAdoption(life);
+  const recorded = recordedPlan(life, { uid: life.name.uid, desired: effects.desired(), obs, clusters });
   const own = newest(state.running?.record ?? state.last, recorded);
   const context: AdoptionContext = {
     ...{ uid: life.name.uid, desired: effects.desired(), obs, clusters },
@@ -51,9 +59,17 @@ export async function adoptNow(life: Life): Promise<boolean> {
     return adoptNow(life);
   }
   delete life.store;
+  const wasPutBack = state.paused === undefined ? isPutBack(life, obs) : isRewound(state, obs);
+  if (wasPutBack && (own === undefined || adoption.kind !== 'plan')) return handOver(life, undefined);
   raise(state, highestFence(context));
+  if (isRewound(state, obs)) {
+    await rewriteAll(life);
+    return handOver(life, own);
+  }
+  clearWait(life);
   await adoptOrphans(life, context);
   await takeOver(life, adoption, recorded, own !== undefined);
+  state.observed = Math.max(state.observed, state.handled);
   life.mustAdopt = false;
   return true;
 }
@@ -77,20 +93,58 @@ function raise(state: PlacementState, highest: number): void {
   state.writes = 0;
 }
 
-async function pauseFor(life: Life, message: string): Promise<boolean> {
+/**
+ * Waits while the original runs (P1.4). @returns whether it has waited
+ *
+ * @throws EpochOver once the original has run since the adoption: what this workflow remembers may be wrong by now
+ */
+export async function yieldsToOriginal(life: Life, { hub }: Observation): Promise<boolean> {
   const { effects, state } = life;
-  life.waiting = { reason: 'OriginalControllerRunning', since: effects.now(), message };
-  show(life);
-  await effects.rest(state, false);
-  await effects.wait(pollAfter(120_000, timesFor(life)));
+  if (hub.leaseHeld) {
+    await effects.rest(state, false);
+    await effects.wait(pollAfter(600_000, timesFor(life)));
+    return true;
+  }
+  if (state.fence > 0 && hub.leaseRenewedAt !== undefined && hub.leaseRenewedAt !== state.leaseRenewedAt)
+    throw new EpochOver('OriginalControllerRan', `Ramen's hub operator has run until ${hub.leaseRenewedAt}`);
+  state.leaseRenewedAt = hub.leaseRenewedAt;
   return false;
 }
 
-/** Nobody says which clusters there are: its DRPolicy is awaited (P2.2). */
-async function noClusters(life: Life): Promise<boolean> {
+/** The plan that the object tells of, if it can be believed (P4.1). */
+function recordedPlan(life: Life, context: AdoptionContext): RecordedPlan | undefined {
+  const { plan: text, generation = 0 } = context.obs.hub.drpc ?? {};
+  if (text === undefined) return inheritedPlan(context);
+  const plan = parsePlan(text);
+  const isOfClusters = plan?.clusters.every((cluster) => context.clusters.includes(cluster)) === true;
+  if (isOfClusters && (plan.uid !== context.uid || plan.generation <= generation)) return plan;
+  if (life.state.fence === 0 && life.store === undefined)
+    tell(
+      life,
+      'Warning',
+      'PlanIgnored',
+      `annotation ${ANNOTATIONS.plan} is no plan of this placement; what the clusters show counts instead`,
+    );
+  return undefined;
+}
+
+/**
+ * The hub was put back: generations count anew, which takes a new epoch. That gets the plan as a restored hub would, or none
+ * where a cluster has fallen behind it; never the old one that the hub shows (P13.3).
+ */
+async function handOver(life: Life, plan: RecordedPlan | undefined): Promise<never> {
+  const message = 'the hub shows an older state than it has shown before';
+  tell(life, 'Warning', 'HubPutBack', message);
+  life.state.observed = 0;
+  const copy = plan && { ...plan, uid: '', fence: life.state.fence, plan: life.state.plan };
+  await record(life, { [ANNOTATIONS.plan]: copy === undefined ? null : JSON.stringify(copy) });
+  throw new EpochOver('HubPutBack', message);
+}
+
+/** Its DRPolicy is awaited (P2.2), or what the clusters hold is not ours to take (P2.8, P2.9). */
+async function refuseAdoption(life: Life): Promise<boolean> {
   const { effects, state, obs } = life;
   if (effects.retiring() !== undefined) {
-    state.fence = 1;
     life.mustAdopt = false;
     return true;
   }
@@ -109,7 +163,7 @@ async function noClusters(life: Life): Promise<boolean> {
   if (isNews && judgement?.kind === 'Refused') tell(life, 'Warning', 'DRPCRequestRefused', message);
   show(life);
   await effects.rest(state, false);
-  await effects.wait(pollAfter(120_000, timesFor(life)));
+  await effects.wait(pollAfter(600_000, timesFor(life)));
   return false;
 }
 
@@ -166,7 +220,8 @@ function trustHub(life: Life): void {
   state.decision = { current: current ?? null, retained, token: token ?? '' };
   for (const cluster of state.clusters ?? []) {
     if (current === cluster || retained.includes(cluster)) state.placed[cluster] = true;
-    else if (isSecondaryProven(answerOf(obs, cluster))) state.placed[cluster] = false;
+    else if (isSecondaryProven(answerOf(obs, cluster)) || answerOf(obs, cluster).kind === 'Absent')
+      state.placed[cluster] = false;
   }
 }
 
@@ -180,6 +235,7 @@ async function takeOver(
   const wasPaused = state.paused !== undefined;
   switch (adoption.kind) {
     case 'plan': {
+      const { paused } = state;
       delete state.paused;
       if (isOwn) await rewriteAll(life);
       else trustHub(life);
@@ -195,19 +251,20 @@ async function takeOver(
         if (state.running !== undefined) again(life, state.running);
         return;
       }
-      if (adoption.isOver) await takeOverIdle(life, adoption.plan);
+      if (adoption.isOver) await takeOverIdle(life, adoption.plan, paused);
       else await takeOverRunning(life, adoption.plan);
       return;
     }
     case 'Continue': {
       forget(life);
       delete state.paused;
-      tell(
-        life,
-        'Normal',
-        'DRPCAdopted',
-        `nothing is recorded; what is there agrees with the spec (${adoption.row})`,
-      );
+      if (adoption.home !== undefined)
+        tell(
+          life,
+          'Normal',
+          'DRPCAdopted',
+          `nothing is recorded; what is there agrees with the spec (${adoption.row})`,
+        );
       state.plan = Math.max(state.plan, recorded?.plan ?? 0);
       if (adoption.home !== undefined) await settleAt(life, adoption.home);
       return;
@@ -276,7 +333,20 @@ async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<void> {
   const own = { ...plan, uid: life.name.uid, fence: state.fence, generation };
   state.settled = wishOfPlan(own);
   state.handled = Math.max(state.handled, generation);
-  state.shown = shownOf(life, plan.before.phase === '' ? undefined : plan.before.phase, plan.home);
+  const wish = wishOf(desired(), state);
+  if (
+    isForeign(life, plan) &&
+    wish !== undefined &&
+    plan.sequence !== 'revert' &&
+    !isSameWish(state.settled, wish)
+  )
+    tell(
+      life,
+      'Warning',
+      'DRPCRequestSuperseded',
+      `the restored spec asks for ${wish.action} to ${wish.to}, which had not begun and does not begin; edit the spec to ask again`,
+    );
+  state.shown = shownOf(life, plan.before.phase === '' ? undefined : plan.before.phase);
   const running: RunningPlan = {
     ...{ record: own, sequence: plan.sequence, index: 0, part: 'write', write: 0, since: now },
     ...{ skipped: [], claimed: claimsOf(life), steps: [] },
@@ -309,7 +379,7 @@ const phaseOf = (sequence: SequenceName): string => {
 };
 
 /** Status of a placement that rests, as far as the object does not say it. */
-function shownOf(life: Life, phase: string | undefined, home: string): PlacementState['shown'] {
+function shownOf(life: Life, phase: string | undefined): PlacementState['shown'] {
   const { state, effects } = life;
   const observedGeneration = effects.desired().generation;
   const shownPhase = phase ?? restPhase(effects.desired().spec.action);
@@ -318,7 +388,6 @@ function shownOf(life: Life, phase: string | undefined, home: string): Placement
     phase: shownPhase,
     progression: 'Completed',
     available: { status: 'True', reason: shownPhase, message: 'Completed', observedGeneration },
-    project: home,
   };
 }
 
@@ -333,19 +402,17 @@ const restPhase = (action: string | undefined): string => {
   }
 };
 
-async function takeOverIdle(life: Life, plan: RecordedPlan): Promise<void> {
+async function takeOverIdle(life: Life, plan: RecordedPlan, paused: Paused | undefined): Promise<void> {
   const { state, effects } = life;
   const desired = effects.desired();
   const home = state.home ?? plan.home;
   state.settled = plan.done === 'Completed' && plan.sequence !== 'revert' ? wishOfPlan(plan) : undefined;
-  if (state.settled === undefined) delete state.settled;
+  const { lastAction } = plan.before;
+  // A plan that was taken back leaves what was before it.
+  if (state.settled === undefined && plan.done !== 'Abandoned' && lastAction !== undefined)
+    state.settled = { generation: plan.generation, action: lastAction, to: home, dryRun: false };
   const wish = wishOf(desired, state);
-  const isAsked =
-    wish !== undefined &&
-    (state.settled === undefined ||
-      wish.action !== state.settled.action ||
-      wish.to !== state.settled.to ||
-      wish.dryRun !== state.settled.dryRun);
+  const isAsked = wish !== undefined && !isSameWish(state.settled, wish);
   if (!isForeign(life, plan)) state.handled = Math.max(state.handled, plan.generation);
   else if (!isAsked) state.handled = desired.generation;
   else {
@@ -353,7 +420,9 @@ async function takeOverIdle(life: Life, plan: RecordedPlan): Promise<void> {
     state.paused = {
       answer: 'AllowFailover',
       message: 'the hub was restored, and the spec asks for what was not done last',
-      ...{ generation: desired.generation, word: false, since: effects.now() },
+      generation: paused?.generation ?? desired.generation,
+      word: paused?.word ?? false,
+      since: paused?.since ?? effects.now(),
     };
     showPaused(life);
     return;
@@ -384,7 +453,7 @@ async function settle(life: Life, home: string, phase: string): Promise<void> {
   state.home = home;
   const peer = otherOf(state.clusters, home);
   const { generation } = effects.desired();
-  state.shown = shownOf(life, phase, home);
+  state.shown = shownOf(life, phase);
   const { current, retained } = obs.hub.decision;
   const isWhole = isSecondaryProven(answerOf(obs, peer)) && current === home && retained.length === 0;
   const settled = state.settled;
@@ -412,7 +481,11 @@ async function settle(life: Life, home: string, phase: string): Promise<void> {
     decision: { current: home, retained: [] },
     before: { phase },
   };
-  await record(life, { [ANNOTATIONS.plan]: JSON.stringify(state.last) });
+  await record(life, {
+    [ANNOTATIONS.plan]: JSON.stringify(state.last),
+    [ANNOTATIONS.lastCluster]: home,
+    [ANNOTATIONS.appNamespace]: obs.hub.vrgNamespace,
+  });
 }
 
 function showPaused(life: Life): void {

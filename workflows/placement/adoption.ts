@@ -1,54 +1,13 @@
 /** How a placement is taken over: first in every epoch, and when the hub was put back (P13.3). Pure. */
 import type { Desired } from '../core/contract-entity.js';
-import { isObject } from '../../api/core/json.js';
 import type { PlacementDesired, RecordedPlan, Token } from './contract.js';
 import type { Observation, StoreAnswer } from './contract-activities.js';
-import { answerOf, found, isPrimary, otherOf, workOf } from './facts.js';
+import { answerOf, found, holds, isPrimary, otherOf, workOf } from './facts.js';
 import { MAX_NUMBER, compareTokens, formatToken, parseToken } from '../../api/placement/token.js';
 import type { Paused } from './state.js';
 import { SEQUENCES } from './steps.js';
 import type { StepName } from './steps.js';
 import type { SequenceName } from './terms.js';
-
-const MAX_PLAN_TEXT = 2048;
-
-/** Reads `D/plan`; undefined where it is none, is cut, or numbers are out of bounds (P4.1). */
-export function parsePlan(text: string | undefined): RecordedPlan | undefined {
-  if (text === undefined || text.length > MAX_PLAN_TEXT) return undefined;
-  const said = parsed(text);
-  if (!isObject(said)) return undefined;
-  const isNumber = (key: string): boolean => {
-    const value = said[key];
-    return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_NUMBER;
-  };
-  const { clusters, before, decision, sequence, action, home, target } = said;
-  const isWhole =
-    ['uid', 'home', 'target', 'startedAt'].every((key) => typeof said[key] === 'string') &&
-    ['fence', 'plan', 'generation'].every(isNumber) &&
-    typeof said.dryRun === 'boolean' &&
-    ['Deploy', 'Failover', 'Relocate'].includes(action as string) &&
-    typeof sequence === 'string' &&
-    Object.hasOwn(SEQUENCES, sequence) &&
-    Array.isArray(clusters) &&
-    clusters.length === 2 &&
-    clusters.includes(home) &&
-    clusters.includes(target) &&
-    isObject(before) &&
-    typeof before.phase === 'string' &&
-    isObject(decision) &&
-    Array.isArray(decision.retained) &&
-    decision.retained.every((each) => clusters.includes(each)) &&
-    (decision.current === null || clusters.includes(decision.current));
-  return isWhole ? (said as unknown as RecordedPlan) : undefined;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
 
 /** What adoption looks at. */
 export interface AdoptionContext {
@@ -101,6 +60,44 @@ export const orphansOf = ({
     return vrg.drpcUid !== uid || workOf(obs, cluster) === undefined;
   });
 
+/** The action in the middle of which the original was stopped, by what phase and spec say (P13.3). */
+export function inheritedPlan({ uid, desired, obs, clusters }: AdoptionContext): RecordedPlan | undefined {
+  const { phase = '', progression, plan, lastCluster, lastAction } = obs.hub.drpc ?? {};
+  const { action, dryRun = false } = desired.spec;
+  const target = destinationOf(desired.spec) ?? '';
+  if (
+    action === undefined ||
+    plan !== undefined ||
+    tokensOf(obs, clusters).length > 0 ||
+    !clusters.includes(target)
+  )
+    return undefined;
+  const phases = action === 'Failover' ? ['FailingOver', 'FailedOver'] : ['Relocating', 'Relocated'];
+  const isPromoted = workOf(obs, target)?.replicationState === 'primary';
+  if (!phases.includes(phase) || progression === 'Completed' || (phase === phases[1] && !isPromoted))
+    return undefined;
+  const { current = null, retained } = obs.hub.decision;
+  return {
+    uid,
+    fence: 0,
+    plan: 1,
+    generation: desired.generation,
+    action,
+    sequence: action === 'Relocate' ? 'relocate' : dryRun ? 'test' : 'failover',
+    home: otherOf(clusters, target),
+    target,
+    clusters: [...clusters],
+    dryRun,
+    decision: { current, retained },
+    before: {
+      phase: '',
+      lastCluster,
+      ...((lastAction === 'Failover' || lastAction === 'Relocate') && { lastAction }),
+    },
+    startedAt: obs.at,
+  };
+}
+
 /** Decides how to go on. */
 export function adopt(context: AdoptionContext): Adoption {
   const known = knownPlan(context);
@@ -120,6 +117,13 @@ function knownPlan(context: AdoptionContext): Adoption | undefined {
     return vrg !== undefined && compareTokens(vrg.token, token) < 0;
   });
   if (hasFallen) return undefined;
+  // Nobody can tell how far it had come on its target.
+  if (
+    plan.done === undefined &&
+    answerOf(obs, plan.target).kind === 'Unknown' &&
+    workOf(obs, plan.target) === undefined
+  )
+    return undefined;
   const places = placesOf(plan);
   if (clusters.some((cluster) => answerOf(obs, cluster).kind === 'Unknown')) {
     if (store === undefined) return { kind: 'store' };
@@ -169,7 +173,7 @@ export function resumeAt(plan: RecordedPlan, obs: Observation): StepName {
       const isRunning = vrg?.runFinalSync === true || work?.runFinalSync === true;
       const isPrepared = vrg?.prepareForFinalSync === true || work?.prepareForFinalSync === true;
       if (home === target) {
-        const isBack = vrg?.replicationState === 'primary' && work?.replicationState === 'primary';
+        const isBack = vrg?.replicationState === 'primary' && work?.replicationState !== 'secondary';
         return isBack && !isRunning && !isPrepared ? 'R6' : 'R5';
       }
       if (says(target, 'primary')) return 'R6';
@@ -205,13 +209,21 @@ export function lostDecision(
     case 'F6': {
       const old = otherOf(plan.clusters, plan.target);
       const isLetGo = found(obs, old)?.vrg.replicationState === 'secondary';
-      return isLetGo ? undefined : { current: null, retained: all };
+      if (isLetGo) return undefined;
+      // A target that is restored may have its workload already, and would lose its volumes with it (P4.4a).
+      const target = found(obs, plan.target)?.vrg;
+      const isRestored = target?.replicationState === 'primary' && holds(target, 'ClusterDataReady');
+      return { current: null, retained: [...new Set([...all, ...(isRestored ? [plan.target] : [])])] };
     }
     case 'F2':
     case 'F4':
     case 'FH':
+    case 'P1':
     case 'RH':
       return { current, retained };
+    case 'R4':
+    case 'R5':
+      return { current: null, retained: [] };
     case 'R2': {
       // With the flag on it is as if the decision had been taken on purpose: the way back is through Secondary.
       const vrg = found(obs, plan.home)?.vrg;
@@ -327,13 +339,17 @@ function byTable(context: AdoptionContext): Adoption {
   const answers = clusters.filter((cluster) => answerOf(obs, cluster).kind !== 'Unknown');
   const vrgs = answers.filter((cluster) => found(obs, cluster) !== undefined);
   const { lastAction, lastCluster } = obs.hub.drpc ?? {};
+  // Older releases of the original do not record the last action.
+  const [actionOfPrimary] = vrgs
+    .filter((cluster) => isPrimary(answerOf(obs, cluster)))
+    .map((cluster) => found(obs, cluster)?.vrg.action);
   const facts: Facts = {
     ...context,
     dst: destinationOf(desired.spec),
     primaries: vrgs.filter((cluster) => isPrimary(answerOf(obs, cluster))),
     secondaries: vrgs.filter((cluster) => found(obs, cluster)?.vrg.replicationState === 'secondary'),
     silent: clusters.filter((cluster) => !answers.includes(cluster)),
-    isSameAction: (lastAction ?? '') === (desired.spec.action ?? ''),
+    isSameAction: (lastAction ?? actionOfPrimary ?? '') === (desired.spec.action ?? ''),
     wasDeployed: lastCluster !== undefined || plan !== undefined,
   };
   return ADOPTION[rowFor(answers.length, vrgs.length)].judge(facts);

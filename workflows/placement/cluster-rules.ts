@@ -77,10 +77,32 @@ export function clusterTurn(
       wasFenced: fencing.phase !== 'Available' && fencing.phase !== 'Unfenced',
       told: fencing.event === undefined ? [] : [keyOf(fencing.event)],
     },
-    moves: fencing.moves || obs.clusterWork === undefined || obs.maintenanceModes.some(isMoving),
+    moves:
+      validated.status !== 'True' ||
+      fencing.moves ||
+      obs.clusterWork === undefined ||
+      obs.maintenanceModes.some(isMoving),
     isFree: false,
   };
 }
+
+/** The hub may not be read: nothing is known but that. */
+export const forbiddenTurn = (
+  message: string,
+  observedGeneration: number,
+  memory: ClusterMemory,
+): ClusterTurn => ({
+  writes: [],
+  removes: [],
+  memory,
+  moves: true,
+  isFree: false,
+  update: {
+    observedGeneration,
+    conditions: { Validated: { status: 'False', reason: 'Forbidden', message, observedGeneration } },
+    maintenanceModes: [],
+  },
+});
 
 const isMoving = ({ conditions, claims }: DrClusterObservation['maintenanceModes'][number]): boolean =>
   claims.length > 0 &&
@@ -154,7 +176,7 @@ function fence(
       return fencing(obs, condition);
     case 'Unfenced':
     case undefined:
-      return unfencing(obs, condition, wasFenced);
+      return unfencing(obs, condition, wasFenced || clusterFence === 'Unfenced');
   }
 }
 

@@ -2,8 +2,8 @@ import { ApplicationFailure, CancellationScope } from '@temporalio/workflow';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { placementActivity } from './activities.js';
-import { clusterTurn } from './cluster-rules.js';
+import { forbiddenBy, placementActivity } from './activities.js';
+import { clusterTurn, forbiddenTurn } from './cluster-rules.js';
 import type { ClusterMemory, ClusterTurn } from './cluster-rules.js';
 import type { DrClusterDesired, DrClusterUpdate, PlacementAuthority } from './contract.js';
 import { pollAfter, timesOf } from './waits.js';
@@ -55,13 +55,29 @@ const authorityOf = (entity: ClusterEntity): PlacementAuthority<DrClusterDesired
 };
 
 async function lookOnce(entity: ClusterEntity, memory: ClusterMemory, storeMs: number): Promise<ClusterTurn> {
-  const isDue = memory.storeAt === undefined || Date.now() - memory.storeAt >= storeMs;
-  const obs = await placementActivity(
+  const isWell = memory.store?.kind === 'Listed' || memory.store?.kind === 'NoS3';
+  const isDue =
+    memory.storeAt === undefined || Date.now() - memory.storeAt >= (isWell ? storeMs : storeMs / 20);
+  const observe = placementActivity(
     entity.identity,
     'placement.observeCluster',
     isDue ? 'look, and list the store' : 'look',
-  )({ authority: authorityOf(entity), store: isDue });
-  const turn = clusterTurn(obs, entity.desired(), { ...memory, ...(isDue && { storeAt: Date.now() }) });
+  );
+  const desired = entity.desired();
+  const obs = await observe({ authority: authorityOf(entity), store: isDue }).catch((error: unknown) => {
+    const message = forbiddenBy(error);
+    if (message === undefined) throw error;
+    return message;
+  });
+  if (typeof obs === 'string') return forbiddenTurn(obs, desired.generation, memory);
+  if ((obs.generation ?? Infinity) < desired.generation)
+    throw ApplicationFailure.nonRetryable('the hub was put back: generations count anew', 'HubPutBack');
+  // One that was deleted by force is gone.
+  const deleting = obs.deleting ?? entity.retiring() !== undefined;
+  const turn = clusterTurn({ ...obs, deleting }, desired, {
+    ...memory,
+    ...(isDue && { storeAt: Date.now() }),
+  });
   // While the original runs nothing of this is done (P1.4).
   return obs.leaseHeld ? { ...turn, writes: [], removes: [], isFree: false } : turn;
 }

@@ -1,5 +1,5 @@
 /**
- * Activities of placements on workers (P16). Expected ends are values; what is thrown is tried again (1 s × 2, up to 30 s,
+ * Activities of placements on workers (P16). Expected ends are values; what is thrown is tried again (1 s × 2, up to 10 s,
  * without end). 403, 409 and 422 of an API server are values; 5xx, timeouts and a lost connection are thrown.
  *
  * The bridge's are those of every entity: `mirror` and `record` with a `PlacementUpdate` (`DrClusterUpdate`), `release`.
@@ -104,6 +104,8 @@ export interface ReplicationId {
 export interface HubFacts {
   /** Another holds the Lease of P1.4. */
   leaseHeld: boolean;
+  /** When it last did: a change means that it has run meanwhile. */
+  leaseRenewedAt?: string;
   /** `undefined`: gone. */
   drpc?: DrpcFacts;
   vrgNamespace: string;
@@ -140,6 +142,8 @@ export interface HubFacts {
 export interface DrpcFacts {
   generation: number;
   deleting: boolean;
+  /** Its status is not the workflow's: it is gone, or the bridge has written a trouble into it. */
+  isStatusStale?: boolean;
   /** Text of `D/plan`, cut at 4 KB. */
   plan?: string;
   lastAction?: string;
@@ -154,14 +158,11 @@ export interface DrpcFacts {
 }
 
 export interface HubClusterFacts {
-  /** `managed`: ManagedCluster is there; `available`: ManagedClusterConditionAvailable is True. */
-  managed: boolean;
-  available: boolean;
   /** ManifestWork of the VRG. Undefined: 404. */
   work?: WorkFacts;
-  /** Uid of the ManifestWork of the namespace; undefined: 404. */
+  /** While it retires: uid of the ManifestWork of the namespace; undefined: 404. */
   namespaceWork?: string;
-  /** Uid of the view of the VRG. */
+  /** While it retires: uid of the view of the VRG. */
   view?: string;
   /** Undefined: no DRCluster of that name. */
   drCluster?: {
@@ -200,7 +201,14 @@ export interface WorkFacts {
 export type Judgement =
   | { kind: 'Accepted'; generation: number; warnings: { reason: string; message: string }[] }
   | { kind: 'Awaited'; generation: number; message: string }
-  | { kind: 'Refused'; generation: number; reason: string; message: string };
+  | {
+      kind: 'Refused';
+      generation: number;
+      reason: string;
+      message: string;
+      /** What the clusters hold is not taken over. */
+      isForeign?: true;
+    };
 
 /* ------------------------------------------------------------------ write */
 

@@ -8,7 +8,13 @@ describe('what programs agree on about placements', () => {
   });
 
   it('seals a word for one workflow, and all that it says [P16.1]', () => {
-    const said = { verb: 'retry' as const, plan: 3, step: 'F5', reason: 'agent restarted' };
+    const said = {
+      verb: 'retry' as const,
+      plan: 3,
+      step: 'F5',
+      at: '2026-01-01T00:00:00Z',
+      id: 'agent restarted',
+    };
     const entity = { workflowId: `${placementIdPrefix('c1')}ns/app/12345678/1`, uid: 'u' };
     expect(clusterIdPrefix('c1')).not.toBe(placementIdPrefix('c1'));
     expect(sealedResolve(entity, { ...said, seal: 'x' })).toEqual({ ...entity, resolve: said });

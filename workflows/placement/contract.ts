@@ -10,7 +10,11 @@
  *
  * Activities stand in `contract-activities.ts`.
  */
+import type { PlacementAction, PlanAction, RecordedPlan } from '../../api/placement/recorded-plan.js';
+import type { StepRequest } from '../../api/placement/requests.js';
 import type { Desired, EntityIdentity, Retirement } from '../core/contract-entity.js';
+
+export type { PlacementAction, RecordedPlan };
 
 /** Types of workflows. */
 export const PLACEMENT_WORKFLOWS = {
@@ -33,9 +37,6 @@ export const PLACEMENT_SIGNALS = {
 /** Query of `drPlacement`, without an argument: {@link PlacementProgress}. */
 export const PLACEMENT_PROGRESS_QUERY = 'progress';
 
-/** Action of a DRPlacementControl; absent = deploy. */
-export type PlacementAction = 'Failover' | 'Relocate';
-
 /** What `drPlacement` is told of its object: `Desired.spec`. All else activities read live. */
 export interface PlacementDesired {
   /** Absent: nothing is asked for but the first deploy. */
@@ -49,6 +50,8 @@ export interface PlacementDesired {
   isDiscovered?: boolean;
   /** Name of the DRPolicy, for search attribute DrPlan. */
   policy?: string;
+  /** Name of the Placement: it is released even where the object is gone. */
+  placement?: string;
   /** Whether search attributes are registered; upserting others would fail the workflow task. */
   searchAttributes?: boolean;
   /** Settings of the bridge. Absent ones: {@link PLACEMENT_TIMES}. */
@@ -96,19 +99,15 @@ export const PLACEMENT_TIMES: PlacementTimes = {
  * A person's word, from annotation `D/resolve` or `D/abandon` (P1.5), sealed by the bridge once it knows who gave it.
  * `skip` ends only what P11.3 lists. `abandon` is P12.3: of a cluster, or, while deleting, of the plan (`what: 'plan'`).
  */
-export type Resolve = {
-  reason?: string;
+export type Resolve = StepRequest & {
+  /** The same id is heeded once. */
+  id: string;
+  /** RFC 3339: when it was said. */
+  at: string;
   requestedBy?: string;
   /** The bridge's seal of {@link sealedResolve}. */
   seal: string;
-} & (
-  | {
-      verb: 'retry' | 'skip';
-      /** Number of the plan. */ plan: number;
-      /** Such as `F5`, or `pause`. */ step: string;
-    }
-  | { verb: 'abandon'; /** A cluster, or `plan`. */ what: string }
-);
+};
 
 /** What became of a {@link Resolve}. */
 export type ResolveOutcome = { kind: 'done'; message: string } | { kind: 'refused'; message: string };
@@ -129,50 +128,6 @@ export interface PlacementAuthority<S = PlacementDesired> {
 
 /** `<fence>.<plan>.<write>`, compared as numbers (P3.2). */
 export type Token = string;
-
-/** Name of a plan's action, as it is shown: `dryRun` Failover is `Test`. */
-export type PlanAction = 'Deploy' | PlacementAction;
-
-/** Annotation `D/plan`, JSON of at most 2 KB (P4.1). The workflow's own copy wins. */
-export interface RecordedPlan {
-  /** Of the DRPlacementControl. */
-  uid: string;
-  fence: number;
-  plan: number;
-  generation: number;
-  /** What the spec asks for. */
-  action: PlanAction;
-  /** The steps that it takes: a relocate whose target is home was turned. */
-  sequence:
-    | 'deploy'
-    | 'failover'
-    | 'failoverHome'
-    | 'relocate'
-    | 'relocateHome'
-    | 'test'
-    | 'promote'
-    | 'revert';
-  home: string;
-  /** Deploy: home itself. */
-  target: string;
-  clusters: [string, string];
-  dryRun: boolean;
-  /** The decisions when it began. */
-  decision: { current: string | null; retained: string[] };
-  before: PlanBefore;
-  /** RFC 3339. */
-  startedAt: string;
-  /** How it ended. Absent while it runs. */
-  done?: 'Completed' | 'Dropped' | 'Turned' | 'Abandoned';
-}
-
-/** What was before a plan: what a drop and a test's revert restore. */
-export interface PlanBefore {
-  phase: string;
-  lastAction?: PlacementAction;
-  lastCluster?: string;
-  lastGroupSyncTime?: string;
-}
 
 /** One condition as the workflow states it; the bridge adds lastTransitionTime. */
 export interface PlacementCondition {
@@ -206,17 +161,8 @@ export interface PlacementUpdate {
   actionStartTime?: string | null;
   /** Go duration, such as `1m2.5s`; only once the plan is over. `null`: none. */
   actionDuration?: string | null;
-  /** Those that the workflow owns; Protected only while `project` is null. */
-  conditions: Partial<
-    Record<'Available' | 'PeerReady' | 'Protected' | 'Stuck' | 'Progressing', PlacementCondition>
-  >;
-  /**
-   * Cluster whose view Protected, resourceConditions, lastGroupSync… and lastKubeObjectProtectionTime are projected from.
-   * `null`: none; they are cleared, and Protected is what `conditions` says (F2 to F7).
-   */
-  project: string | null;
-  /** Of the running plan, for metrics: step, and since when. */
-  step?: { plan: number; action: string; step: string; since: string; stuck?: string };
+  /** Those that the workflow owns; Protected is the bridge's. */
+  conditions: Partial<Record<'Available' | 'PeerReady' | 'Stuck' | 'Progressing', PlacementCondition>>;
   /** Steps that ended since the update before, for `drover_placement_step_seconds`. */
   ended?: { action: string; step: string; seconds: number }[];
   /** To be emitted once. */
@@ -235,7 +181,7 @@ export interface PlacementProgress {
   /** Why adoption holds everything (P13.4). */
   paused?: { answer: 'Stop' | 'AllowFailover'; message: string };
   stuck?: { reason: string; message: string; since: string };
-  /** Newest answer of each cluster. */
+  /** Newest answer of each cluster, and when it was read. */
   answers: Record<
     string,
     { kind: 'Found' | 'Absent' | 'Unknown'; at?: string; state?: string; message?: string }
@@ -248,6 +194,7 @@ export interface PlanView {
   fence: number;
   generation: number;
   action: PlanAction;
+  sequence: RecordedPlan['sequence'];
   dryRun: boolean;
   home: string;
   target: string;

@@ -24,7 +24,12 @@ export function driftOf(state: PlacementState, obs: Observation): Drift[] {
     drifts.push({ mutation: { kind: 'vrg', cluster, want }, ...(wrong !== undefined && { wrong }) });
   }
   const { decision } = state;
-  if (decision !== undefined && obs.hub.placement !== undefined) {
+  // Before the first plan the decisions are not ours.
+  if (
+    decision !== undefined &&
+    obs.hub.placement !== undefined &&
+    (state.home !== undefined || decision.token !== '')
+  ) {
     const is = obs.hub.decision;
     const same = (a: readonly string[], b: readonly string[]): boolean =>
       JSON.stringify([...a].sort()) === JSON.stringify([...b].sort());
@@ -35,7 +40,7 @@ export function driftOf(state: PlacementState, obs: Observation): Drift[] {
         wrong: `the decision is ${is.current ?? 'none'} and should be ${current ?? 'none'}`,
       });
     }
-    if (!obs.hub.placement.isMarked && !obs.hub.placement.deleting)
+    if (state.home !== undefined && !obs.hub.placement.isMarked && !obs.hub.placement.deleting)
       drifts.push({
         mutation: { kind: 'placement' },
         wrong: 'finalizer or annotations of the Placement are gone',
@@ -69,12 +74,20 @@ function differing(written: WrittenVrg, work: WorkFacts): string | undefined {
   return written.test !== undefined && work.test !== written.test ? 'test annotation' : undefined;
 }
 
+/** Clusters whose view does not show what was written there: only a fresh answer tells whether it is gone. */
+export const seemGone = ({ state, obs }: Life): string[] =>
+  Object.keys(state.written).filter((cluster) => obs?.clusters[cluster]?.kind === 'Absent');
+
 /** Mends what drifted, at most once in a while; gives back whether somebody else has taken over. */
 export async function mend(life: Life, obs: Observation): Promise<'adopt' | undefined> {
   const { state, effects } = life;
   const now = effects.now();
-  if (state.repairedAt !== undefined && now - state.repairedAt < timesFor(life).repair) return undefined;
+  // What was seen is older than what was written.
+  if (life.hasWritten === true) return undefined;
   const drifts = driftOf(state, obs);
+  const allowedAt = (state.repairedAt ?? -Infinity) + timesFor(life).repair;
+  life.mendAt = drifts.length > 0 || seemGone(life).length > 0 ? Math.max(allowedAt, now) : undefined;
+  if (now < allowedAt) return undefined;
   const wrongs = drifts.flatMap(({ wrong }) => wrong ?? []);
   for (const { mutation } of drifts) {
     const result = await write(
@@ -83,6 +96,7 @@ export async function mend(life: Life, obs: Observation): Promise<'adopt' | unde
       wrongs.length > 0 ? 'mend what was changed' : 'follow the spec',
     );
     if (result.kind === 'adopt') return 'adopt';
+    if (result.kind === 'failed') wrongs.push(`it could not be written: ${result.message}`);
   }
   if (wrongs.length === 0) return undefined;
   state.repairedAt = now;

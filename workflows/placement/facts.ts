@@ -58,13 +58,11 @@ export function seenOf(answer: ClusterAnswer): string {
     case 'Found': {
       const { replicationState, state, generation, observedGeneration } = answer.vrg;
       const behind = observedGeneration === generation ? '' : ', its status is of an older generation';
-      return `spec ${replicationState}, state ${state === '' ? 'none' : state}${behind}${at(answer.at)}`;
+      return `spec ${replicationState}, state ${state === '' ? 'none' : state}${behind}`;
     }
     case 'Absent':
-      return `no VolumeReplicationGroup${at(answer.at)}`;
+      return 'no VolumeReplicationGroup';
     case 'Unknown':
       return `no answer (${answer.message})`;
   }
 }
-
-const at = (time: string | undefined): string => (time === undefined ? '' : ` at ${time}`);

@@ -4,6 +4,7 @@
  */
 import type { Desired, Retirement } from '../core/contract-entity.js';
 import type {
+  PlacementCondition,
   PlacementDesired,
   PlacementEvent,
   PlacementTimes,
@@ -21,12 +22,13 @@ import type {
   WriteResult,
 } from './contract-activities.js';
 import { answerOf, found, isSecondaryProven } from './facts.js';
+import { REFUSED_MEANWHILE } from '../../api/placement/control.js';
 import { compareTokens, formatToken, parseToken } from '../../api/placement/token.js';
 import { knownDecision, stepNameOf, summaryOf } from './plan.js';
 import type { PlacementState } from './state.js';
 import { updateOf } from './status.js';
 import type { StuckReason } from './terms.js';
-import { adviceOf, boundMs, pollAfter, timesOf } from './waits.js';
+import { adviceOf, boundMs, pollAfter, timesOf, wayOutOfPause } from './waits.js';
 import type { Step } from './steps.js';
 
 /** What a placement does to the world. */
@@ -60,15 +62,19 @@ export interface Life {
   state: PlacementState;
   /** The newest observation. */
   obs?: Observation;
+  /** The newest answer of each cluster, with the time at which it was read. */
+  answers: Observation['clusters'];
   /** What the stores said for the wait under way. */
   store?: StoreAnswer;
   /** What waits, for `progress` and status. */
-  waiting?: { reason: string; since: number; message: string };
+  waiting?: { reason: string; step: string; message: string };
   request?: {
     generation: number;
     action: string;
     target: string;
     until: string;
+    reason: StuckReason;
+    cluster: string;
     since: number;
     told?: string;
   };
@@ -76,8 +82,10 @@ export interface Life {
   lookedFor?: string;
   /** The newest generation that was judged with the newest observation. */
   judged: number;
-  /** Milliseconds: when the gate of a waiting request was last asked. */
-  askedAt?: number;
+  /** Whether something was written since the newest observation. */
+  hasWritten?: boolean;
+  /** Milliseconds: when drift that was seen may be mended, or looked at fresh (P3.8). */
+  mendAt?: number;
   /** Everything is to be taken over anew. */
   mustAdopt: boolean;
   events: PlacementEvent[];
@@ -86,9 +94,15 @@ export interface Life {
   sent: string;
 }
 
-/** An activity found that nobody vouches for this workflow: it ends, and the bridge begins another epoch. */
-export class NotSealedError extends Error {
-  override readonly name = 'NotSealedError';
+/** This workflow cannot go on: it ends, and the bridge begins another epoch (P13.2). */
+export class EpochOver extends Error {
+  override readonly name = 'EpochOver';
+  readonly reason: 'NotSealed' | 'HubPutBack' | 'OriginalControllerRan' | 'ObjectGone';
+
+  constructor(reason: EpochOver['reason'], message: string) {
+    super(message);
+    this.reason = reason;
+  }
 }
 
 export const timesFor = ({ effects }: Life): PlacementTimes => timesOf(effects.desired().spec.times);
@@ -98,69 +112,65 @@ export function tell(life: Life, type: PlacementEvent['type'], reason: string, m
   life.events.push({ type, reason, message });
 }
 
-/** Status as it is now. */
-export function statusOf(life: Life): PlacementUpdate {
-  const { state, waiting, events, ended } = life;
-  const { running, stuck, shown, paused } = state;
+/** What is under way, for condition Progressing (P10.4). */
+function progressingOf({
+  state,
+  waiting,
+  request,
+  effects,
+  name: object,
+}: Life): Omit<PlacementCondition, 'observedGeneration'> {
+  const { running, paused, refused } = state;
   const name = running === undefined ? undefined : stepNameOf(running);
-  const observed = state.observed;
-  const generation = running?.record.generation ?? observed;
-  return updateOf(shown, observed, {
-    stuck: {
-      status: stuck === undefined ? 'False' : 'True',
-      reason: stuck?.reason ?? 'NotStuck',
-      message: stuck?.message ?? '',
-      observedGeneration: generation,
-    },
-    progressing: {
-      ...(running === undefined || name === undefined
-        ? {
-            status: 'False',
-            reason: paused === undefined ? 'Idle' : 'Paused',
-            message: paused?.message ?? '',
-          }
-        : {
-            status: 'True',
-            reason: waiting?.reason === 'WaitingForOldHome' ? 'WaitingForOldHome' : name,
-            message: waiting?.message ?? summaryOf(name, running),
-          }),
-      observedGeneration: generation,
-    },
-    ...(running !== undefined &&
-      name !== undefined && {
-        step: {
-          plan: running.record.plan,
-          action: running.record.dryRun ? 'Test' : running.record.action,
-          step: name,
-          since: running.steps.at(-1)?.startedAt ?? running.record.startedAt,
-          ...(stuck !== undefined && { stuck: stuck.reason }),
-        },
-      }),
-    events: [...events],
-    ended: [...ended],
-  });
+  if (running !== undefined && name !== undefined) {
+    const asked =
+      request === undefined ? '' : `; ${request.action} to ${request.target} waits: ${request.until}`;
+    const refusal = refused === undefined ? '' : `${REFUSED_MEANWHILE}${refused.message}`;
+    const reason = waiting?.reason === 'WaitingForOldHome' ? waiting.reason : name;
+    return {
+      status: 'True',
+      reason,
+      message: `${waiting?.message ?? summaryOf(name, running)}${asked}${refusal}`,
+    };
+  }
+  // Past its last step, and not yet over: a reverted test still shows the phase of the test.
+  if (running !== undefined)
+    return {
+      status: 'True',
+      reason: running.steps.at(-1)?.step ?? 'Initiating',
+      message: running.steps.at(-1)?.summary ?? '',
+    };
+  if (paused !== undefined)
+    return {
+      status: 'False',
+      reason: 'Paused',
+      message: `${paused.message}. ${wayOutOfPause({ ...object, plan: state.plan })}`,
+    };
+  if (waiting !== undefined) return { status: 'True', reason: waiting.step, message: waiting.message };
+  if (effects.retiring() !== undefined) return { status: 'True', reason: 'Deleting', message: '' };
+  if (refused === undefined && state.observed > state.handled)
+    return { status: 'True', reason: 'Initiating', message: 'the newest spec comes next' };
+  return { status: 'False', reason: 'Idle', message: '' };
+}
+
+/** Status as it is now, with what is said once. */
+function takeUpdate(life: Life): { update: PlacementUpdate; isNew: boolean } {
+  const lasting = updateOf(life.state, progressingOf(life));
+  const text = JSON.stringify(lasting);
+  const isNew = text !== life.sent || life.events.length > 0 || life.ended.length > 0;
+  life.sent = text;
+  return { update: { ...lasting, events: life.events.splice(0), ended: life.ended.splice(0) }, isNew };
 }
 
 /** Shows what there is now, if it is new (P10.1). */
 export function show(life: Life): void {
-  const update = statusOf(life);
-  const { events: _, ended: __, ...lasting } = update;
-  const text = JSON.stringify(lasting);
-  if (text === life.sent && life.events.length === 0 && life.ended.length === 0) return;
-  life.sent = text;
-  life.events = [];
-  life.ended = [];
-  life.effects.mirror(update);
+  const { update, isNew } = takeUpdate(life);
+  if (isNew) life.effects.mirror(update);
 }
 
 /** Writes annotations, and status with them; awaited. */
 export async function record(life: Life, annotations: Record<string, string | null>): Promise<void> {
-  const update = statusOf(life);
-  const { events: _, ended: __, ...lasting } = update;
-  life.sent = JSON.stringify(lasting);
-  life.events = [];
-  life.ended = [];
-  await life.effects.record(annotations, update);
+  await life.effects.record(annotations, takeUpdate(life).update);
 }
 
 /** The next token. Each attempt at a write has its own: an answer that was lost is known by it (P3.2). */
@@ -180,6 +190,8 @@ export type Written =
 /** Writes, and remembers what stands there now. */
 export async function write(life: Life, mutation: Mutation, summary: string): Promise<Written> {
   const token = TOKENED.has(mutation.kind) ? nextToken(life) : undefined;
+  life.hasWritten = true;
+  delete life.lookedFor;
   const result = await life.effects.write(mutation, token, summary);
   switch (result.kind) {
     case 'Written':
@@ -199,7 +211,7 @@ export async function write(life: Life, mutation: Mutation, summary: string): Pr
     case 'LeaseHeld':
       return { kind: 'failed', reason: 'Superseded', message: result.message };
     case 'NotSealed':
-      throw new NotSealedError(result.message);
+      throw new EpochOver('NotSealed', result.message);
   }
 }
 
@@ -217,10 +229,13 @@ function remember({ state }: Life, mutation: Mutation, token: Token): void {
 export function learn(life: Life, obs: Observation): void {
   const { state } = life;
   life.obs = obs;
-  state.vrgNamespace ??= obs.hub.vrgNamespace;
+  life.hasWritten = false;
+  if (obs.hub.drpc?.isStatusStale === true) life.sent = '';
+  state.vrgNamespace = obs.hub.vrgNamespace;
   if (state.clusters === undefined && obs.hub.policy !== undefined) state.clusters = obs.hub.policy.clusters;
   const decision = knownDecision({ state, obs });
   for (const cluster of Object.keys(obs.clusters)) {
+    life.answers[cluster] = { ...answerOf(obs, cluster), at: obs.at };
     const vrg = found(obs, cluster)?.vrg;
     if (vrg?.replicationState === 'primary') state.replicationIds[cluster] = vrg.failoverIds;
     const isNamed = decision.current === cluster || decision.retained.includes(cluster);
@@ -240,8 +255,13 @@ export function isOverwritten({ state }: Life, obs: Observation): boolean {
   );
 }
 
+/** Whether the object has an older generation than one that was judged. */
+export const isRewound = ({ observed }: PlacementState, { hub }: Observation): boolean =>
+  (hub.drpc?.generation ?? observed) < observed;
+
 /** Whether the hub shows less than we have written: it was put back (P3.8). */
 export const isPutBack = ({ state }: Life, obs: Observation): boolean =>
+  isRewound(state, obs) ||
   (obs.hub.decision.token !== undefined &&
     state.decision !== undefined &&
     compareTokens(obs.hub.decision.token, state.decision.token) < 0) ||
@@ -285,7 +305,7 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
   const message = `${step}: waits until ${awaited}; last seen: ${seen}`;
   const waitReason =
     waiting.endless === true && reason === 'ClusterUnreachable' ? 'WaitingForOldHome' : reason;
-  life.waiting = { reason: waitReason, since: waiting.since, message };
+  life.waiting = { reason: waitReason, step, message };
   const bound = boundMs(waiting.bound, times);
   const isOver =
     waiting.isFinal === true || (bound !== undefined && age >= bound && waiting.endless !== true);
@@ -293,7 +313,7 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
     delete state.stuck;
     return;
   }
-  const advice = adviceOf(reason, { cluster, name: name.name, step, plan });
+  const advice = adviceOf(reason, { cluster, name: name.name, namespace: name.namespace, step, plan });
   const since =
     state.stuck?.step === step && state.stuck.plan === plan
       ? state.stuck.since
@@ -301,13 +321,22 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
   const told = state.stuck?.reason === reason ? state.stuck.told : undefined;
   const now = effects.now();
   const isDue = told === undefined || now - told >= times.remind;
-  state.stuck = { reason, message: `${message}. ${advice}`, since, told: isDue ? now : told, plan, step };
+  const at = new Date(isDue ? now : told).toISOString();
+  state.stuck = {
+    reason,
+    message: `${message} (as of ${at}). To go on: ${advice}`,
+    since,
+    told: isDue ? now : told,
+    plan,
+    step,
+  };
   if (isDue) tell(life, 'Warning', 'DRPCStuck', state.stuck.message);
 }
 
 /** Events and status of a placement that begins to be looked after. */
 export const openLife = (effects: Effects, name: Life['name'], state: PlacementState): Life => ({
   ...{ effects, name, state, events: [], ended: [], sent: '', judged: 0 },
+  answers: {},
   mustAdopt: state.fence === 0,
 });
 

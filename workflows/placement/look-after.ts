@@ -1,9 +1,10 @@
 /** The life of a placement, look by look (P4.2, P9, P11). */
-import { adoptNow, giveWay, isHeldBack, pausedTurn } from './adopting.js';
+import { adoptNow, giveWay, isHeldBack, pausedTurn, yieldsToOriginal } from './adopting.js';
 import type { Observation, ObserveTask } from './contract-activities.js';
-import { mend } from './drift.js';
+import { mend, seemGone } from './drift.js';
 import {
   clearWait,
+  EpochOver,
   isOverwritten,
   isPutBack,
   learn,
@@ -28,11 +29,6 @@ import { stepOf } from './steps.js';
 import { paceOf, pollAfter } from './waits.js';
 import { heed } from './words.js';
 
-/** Looks after a placement until its object is gone. */
-export async function lookAfter(life: Life): Promise<void> {
-  while (!(await look(life)));
-}
-
 /** One look; true once it has retired. */
 export async function look(life: Life): Promise<boolean> {
   const { state, effects } = life;
@@ -49,25 +45,16 @@ export async function look(life: Life): Promise<boolean> {
     return false;
   }
   const obs = await observe(life);
-  if (obs.hub.leaseHeld) {
-    life.waiting = {
-      reason: 'OriginalControllerRunning',
-      since: effects.now(),
-      message: 'the original runs',
-    };
-    show(life);
-    await effects.wait(pollAfter(120_000, timesFor(life)));
-    return false;
-  }
-  if (isOverwritten(life, obs)) giveWay(life);
+  if (await yieldsToOriginal(life, obs)) return false;
+  if (obs.hub.drpc === undefined) {
+    // Deleted by force. At rest it is retired once the bridge says so; in the middle of a plan every copy is left as it is.
+    if (state.running !== undefined) throw new EpochOver('ObjectGone', 'its DRPlacementControl is gone');
+    await effects.wait(undefined);
+  } else if (isOverwritten(life, obs)) giveWay(life);
   else if (isPutBack(life, obs)) life.mustAdopt = true;
-  else if (!isPlacementGone(obs) || state.running !== undefined) {
-    if (await judge(life, obs)) await goOnWith(life, obs);
-  } else await idle(life);
+  else if (await judge(life, obs)) await goOnWith(life, obs);
   return false;
 }
-
-const isPlacementGone = ({ hub }: Observation): boolean => hub.drpc === undefined;
 
 async function heedWords(life: Life): Promise<void> {
   for (const said of life.effects.words()) await heed(life, said);
@@ -82,17 +69,17 @@ async function observe(life: Life): Promise<Observation> {
   const times = timesFor(life);
   const isHeld = running !== undefined && isHeldBack(running);
   const planned = running === undefined || isHeld ? undefined : lookOf(state, running);
-  const isAskDue = life.askedAt === undefined || now - life.askedAt >= 1000 * times.pollScale;
-  const asked = asksOf(state, desired, effects.retiring() !== undefined);
+  const asks = asksOf(state, desired);
   const isPending = desired.generation > state.handled;
-  const asks = isAskDue ? (asked ?? []) : [];
-  if (asks.length > 0) life.askedAt = now;
-  const pace = running === undefined ? 'slow' : paceOf(now - running.since, times);
+  const since = running?.since ?? (asks.length > 0 ? (life.request?.since ?? now) : undefined);
+  const pace = since === undefined ? 'slow' : paceOf(now - since, times);
   const both = running === undefined ? [...clusters] : [];
   const all = [...new Set([...(planned?.clusters ?? []), ...asks, ...both])];
   const task: Omit<ObserveTask, 'authority' | 'site'> = {
     clusters: all,
-    fresh: [...new Set([...(planned?.fresh ?? []), ...asks])],
+    fresh: [
+      ...new Set([...(planned?.fresh ?? []), ...asks, ...(running === undefined ? seemGone(life) : [])]),
+    ],
     awaited: { ...awaitedOf(state, all), ...planned?.awaited },
     pace,
     ...(isPending && {
@@ -105,8 +92,7 @@ async function observe(life: Life): Promise<Observation> {
   learn(life, obs);
   if (running === undefined) delete life.lookedFor;
   else life.lookedFor = placeOf(running);
-  // What was not asked cannot have been judged.
-  life.judged = asked !== undefined && asks.length < asked.length ? state.handled : desired.generation;
+  life.judged = desired.generation;
   return obs;
 }
 
@@ -119,14 +105,16 @@ async function judge(life: Life, obs: Observation): Promise<boolean> {
   const desired = effects.desired();
   const retiring = effects.retiring() !== undefined;
   const isPending = desired.generation > state.handled;
-  if (isPending && !isAccepted(life, obs)) {
-    withdraw(life);
-    return true;
+  // Where the hub is newer than what the bridge has said, what counts is still on its way.
+  const isCurrent =
+    life.judged === desired.generation && obs.hub.judgement?.generation === desired.generation;
+  if (isPending && isCurrent && isAccepted(life, obs))
+    await obey(life, decide({ state, desired, obs, retiring }), obs);
+  else {
+    if (isPending && isCurrent) withdraw(life);
+    const decision = decide({ state, desired: { ...desired, generation: state.handled }, obs, retiring });
+    if (decision.kind !== 'handled') await obey(life, decision, obs);
   }
-  if (isPending && life.judged < desired.generation) return true;
-  const decision = decide({ state, desired, obs, retiring });
-  if (isPending) await obey(life, decision, obs);
-  else if (retiring && decision.kind !== 'handled') await obey(life, decision, obs);
   return (
     state.running === undefined ||
     life.lookedFor === placeOf(state.running) ||
@@ -138,15 +126,13 @@ async function judge(life: Life, obs: Observation): Promise<boolean> {
 function isAccepted(life: Life, { hub: { judgement } }: Observation): boolean {
   const { state, effects } = life;
   const { generation } = effects.desired();
-  // The hub is newer than what was said, or older: what counts is still on its way.
-  if (judgement === undefined || judgement.generation !== generation) return judgement === undefined;
+  if (judgement === undefined) return true;
   const isNews = state.observed < generation;
   state.observed = Math.max(state.observed, generation);
   switch (judgement.kind) {
     case 'Accepted':
       if (isNews)
         for (const { reason, message } of judgement.warnings) tell(life, 'Warning', reason, message);
-      restoreAvailable(life);
       return true;
     case 'Awaited':
       refuse(life, 'Error', judgement.message);
@@ -162,7 +148,8 @@ function refuse(life: Life, reason: string, message: string): void {
   const { generation } = effects.desired();
   const isSame = state.refused?.generation === generation && state.refused.message === message;
   if (!isSame && reason === 'ValidationFailed') tell(life, 'Warning', 'DRPCRequestRefused', message);
-  const available = state.refused?.available ?? state.shown.available;
+  const isShown = state.refused !== undefined && state.shown.available?.message === state.refused.message;
+  const available = isShown ? state.refused?.available : state.shown.available;
   state.refused = { generation, message, ...(available !== undefined && { available }) };
   if (state.running !== undefined) return;
   state.shown = {
@@ -176,7 +163,7 @@ function restoreAvailable({ state }: Life): void {
   const { refused } = state;
   if (refused === undefined) return;
   delete state.refused;
-  if (state.running !== undefined) return;
+  if (state.shown.available?.message !== refused.message) return;
   const { available: _, ...shown } = state.shown;
   state.shown = { ...shown, ...(refused.available !== undefined && { available: refused.available }) };
 }
@@ -190,6 +177,7 @@ function withdraw(life: Life): void {
 async function obey(life: Life, decision: Decision, obs: Observation): Promise<void> {
   const { state, effects } = life;
   const { generation } = effects.desired();
+  if (decision.kind !== 'refused') restoreAvailable(life);
   switch (decision.kind) {
     case 'handled':
       state.handled = Math.max(state.handled, generation);
@@ -249,6 +237,8 @@ async function holdRequest(
     action: wish.dryRun ? 'Test' : wish.action,
     target: wish.to,
     until: wait.seen,
+    reason: wait.reason,
+    cluster: wait.cluster,
     since: same?.since ?? effects.now(),
     ...(same?.told !== undefined && { told: same.told }),
   };
@@ -279,8 +269,8 @@ async function goOnWith(life: Life, obs: Observation): Promise<void> {
     giveWay(life);
     return;
   }
-  if (state.running === undefined) await idle(life);
-  else await carryOut(life);
+  if (state.running !== undefined) await carryOut(life);
+  else if (life.effects.retiring() === undefined) await idle(life);
 }
 
 /** The plan's steps, until something has to be looked at or waited for. */
@@ -384,6 +374,7 @@ function proven(life: Life, before: RunningPlan, after: RunningPlan): void {
     default:
       break;
   }
+  shows(life, before, 'seen');
   shows(life, before, 'proven');
 }
 
@@ -470,8 +461,8 @@ async function idle(life: Life): Promise<void> {
       life,
       {
         ...{
-          reason: 'TargetNotSecondary',
-          cluster: request.target,
+          reason: request.reason,
+          cluster: request.cluster,
           bound: 'gate',
           since: request.since,
           step,
@@ -489,5 +480,8 @@ async function idle(life: Life): Promise<void> {
   show(life);
   await effects.rest(state, false);
   const isAwaiting = effects.desired().generation > state.handled && state.refused === undefined;
-  await effects.wait(isAwaiting ? pollAfter(0, timesFor(life)) : undefined);
+  const soon = pollAfter(0, timesFor(life));
+  if (isAwaiting) await effects.wait(soon);
+  else
+    await effects.wait(life.mendAt === undefined ? undefined : Math.max(soon, life.mendAt - effects.now()));
 }

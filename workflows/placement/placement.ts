@@ -1,7 +1,6 @@
 import {
   ApplicationFailure,
   CancellationScope,
-  condition,
   defineQuery,
   defineSignal,
   defineUpdate,
@@ -16,7 +15,7 @@ import { listenForCancel } from '../core/cancel.js';
 import type { EntityBridgeActivities, EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { placementActivity, vouchActivities } from './activities.js';
+import { forbiddenBy, placementActivity, vouchActivities } from './activities.js';
 import { PLACEMENT_PROGRESS_QUERY, PLACEMENT_SIGNALS } from './contract.js';
 import type {
   PlacementAuthority,
@@ -27,9 +26,9 @@ import type {
   ResolveOutcome,
 } from './contract.js';
 import type { Site } from './contract-activities.js';
-import { NotSealedError, openLife, tell } from './life.js';
+import { EpochOver, openLife, show, tell, waitFor } from './life.js';
 import type { Effects, Life } from './life.js';
-import { lookAfter } from './look-after.js';
+import { look } from './look-after.js';
 import { progressOf } from './progress.js';
 import { startPump } from './pump.js';
 import type { Pump } from './pump.js';
@@ -42,6 +41,8 @@ export interface PlacementCarried {
   state: PlacementState;
   /** What persons have said meanwhile. */
   words: Resolve[];
+  /** The status that was sent last. */
+  sent?: string;
 }
 
 type PlacementEntity = Entity<PlacementDesired, PlacementCarried, PlacementUpdate>;
@@ -82,15 +83,35 @@ export async function drPlacement(
       entity.identity,
       state,
     );
+    life.sent = input.carried?.state.sent ?? '';
     opened.life = life;
-    try {
-      await lookAfter(life);
-    } catch (error) {
-      if (error instanceof NotSealedError) throw ApplicationFailure.nonRetryable(error.message, 'NotSealed');
-      throw error;
-    }
+    while (!(await lookOnce(life)));
     return { kind: 'retired' };
   });
+}
+
+/** One look; true once it has retired. A hub that may not be read is shown, and asked again. */
+async function lookOnce(life: Life): Promise<boolean> {
+  try {
+    return await look(life);
+  } catch (error) {
+    if (error instanceof EpochOver) throw ApplicationFailure.nonRetryable(error.message, error.reason);
+    const seen = forbiddenBy(error);
+    if (seen === undefined) throw error;
+    const { plan, stuck } = life.state;
+    const since = stuck?.step === 'Observe' ? Date.parse(stuck.since) : Date.now();
+    await waitFor(life, {
+      reason: 'Forbidden',
+      step: 'Observe',
+      awaited: 'the hub may be read',
+      seen,
+      plan,
+      since,
+      bound: 'answer',
+      isFinal: true,
+    });
+    return false;
+  }
 }
 
 function listenForWords(
@@ -112,7 +133,7 @@ function listenForWords(
       : { kind: 'refused', message: refusal };
   };
   setHandler(resolveSignal, async (said) => {
-    await take(said);
+    await CancellationScope.nonCancellable(() => take(said));
   });
   setHandler(resolveUpdate, (said) => CancellationScope.nonCancellable(() => take(said)));
   setHandler(progressQuery, () => (opened.life === undefined ? undefined : progressOf(opened.life)));
@@ -130,12 +151,12 @@ const isResolve = (said: unknown): said is Resolve => {
 
 function ignoreCancel({ life }: { life?: Life }): void {
   if (life === undefined) return;
-  const { lastAction } = life.state.running?.record.before ?? {};
   const back =
     life.state.running === undefined
       ? 'nothing runs'
-      : `to go back write ${lastAction === undefined ? 'an action' : `action: ${lastAction}`} with home "${life.state.running.record.home}" into its spec`;
+      : `to go back, set action: Failover and failoverCluster: ${life.state.running.record.home}`;
   tell(life, 'Warning', 'CancelIgnored', `a cancel changes nothing: ${back}`);
+  show(life);
 }
 
 /** What it does to the world, by activities. */
@@ -149,17 +170,20 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
     return { entity: identity, desired: entity.desired(), ...(retire !== undefined && { retire }) };
   };
   const site = (): Site => {
-    const { vrgNamespace, clusters } = lifeOf()?.state ?? {};
+    const { vrgNamespace, clusters, plan = 0, home } = lifeOf()?.state ?? {};
     return {
-      ...(vrgNamespace !== undefined && { vrgNamespace }),
+      // Until something is placed, an ApplicationSet may still come that names another.
+      ...((plan > 0 || home !== undefined) && { vrgNamespace }),
       ...(clusters !== undefined && { clusters }),
     };
   };
   const who = (): { authority: PlacementAuthority; site: Site } => ({ authority: authority(), site: site() });
   return {
     now: () => Date.now(),
-    observe: (task, summary) =>
-      placementActivity(identity, 'placement.observe', summary)({ ...who(), ...task }),
+    observe(task, summary) {
+      entity.forgetLooks();
+      return placementActivity(identity, 'placement.observe', summary)({ ...who(), ...task });
+    },
     write: (mutation, token, summary) =>
       placementActivity(
         identity,
@@ -175,17 +199,16 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
     store: (summary) => placementActivity(identity, 'placement.store', summary)(who()),
     record: (annotations, status) => {
       indexed();
-      return pump.alone(() => entity.record({ annotations, status }));
+      return pump.put(() => entity.record({ annotations, status }));
     },
     mirror: (update) => {
       indexed();
-      pump.put(async () => {
-        await bridge.mirror(entity.say(update));
-      });
+      // Also from the handler of a cancel.
+      void pump.put(() => CancellationScope.nonCancellable(() => bridge.mirror(entity.say(update))));
     },
-    release: () => pump.alone(() => entity.release()),
+    release: () => pump.put(() => entity.release()),
     wait: (ms) => entity.news(ms, () => words.length > 0),
-    rest: (state, ended) => carryOn(entity, { state, words, pump, ended }),
+    rest: (state, ended) => carryOn(entity, { state, words, pump, ended, sent: lifeOf()?.sent }),
     desired: entity.desired,
     retiring: entity.retiring,
     words: () => words.splice(0),
@@ -194,17 +217,16 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
 
 async function carryOn(
   entity: PlacementEntity,
-  { state, words, pump, ended }: { state: PlacementState; words: Resolve[]; pump: Pump; ended: boolean },
+  { state, words, sent, pump, ended }: PlacementCarried & { pump: Pump; ended: boolean },
 ): Promise<void> {
   const { historyLength } = workflowInfo();
   const { maxEvents = DEFAULT_MAX_EVENTS } = entity.desired().spec;
   const isDue = ended || historyLength >= maxEvents || entity.isLong();
   if (!isDue || words.length > 0) return;
   if (!pump.isEmpty() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
-  await pump.drained();
-  await condition(pump.isEmpty);
+  while (!pump.isEmpty()) await pump.put(() => Promise.resolve());
   // The very list: what is said until the end goes along.
-  await entity.carryOn({ state, words });
+  await entity.carryOn({ state, words, sent });
 }
 
 /** Finds it in the Web UI by policy, action and phase. */

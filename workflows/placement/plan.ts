@@ -1,4 +1,5 @@
 /** What comes next in a plan: a pure function of where it is and what was seen (P4.2). */
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import { GATES, gateOf, clusterOf, identifiersOf, isOfPlan, PROOFS, proofOf } from './checks.js';
 import type { Check, CheckContext, Verdict } from './checks.js';
 import type { RecordedPlan, Token } from './contract.js';
@@ -22,15 +23,13 @@ export type Next =
   | { kind: 'wait'; verdict: Extract<Verdict, { ok: false }>; awaited: string }
   | { kind: 'done' };
 
-/** Prefix of the annotations that are the original's. */
-const R = 'drplacementcontrol.ramendr.openshift.io/';
 /** Annotations that a placement's workflow has recorded (P1.5). */
 export const ANNOTATIONS = {
-  plan: 'dr.bkbcs.tencent.com/plan',
-  lastAction: `${R}last-action`,
-  lastCluster: `${R}last-app-deployment-cluster`,
-  appNamespace: `${R}app-namespace`,
-  test: `${R}test-failover-dryrun`,
+  plan: PLACEMENT_ANNOTATIONS.plan,
+  lastAction: RAMEN_ANNOTATIONS.lastAction,
+  lastCluster: RAMEN_ANNOTATIONS.lastCluster,
+  appNamespace: RAMEN_ANNOTATIONS.appNamespace,
+  test: RAMEN_ANNOTATIONS.testFailover,
 } as const;
 
 /** The step that a plan is at; undefined at its end. */
@@ -121,13 +120,24 @@ export function next(context: CheckContext, now: number): Next {
     case 'write':
       return writing(context, step.writes, { ...plan, part: 'proof', write: 0, since: now });
     case 'proof':
-      return judged(context, proofOf(step.proof), () => ({
-        kind: 'proven',
-        plan: { ...plan, part: 'after', write: 0, since: now, steps: provenSteps(plan, now) },
-      }));
+      return (
+        claimAgain(context, step) ??
+        judged(context, proofOf(step.proof), () => ({
+          kind: 'proven',
+          plan: { ...plan, part: 'after', write: 0, since: now, steps: provenSteps(plan, now) },
+        }))
+      );
     case 'after':
       return writing(context, step.after ?? [], atStep(plan, plan.index + 1, now));
   }
+}
+
+/** A storage that was learnt of late, or whose claim somebody has removed, would be waited for in vain. */
+function claimAgain(context: CheckContext, { writes }: Step): Next | undefined {
+  if (!writes.some(({ kind }) => kind === 'claims')) return undefined;
+  const claimed = context.obs.hub.clusters[context.plan.record.target]?.claims ?? [];
+  const plan: RunningPlan = { ...context.plan, part: 'write', write: 0, claimed };
+  return claiming({ ...context, plan }, 'target') && { kind: 'move', plan };
 }
 
 function provenSteps({ steps }: RunningPlan, now: number): RunningPlan['steps'] {
@@ -163,7 +173,7 @@ function expand(context: CheckContext, write: StepWrite): Next | undefined {
   const { plan, obs } = context;
   switch (write.kind) {
     case 'record':
-      return recording(plan, write.test);
+      return recording(context, write.test);
     case 'last':
       return plan.record.dryRun ? undefined : lastAnnotations(plan);
     case 'placement':
@@ -197,13 +207,14 @@ function expand(context: CheckContext, write: StepWrite): Next | undefined {
   }
 }
 
-function recording(plan: RunningPlan, test: 'on' | 'off' | undefined): Next {
+function recording({ plan, obs }: CheckContext, test: 'on' | 'off' | undefined): Next {
   const record: RecordedPlan = plan.part === 'after' ? { ...plan.record, done: 'Completed' } : plan.record;
   return {
     kind: 'record',
     record,
     annotations: {
       [ANNOTATIONS.plan]: JSON.stringify(record),
+      [ANNOTATIONS.appNamespace]: obs.hub.vrgNamespace,
       ...(test === 'on' && record.dryRun && { [ANNOTATIONS.test]: 'true' }),
       ...(test === 'off' && { [ANNOTATIONS.test]: null }),
     },
@@ -265,7 +276,11 @@ function decisionOf(context: CheckContext, to: DecisionWrite): Decision | undefi
   const { plan, state } = context;
   const { home, target } = plan.record;
   const known = knownDecision(context);
-  const all = [...new Set([...known.retained, ...(known.current === null ? [] : [known.current])])];
+  // Only a failover has a step that takes a retained decision away again.
+  const all =
+    plan.sequence === 'deploy' || plan.sequence.startsWith('relocate')
+      ? decidedOn(context)
+      : standingOn(context);
   switch (to) {
     case 'target':
       return { current: target, retained: all.filter((cluster) => cluster !== target) };
@@ -273,8 +288,9 @@ function decisionOf(context: CheckContext, to: DecisionWrite): Decision | undefi
       return all.length === 0 ? undefined : { current: null, retained: all };
     case 'retainOld': {
       const old = clusterOf(plan, 'old');
-      if (state.placed[old] !== true || known.retained.includes(old)) return undefined;
-      return { current: known.current, retained: [...known.retained, old] };
+      const mayRun = state.placed[old] === true && state.written[old]?.replicationState === 'primary';
+      if (!mayRun || known.retained.includes(old)) return undefined;
+      return { current: target, retained: [old] };
     }
     case 'clear':
       return { current: null, retained: [] };
@@ -283,6 +299,27 @@ function decisionOf(context: CheckContext, to: DecisionWrite): Decision | undefi
     case 'home':
       return { current: home, retained: [] };
   }
+}
+
+function decidedOn(context: Pick<CheckContext, 'state' | 'obs'>): string[] {
+  const { current, retained } = knownDecision(context);
+  return [...new Set([...retained, ...(current === null ? [] : [current])])];
+}
+
+/**
+ * The clusters on which the workload may stand. A restored hub has no decisions, and the workload is still wherever a primary is,
+ * or was last known to be: the first decision that leaves such a cluster out deletes its volumes (P4.4a).
+ */
+export function standingOn(context: Pick<CheckContext, 'state' | 'obs'>): string[] {
+  const { state, obs } = context;
+  const decided = decidedOn(context);
+  if (decided.length > 0 || state.decision?.token !== '') return decided;
+  return (state.clusters ?? []).filter((cluster) => {
+    const last = state.written[cluster];
+    if (last === undefined)
+      return state.placed[cluster] !== false && answerOf(obs, cluster).kind !== 'Absent';
+    return last.replicationState === 'primary' && !last.prepareForFinalSync && !last.runFinalSync;
+  });
 }
 
 function claiming(context: CheckContext, on: Role): Next | undefined {

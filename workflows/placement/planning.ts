@@ -121,8 +121,6 @@ export function shows(life: Life, plan: RunningPlan, at: Moment): void {
   const isDiscovered = effects.desired().spec.isDiscovered === true;
   const isMetro = obs?.hub.policy?.isMetro === true;
   state.shown = showMoment(state.shown, plan, at, { isDiscovered, isMetro });
-  if (at === 'enter' && stepNameOf(plan) === 'F2' && !plan.record.dryRun)
-    state.shown = { ...state.shown, project: null };
   show(life);
 }
 
@@ -135,6 +133,7 @@ export function keep(
   const { fence, plan: number, generation, action, dryRun, home, target, startedAt } = plan.record;
   const view = {
     ...{ plan: number, fence, generation, action, dryRun, home, target, startedAt, done },
+    sequence: plan.sequence,
     endedAt: new Date(effects.now()).toISOString(),
     steps: plan.steps.slice(-20),
   };

@@ -5,7 +5,7 @@ import type { Life } from './life.js';
 import type { RunningPlan } from './state.js';
 
 /** A placement for people. */
-export function progressOf({ state, request, obs }: Life): PlacementProgress {
+export function progressOf({ state, request, answers }: Life): PlacementProgress {
   const { observed, home, running, past, paused, stuck } = state;
   return {
     generation: observed,
@@ -23,14 +23,14 @@ export function progressOf({ state, request, obs }: Life): PlacementProgress {
       stuck: { reason: stuck.reason, message: stuck.message, since: stuck.since },
     }),
     answers: Object.fromEntries(
-      Object.entries(obs?.clusters ?? {}).map(([cluster, answer]) => [cluster, answerFor(answer)]),
+      Object.entries(answers).map(([cluster, answer]) => [cluster, answerFor(answer)]),
     ),
   };
 }
 
-function viewOf({ record, steps }: RunningPlan): PlanView {
+function viewOf({ record, sequence, steps }: RunningPlan): PlanView {
   const { plan, fence, generation, action, dryRun, home, target, startedAt } = record;
-  return { plan, fence, generation, action, dryRun, home, target, startedAt, steps };
+  return { plan, fence, generation, action, dryRun, home, target, startedAt, sequence, steps };
 }
 
 function answerFor(answer: ClusterAnswer): PlacementProgress['answers'][string] {

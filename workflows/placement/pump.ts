@@ -1,46 +1,25 @@
 /** What a placement says to its bridge, in order (P10.1). */
-import { condition } from '@temporalio/workflow';
 
-/** A queue that is worked off one by one. */
+/** A queue that is worked off one by one. Once a job has failed, the bridge does not vouch for this workflow: no later one runs. */
 export interface Pump {
-  put: (job: () => Promise<void>) => void;
-  /** Resolves once the job is done, and all before it. */
-  alone: (job: () => Promise<void>) => Promise<void>;
+  /** Resolves once the job is done, and all before it; rejects with the first failure. Need not be awaited. */
+  put: (job: () => Promise<unknown>) => Promise<void>;
   isEmpty: () => boolean;
-  drained: () => Promise<void>;
 }
 
-/** Starts one. Jobs are tried again without end by those who carry them out, so none fails. */
+/** Starts one. */
 export function startPump(): Pump {
-  const jobs: (() => Promise<void>)[] = [];
-  let busy = false;
-  async function loop(): Promise<void> {
-    for (;;) {
-      await condition(() => jobs.length > 0);
-      const job = jobs.shift();
-      if (job === undefined) continue;
-      busy = true;
-      await job();
-      busy = false;
-    }
-  }
-  // It ends only with the workflow.
-  loop().catch(() => undefined);
-  const put = (job: () => Promise<void>): void => void jobs.push(job);
-  const isEmpty = (): boolean => jobs.length === 0 && !busy;
+  let last: Promise<void> = Promise.resolve();
+  let open = 0;
   return {
-    put,
-    async alone(job) {
-      let isDone = false;
-      put(async () => {
-        await job();
-        isDone = true;
+    put(job) {
+      open += 1;
+      last = last.then(job).then(() => {
+        open -= 1;
       });
-      await condition(() => isDone);
+      last.catch(() => undefined);
+      return last;
     },
-    isEmpty,
-    drained: async () => {
-      await condition(isEmpty);
-    },
+    isEmpty: () => open === 0,
   };
 }

@@ -5,7 +5,7 @@ import type { Desired } from '../core/contract-entity.js';
 import type { PlacementAction, PlacementDesired } from './contract.js';
 import type { Observation } from './contract-activities.js';
 import { answerOf, found, holds, isPrimary, isSecondaryProven, otherOf, seenOf, workOf } from './facts.js';
-import { knownDecision, stepNameOf } from './plan.js';
+import { standingOn, stepNameOf } from './plan.js';
 import type { PlacementState, RunningPlan, Wish } from './state.js';
 import type { SequenceName, StuckReason } from './terms.js';
 
@@ -69,19 +69,17 @@ export function wishOf(
 
 const named = (cluster: string | undefined): string | undefined => (cluster === '' ? undefined : cluster);
 
-const isSame = (a: Wish | undefined, b: Wish): boolean =>
+/** Whether two specs ask for the same. */
+export const isSameWish = (a: Wish | undefined, b: Wish): boolean =>
   a?.action === b.action && a.to === b.to && a.dryRun === b.dryRun;
 
-/** Clusters that must be asked anew before the newest request can be judged; undefined where none is waiting. */
-export function asksOf(
-  state: PlacementState,
-  desired: Desired<PlacementDesired>,
-  retiring: boolean,
-): string[] | undefined {
-  if (retiring || desired.generation <= state.handled) return undefined;
+/** Clusters that must be asked anew before the newest request can be judged. */
+export function asksOf(state: PlacementState, desired: Desired<PlacementDesired>): string[] {
+  if (desired.generation <= state.handled) return [];
   const wish = wishOf(desired, state);
   const { running, clusters } = state;
   if (wish === undefined || clusters === undefined || !clusters.includes(wish.to)) return [];
+  if (running === undefined && isSameWish(state.settled, wish)) return [];
   if (running !== undefined && !WITH_GATE.has(cellOf(state, running, wish, desired, false))) return [];
   switch (wish.action) {
     case 'Deploy':
@@ -109,7 +107,7 @@ export function decide(context: RequestContext): Decision {
   const wish = wishOf(desired, state);
   if (wish === undefined) return { kind: 'handled' };
   if (running !== undefined) return conflict(context, running, wish);
-  if (isSame(state.settled, wish)) return { kind: 'handled', settled: wish };
+  if (isSameWish(state.settled, wish)) return { kind: 'handled', settled: wish };
   return idle(context, wish);
 }
 
@@ -123,6 +121,11 @@ function idle(context: RequestContext, wish: Wish): Decision {
       return gated(context, wish, wish.dryRun ? 'test' : 'failover', homeOf(context, wish.to));
     }
     case 'Relocate': {
+      if (state.home === undefined)
+        return {
+          kind: 'refused',
+          message: 'spec.action is Relocate, and nothing is deployed yet; remove it to deploy',
+        };
       if (wish.to === state.home) return { kind: 'begin', sequence: 'relocateHome', wish, home: wish.to };
       return gated(context, wish, 'relocate', homeOf(context, wish.to));
     }
@@ -169,6 +172,8 @@ function failoverGate({ state, obs }: RequestContext, target: string): GateVerdi
   if (answer.kind === 'Unknown') return refuse('ClusterUnreachable');
   if (policy?.isMetro === true && clusters[target]?.drCluster?.fenced === true)
     return refuse('TargetNotSecondary', `DRCluster ${target} is fenced`);
+  if (workOf(obs, target)?.deleting === true)
+    return refuse('WorkConflict', 'its ManifestWork is being deleted');
   if (answer.kind === 'Absent')
     return {
       ...{ ok: false, reason: 'TargetNotSecondary', cluster: target, seen: seenOf(answer) },
@@ -176,9 +181,8 @@ function failoverGate({ state, obs }: RequestContext, target: string): GateVerdi
     };
   if (isSecondaryProven(answer)) return { ok: true };
   const { prepareForFinalSync, runFinalSync } = answer.vrg;
-  const { current, retained } = knownDecision({ state, obs });
   // A primary whose decision went may be losing its volumes (P4.4b); the way back is through Secondary.
-  const isStanding = current === target || retained.includes(target);
+  const isStanding = standingOn({ state, obs }).includes(target);
   const isFlagged = prepareForFinalSync || runFinalSync;
   if (answer.fresh && isPrimary(answer) && isStanding && !isFlagged) return { ok: true };
   return refuse('TargetNotSecondary');
@@ -195,6 +199,8 @@ function relocateGate({ obs }: RequestContext, home: string, target: string): Ga
     return refuse('ClusterUnreachable', home, `${seenOf(here)}: to leave a dead cluster use Failover`);
   if (there.kind === 'Unknown') return refuse('ClusterUnreachable', target, seenOf(there));
   if (isPrimary(here) && isPrimary(there)) return refuse('TwoPrimaries', target, 'both say primary');
+  if (workOf(obs, target)?.deleting === true)
+    return refuse('WorkConflict', target, 'its ManifestWork is being deleted');
   if (!isSecondaryProven(there)) return refuse('TargetNotSecondary', target, seenOf(there));
   if (!isPrimary(here) || here.kind !== 'Found') return refuse('DataNotProtected', home, seenOf(here));
   const missing = ['DataReady', 'ClusterDataProtected'].find((type) => !holds(here.vrg, type));

@@ -1,8 +1,9 @@
 /** The end of a placement (P12): protection goes, workload and decision stay. */
-import type { Observation, RemoveTask } from './contract-activities.js';
+import type { Observation, RemoveTask, WorkFacts } from './contract-activities.js';
 import { answerOf, otherOf, seenOf } from './facts.js';
-import { learn, NotSealedError, show, tell, waitFor, write } from './life.js';
+import { clearWait, learn, EpochOver, show, tell, waitFor, write } from './life.js';
 import type { Life } from './life.js';
+import { heed } from './words.js';
 
 /** Steps of a deletion, in order; docs/placement-steps.md is made from this. */
 export const DELETE_STEPS = {
@@ -25,7 +26,8 @@ export async function retire(life: Life): Promise<void> {
   const { state, effects } = life;
   begin(life);
   const [a, b] = state.clusters ?? [];
-  if (a !== undefined && b !== undefined) {
+  // Without a fence nothing was ever taken over.
+  if (a !== undefined && b !== undefined && state.fence > 0) {
     const home = state.home ?? a;
     await endCopy(life, 'X1', otherOf([a, b], home));
     await endCopy(life, 'X2', home);
@@ -39,6 +41,7 @@ export async function retire(life: Life): Promise<void> {
 
 function begin(life: Life): void {
   const { state } = life;
+  clearWait(life);
   state.shown = { ...state.shown, phase: 'Deleting', progression: 'Deleting' };
   show(life);
 }
@@ -56,21 +59,18 @@ const remains = ({ state, obs }: Life): string => {
 
 async function look(life: Life, clusters: string[], summary: string): Promise<Observation> {
   for (;;) {
-    heedAbandon(life);
+    for (const said of life.effects.words()) await heed(life, said);
     const obs = await life.effects.observe({ clusters, fresh: clusters, awaited: {}, pace: 'fast' }, summary);
     learn(life, obs);
+    life.state.observed = Math.max(life.state.observed, life.effects.desired().generation);
     if (!obs.hub.leaseHeld) return obs;
     await life.effects.wait(5000);
   }
 }
 
-/** Only abandoning counts while it is being deleted. */
-function heedAbandon({ effects, state }: Life): void {
-  for (const said of effects.words()) {
-    const isNew = said.verb === 'abandon' && state.clusters?.includes(said.what) === true;
-    if (isNew && !state.abandoned.includes(said.what)) state.abandoned.push(said.what);
-  }
-}
+/** Whether a ManifestWork of its name is that of another DRPlacementControl. */
+const isForeign = ({ name }: Life, work: WorkFacts | undefined): boolean =>
+  work?.drpcUid !== undefined && work.drpcUid !== name.uid;
 
 /** Requests the deletion of a cluster's VRG, and waits until it is gone. */
 async function endCopy(life: Life, step: 'X1' | 'X2', cluster: string): Promise<void> {
@@ -80,6 +80,7 @@ async function endCopy(life: Life, step: 'X1' | 'X2', cluster: string): Promise<
     const obs = await look(life, [cluster], `${step} ${DELETE_STEPS[step].title} on ${cluster}`);
     const work = obs.hub.clusters[cluster]?.work;
     const answer = answerOf(obs, cluster);
+    if (isForeign(life, work)) return;
     let refused: string | undefined;
     if (work !== undefined && !work.deleting) {
       const target = { kind: 'vrgWork' as const, cluster, uid: work.uid };
@@ -121,7 +122,7 @@ async function remove(
     case 'LeaseHeld':
       return result.message;
     case 'NotSealed':
-      throw new NotSealedError(result.message);
+      throw new EpochOver('NotSealed', result.message);
   }
 }
 
@@ -136,7 +137,8 @@ async function clearUp(life: Life, clusters: [string, string] | undefined): Prom
       const result = await write(life, { kind: 'release', clusters }, 'X3 let go of MaintenanceModes');
       if (result.kind === 'failed') refusals.push(result.message);
     }
-    for (const target of leftovers(obs, clusters ?? [])) {
+    const own = (clusters ?? []).filter((cluster) => !isForeign(life, obs.hub.clusters[cluster]?.work));
+    for (const target of leftovers(obs, own)) {
       const refused = await remove(life, target, `X3 remove ${target.kind}`);
       if (refused !== undefined) refusals.push(refused);
     }
@@ -160,6 +162,6 @@ function leftovers(obs: Observation, clusters: readonly string[]): RemoveTask['t
           : [{ kind: 'namespaceWork' as const, cluster, uid: namespaceWork }]),
       ];
     }),
-    ...(placement === undefined ? [] : [{ kind: 'placement' as const, uid: placement.uid }]),
+    ...(placement?.isMarked !== true ? [] : [{ kind: 'placement' as const, uid: placement.uid }]),
   ];
 }

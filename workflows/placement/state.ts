@@ -87,7 +87,6 @@ export interface Shown {
   actionDuration?: string;
   available?: PlacementCondition;
   peerReady?: PlacementCondition;
-  project: string | null;
 }
 
 /** All of it. */
@@ -122,8 +121,10 @@ export interface PlacementState {
   past: PlanView[];
   /** Clusters that a person has given up (P12.3). */
   abandoned: string[];
-  /** Digest of the spec that manifests were last refreshed for. */
-  digest?: string;
+  /** Ids of the last requests of people. */
+  heard?: string[];
+  /** When the original had last held its Lease, at the adoption. */
+  leaseRenewedAt?: string;
   /** Milliseconds. */
   repairedAt?: number;
   raisedAt?: number;
@@ -135,5 +136,5 @@ export interface PlacementState {
 export const unknownPlacement = (): PlacementState => ({
   ...{ fence: 0, plan: 0, writes: 0, handled: 0, observed: 0 },
   ...{ written: {}, placed: {}, replicationIds: {}, past: [], abandoned: [] },
-  shown: { project: null },
+  shown: {},
 });

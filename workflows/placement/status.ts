@@ -1,6 +1,6 @@
 /** What status shows of a plan (P10). Pure. */
 import type { PlacementCondition, PlacementUpdate } from './contract.js';
-import type { RunningPlan, Shown } from './state.js';
+import type { PlacementState, RunningPlan, Shown } from './state.js';
 import { stepOf } from './steps.js';
 import type { Showing, StepName } from './steps.js';
 import { stepNameOf, summaryOf } from './plan.js';
@@ -71,15 +71,9 @@ function availableIn(
 
 /** What a proof makes true. */
 function provenIn(shown: Shown, name: StepName, plan: RunningPlan): Shown {
-  const { record } = plan;
   switch (name) {
-    case 'D2':
-    case 'R6':
-      return { ...shown, project: record.target };
     case 'F6':
       return { ...shown, available: condition('True', 'FailedOver', 'Completed', plan) };
-    case 'F7':
-      return { ...shown, project: record.dryRun ? record.home : record.target };
     case 'D4':
     case 'F10':
     case 'R8':
@@ -92,41 +86,33 @@ function provenIn(shown: Shown, name: StepName, plan: RunningPlan): Shown {
 
 /** Status as a whole, as it is sent. */
 export function updateOf(
-  shown: Shown,
-  observed: number,
-  more: Pick<PlacementUpdate, 'step' | 'ended' | 'events'> & {
-    stuck: PlacementCondition;
-    progressing: PlacementCondition;
-    since?: string | undefined;
-  },
+  state: PlacementState,
+  progressing: Omit<PlacementCondition, 'observedGeneration'>,
 ): PlacementUpdate {
+  const { shown, observed, handled, running, stuck } = state;
   const { phase, progression, preferredDecision, actionStartTime, actionDuration } = shown;
-  const { available, peerReady, project } = shown;
-  const { step, ended, events, stuck, progressing } = more;
+  // A later spec that needed no plan of its own leaves a proof standing; else `kubectl wait` would wait for ever (P10.3).
+  const standing = (proven: PlacementCondition | undefined): PlacementCondition | undefined =>
+    proven === undefined || proven.observedGeneration < (running?.record.generation ?? 0)
+      ? proven
+      : { ...proven, observedGeneration: Math.max(proven.observedGeneration, handled) };
   return {
-    ...(phase !== undefined && { phase }),
-    ...(progression !== undefined && { progression }),
-    ...(preferredDecision !== undefined && { preferredDecision }),
+    phase,
+    progression,
+    preferredDecision,
     observedGeneration: observed,
     actionStartTime: actionStartTime ?? null,
     actionDuration: actionDuration ?? null,
     conditions: {
-      ...(available !== undefined && { Available: available }),
-      ...(peerReady !== undefined && { PeerReady: peerReady }),
-      ...(project === null && {
-        Protected: {
-          status: 'Unknown' as const,
-          reason: 'Unknown',
-          message: 'not known while it moves',
-          observedGeneration: observed,
-        },
-      }),
-      Stuck: stuck,
-      Progressing: progressing,
+      Available: standing(shown.available),
+      PeerReady: standing(shown.peerReady),
+      Stuck: {
+        status: stuck === undefined ? 'False' : 'True',
+        reason: stuck?.reason ?? 'NotStuck',
+        message: stuck?.message ?? '',
+        observedGeneration: observed,
+      },
+      Progressing: { ...progressing, observedGeneration: observed },
     },
-    project,
-    ...(step !== undefined && { step }),
-    ...(ended !== undefined && ended.length > 0 && { ended }),
-    ...(events !== undefined && events.length > 0 && { events }),
   };
 }

@@ -21,15 +21,4 @@ export type StuckReason =
   | 'Superseded'
   | 'TwoPrimaries';
 
-/** What plans are made of. */
-export type SequenceName =
-  | 'deploy'
-  | 'failover'
-  /** A failover to where it is. */
-  | 'failoverHome'
-  | 'relocate'
-  /** A relocate to where it is. */
-  | 'relocateHome'
-  | 'test'
-  | 'promote'
-  | 'revert';
+export type { SequenceName } from '../../api/placement/recorded-plan.js';

@@ -37,11 +37,11 @@ export const boundMs = (bound: Step['bound'] | 'delete', times: PlacementTimes):
 export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   ClusterUnreachable: {
     means: 'a cluster does not answer: its agents, or the cluster, are away',
-    todo: 'bring {cluster} back, and it goes on by itself; if it is lost: while relocating, ask for a Failover; while deleting or cleaning up, `drover placement abandon {name} {cluster}`',
+    todo: 'bring {cluster} back, and it goes on by itself; if it is lost: while relocating, ask for a Failover; while deleting or cleaning up, `drover placement abandon {name} {cluster} -n {namespace}`',
   },
   WorkNotApplied: {
     means: 'an agent has not taken a manifest up',
-    todo: 'look at the ManifestWork of {name} in namespace {cluster} of the hub and at the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry` drives it again',
+    todo: 'look at the ManifestWork of {name} in namespace {cluster} of the hub and at the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` drives it again',
   },
   WorkConflict: {
     means: 'somebody holds or changes what was written: a foreign finalizer, a hand, another controller',
@@ -57,15 +57,15 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   },
   MaintenanceModePending: {
     means: 'the storage of the target is not ready for a failover',
-    todo: 'look at the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip` goes on without',
+    todo: 'look at the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` goes on without',
   },
   StorageIdentifiersUnknown: {
     means: 'nobody knows which storage the volumes are on: neither view nor store answers',
-    todo: 'make one of the S3 stores reachable; `drover placement resolve {name} {plan}/{step}/skip` goes on without MaintenanceMode',
+    todo: 'make one of the S3 stores reachable; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` goes on without MaintenanceMode',
   },
   FinalSyncPending: {
     means: 'the old home has not finished its final sync; the application is stopped from R3 on',
-    todo: 'look at the VolumeReplicationGroup on {cluster}; `drover placement resolve {name} {plan}/R4/skip` leaves the sync to the demotion',
+    todo: 'look at the VolumeReplicationGroup on {cluster}; `drover placement resolve {name} {plan}/R4/skip -n {namespace}` leaves the sync to the demotion',
   },
   VolumesInUse: {
     means: 'volumes are in use, or their PersistentVolumeClaims are not deleted',
@@ -90,7 +90,7 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   Superseded: {
     means:
       'somebody else writes under a higher number: another hub, or another Drover, looks after the same clusters',
-    todo: 'end the other one; then `drover placement resolve {name} pause/retry`',
+    todo: 'end the other one; then `drover placement resolve {name} {plan}/pause/retry -n {namespace}`',
   },
   TwoPrimaries: {
     means: 'both clusters say primary',
@@ -101,9 +101,9 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
 /** A reason's advice for an object. */
 export const adviceOf = (
   reason: StuckReason,
-  names: { cluster: string; name: string; step: string; plan: number },
+  names: { cluster: string; name: string; namespace: string; step: string; plan: number },
 ): string =>
-  STUCK[reason].todo.replace(/\{(cluster|name|step|plan)\}/g, (_, key: keyof typeof names) =>
+  STUCK[reason].todo.replace(/\{(cluster|name|namespace|step|plan)\}/g, (_, key: keyof typeof names) =>
     String(names[key]),
   );
 
@@ -114,3 +114,15 @@ export function goDuration(ms: number): string {
   const seconds = (ms % 60_000) / 1000;
   return `${hours > 0 ? `${hours}h` : ''}${hours > 0 || minutes > 0 ? `${minutes}m` : ''}${seconds}s`;
 }
+
+/** What a person can do about a pause (P13.4). */
+export const wayOutOfPause = ({
+  name,
+  namespace,
+  plan,
+}: {
+  name: string;
+  namespace: string;
+  plan: number;
+}): string =>
+  `Make the spec say where the application is, or ask for a Failover; one that the spec names already begins by \`drover placement resolve ${name} ${plan}/pause/retry -n ${namespace}\``;

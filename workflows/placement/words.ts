@@ -8,21 +8,25 @@ import { keep } from './planning.js';
 import { clusterOf } from './checks.js';
 import { stepOf } from './steps.js';
 
+const MAX_HEARD = 50;
+const MAX_AGE_MS = 3_600_000;
+
 /** Does what was said, or says why not. */
 export async function heed(life: Life, said: Resolve): Promise<void> {
+  const { state, effects } = life;
+  // Anybody who reads the history can send it again.
+  if (state.heard?.includes(said.id) === true) return;
+  state.heard = [...(state.heard ?? []), said.id].slice(-MAX_HEARD);
   const refusal =
-    refusalOf(life.state, said, life.effects.retiring() !== undefined) ?? (await storeRefusal(life, said));
+    effects.now() - Date.parse(said.at) > MAX_AGE_MS
+      ? `${nameOf(said)} was asked for at ${said.at}, more than an hour ago; ask again`
+      : (refusalOf(state, said, effects.retiring() !== undefined) ?? (await storeRefusal(life, said)));
   const who = said.requestedBy ?? 'somebody';
   if (refusal !== undefined) {
     tell(life, 'Warning', 'DRPCResolveRefused', `${who}: ${refusal}`);
     return;
   }
-  tell(
-    life,
-    'Normal',
-    'DRPCResolved',
-    `${who}: ${nameOf(said)}${said.reason === undefined ? '' : ` (${said.reason})`}`,
-  );
+  tell(life, 'Normal', 'DRPCResolved', `${who}: ${nameOf(said)}`);
   if (said.verb === 'abandon') await abandon(life, said.what);
   else resolve(life, said);
 }
@@ -39,7 +43,8 @@ export function refusalOf(state: PlacementState, said: Resolve, isDeleting: bool
       if (!isDeleting) return 'a plan is abandoned only while its DRPlacementControl is being deleted';
       return running === undefined ? 'no plan runs' : undefined;
     }
-    if (clusters?.includes(said.what) !== true) return `"${said.what}" is no cluster of it`;
+    if (clusters?.includes(said.what) !== true)
+      return `"${said.what}" is none of its clusters: ${clusters?.join(', ') ?? 'none is known'}`;
     return isDeleting || isCleaningUp(state, said.what)
       ? undefined
       : `nothing waits for ${said.what} that could do without it`;
@@ -50,7 +55,7 @@ export function refusalOf(state: PlacementState, said: Resolve, isDeleting: bool
     return verb === 'skip' ? 'a pause cannot be skipped: type retry' : undefined;
   }
   if (running === undefined || name === undefined || running.record.plan !== plan || name !== step)
-    return `plan ${plan} is not at step ${step}`;
+    return `plan ${plan} is not at step ${step}; ${running === undefined ? 'no plan runs' : `plan ${running.record.plan} is at ${name ?? 'its end'}`}`;
   return verb === 'retry' || stepOf(name).skippable === true ? undefined : `${step} cannot be skipped`;
 }
 

@@ -146,7 +146,8 @@ async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
     );
   } catch (error) {
     if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
-    return letsGo && isCancellation(error) ? abandonWait(task) : settle(series, withPrior, error);
+    const isHarmless = letsGo && traitsOf(type).asksFirst !== true;
+    return isHarmless && isCancellation(error) ? abandonWait(task) : settle(series, withPrior, error);
   }
 }
 

@@ -59,7 +59,7 @@ export async function undoAll(attempt: Attempt, options: UndoOptions): Promise<A
 const isCertain = ({ task: { forward } }: Attempt): boolean => forward?.phase === 'Succeeded';
 
 /** What was recorded before the effect; undefined where there is nothing, and none is needed. */
-async function recordedState(
+export async function recordedState(
   attempt: Attempt,
 ): Promise<{ ok: true; state: PriorState | undefined } | { ok: false; reason: string; message: string }> {
   const { task, priors } = attempt;

@@ -67,7 +67,7 @@ export function operationOf(action: Action | RollbackAction): string | undefined
 /** Whether state before the effect is recorded: for any operation but a literal Create (S3.15). */
 export function needsCapture(action: Action): boolean {
   const operation = operationOf(action);
-  return operation !== undefined && operation !== 'Create';
+  return operation === undefined ? findDescriptor(action.type)?.captures === true : operation !== 'Create';
 }
 
 /** Whether an action, or its custom rollback, writes objects under a field manager of its own. */

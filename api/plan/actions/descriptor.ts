@@ -10,8 +10,10 @@ import type { StepInput } from './step-input.js';
 export interface ActionTraits {
   /** Workflow code carries it out itself: there is no activity for it, and no handler. */
   readonly isStep?: true;
-  /** It waits, perhaps for days, and changes nothing. It has slots of its own, and a cancel does not wait for its end. */
+  /** It waits, perhaps for days. It has slots of its own, and a cancel does not wait for its end. */
   readonly isWait?: true;
+  /** A wait that first asks for what it waits for: after a cancel it is settled. Other waits change nothing. */
+  readonly asksFirst?: true;
   /** What it has started may go on for a while after it was deleted (the pods of a Job): stopping it has its own bound. */
   readonly lingers?: true;
   /** It has no inverse, so that only a custom rollback undoes it: what one of it is called, such as `an HTTP action`. */
@@ -44,7 +46,7 @@ export interface WrittenObject {
  * fills them in, and whether they can be is checked for all types alike.
  */
 export interface ActionDescriptor<Block = unknown> {
-  /** Field of an action that holds the block. Unique. */
+  /** Field of an action that holds the block. Types share one only where they have the same schema. */
   readonly field: string;
   readonly schema: z.ZodType<Block>;
   /** What the field is, in the reference. */
@@ -63,6 +65,8 @@ export interface ActionDescriptor<Block = unknown> {
    * a Patch needs a custom rollback. Absent: it has no operations, and nothing is captured.
    */
   readonly operations?: readonly string[];
+  /** The state before it is captured although it has no operations. */
+  readonly captures?: true;
   /** Its Replace deletes the object and creates it anew. Default: it is written over. */
   readonly recreates?: true;
   /** It makes objects, which `hookCleanup` can delete. Default: none. */

@@ -8,6 +8,7 @@ import { job } from './job.js';
 import { kubernetesResource } from './kubernetes-resource.js';
 import { localization } from './localization.js';
 import { notify } from './notify.js';
+import { failover, relocate } from './placement.js';
 import { plan } from './plan.js';
 import { subscription } from './subscription.js';
 import { terraform } from './terraform.js';
@@ -27,6 +28,8 @@ export const ACTIONS = {
   Approval: approval,
   Plan: plan,
   Terraform: terraform,
+  Failover: failover,
+  Relocate: relocate,
 } as const satisfies Record<string, ActionDescriptor>;
 
 type Actions = typeof ACTIONS;

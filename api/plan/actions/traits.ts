@@ -21,6 +21,8 @@ export const PARTICULAR: Particular<typeof ACTIONS> = {
   Approval: { isStep: true },
   Plan: { isStep: true },
   Terraform: { isStep: true },
+  Failover: { isWait: true, asksFirst: true },
+  Relocate: { isWait: true, asksFirst: true },
 };
 
 const NONE: ActionTraits = {};

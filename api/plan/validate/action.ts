@@ -130,11 +130,9 @@ const isUnset = (value: unknown): boolean => value === undefined || value === nu
 function checkBlocks(action: Action, type: ActionType, path: string): Problem[] {
   const descriptor = descriptorOf(type);
   const where = `${path}.${descriptor.field}`;
-  const problems = Object.values<ActionDescriptor>(ACTIONS)
-    .filter(
-      ({ field }) => field !== descriptor.field && (action as Record<string, unknown>)[field] !== undefined,
-    )
-    .map(({ field }) =>
+  const problems = [...new Set(Object.values<ActionDescriptor>(ACTIONS).map(({ field }) => field))]
+    .filter((field) => field !== descriptor.field && (action as Record<string, unknown>)[field] !== undefined)
+    .map((field) =>
       warning(`${path}.${field}`, 'IgnoredField', `is ignored, as the action has type ${type}`),
     );
   if (action.waitReady === true && descriptor.waitsReady !== true) {

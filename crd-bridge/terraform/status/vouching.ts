@@ -5,7 +5,7 @@ import type { ObjectRef } from '../../../workflows/core/contract.js';
 import { runWorkflowId } from '../../../workflows/terraform/contract.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
-import { createFirstRuns } from '../../core/first-runs.js';
+import { createFirstRuns } from '../../../runtime/first-runs.js';
 
 /** Vouches for workflows of runs. */
 export interface RunVouching {

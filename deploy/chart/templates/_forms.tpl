@@ -157,6 +157,13 @@ mirror-interval-large: duration
 orphan-confirm: duration
 orphan-interval: duration
 pause-reminder: duration
+placement-answer-wait: duration
+placement-applied-wait: duration
+placement-gate-wait: duration
+placement-secondary-wait: duration
+placement-final-sync-wait: duration
+placement-restore-wait: duration
+placement-delete-wait: duration
 plan-wait: duration
 previous-controller-namespace: namespace
 ramen-namespace: namespace

@@ -1,7 +1,7 @@
 /** Looks after a placement in a world of memory. */
 import type { Desired } from '../../../workflows/core/contract-entity.js';
 import type { PlacementDesired, PlacementUpdate, Resolve } from '../../../workflows/placement/contract.js';
-import { openLife } from '../../../workflows/placement/life.js';
+import { EpochOver, openLife } from '../../../workflows/placement/life.js';
 import type { Effects, Life } from '../../../workflows/placement/life.js';
 import { look } from '../../../workflows/placement/look-after.js';
 import { unknownPlacement } from '../../../workflows/placement/state.js';
@@ -70,7 +70,7 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
       try {
         return await look(driver.life);
       } catch (error) {
-        if (!(error instanceof Lost)) throw error;
+        if (!(error instanceof Lost || error instanceof EpochOver)) throw error;
         driver.restart();
         return false;
       }
@@ -142,7 +142,7 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
     },
     rest: (state) => {
       // What a run hands to the next passes as JSON.
-      driver.life.state = JSON.parse(JSON.stringify(state)) as typeof state;
+      Object.assign(state, JSON.parse(JSON.stringify(state)));
       return Promise.resolve();
     },
     desired,

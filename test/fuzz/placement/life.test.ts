@@ -105,6 +105,7 @@ group('a placement', () => {
       'Relocated/UpdatedPlacement',
       'Relocated/Cleaning Up',
       'Relocated/EnsuringVolSyncSetup',
+      'Relocated/SettingUpVolSyncDest',
       'Relocated/Completed',
     ]);
     expect(world.violations).toEqual([]);
@@ -123,7 +124,6 @@ group('a placement', () => {
     expect(driver.updates.at(-1)).toMatchObject({
       phase: 'FailedOver',
       progression: 'TestingFailover',
-      project: 'east',
     });
     driver.ask({ preferredCluster: 'east' });
     await driver.rest();

@@ -5,7 +5,7 @@
  */
 import { compareTokens } from '../../../api/placement/token.js';
 import { ANNOTATIONS } from '../../../workflows/placement/plan.js';
-import { parsePlan } from '../../../workflows/placement/adoption.js';
+import { parsePlan } from '../../../api/placement/recorded-plan.js';
 import type { PlacementDesired, RecordedPlan, Token } from '../../../workflows/placement/contract.js';
 import type {
   ClusterAnswer,
@@ -88,6 +88,8 @@ export interface World {
   /** D/plan as it was written, in order. */
   plans: RecordedPlan[];
   hasFailedOver: boolean;
+  /** What the original has left in status. */
+  status?: { phase: string; progression: string };
 }
 
 export function newWorld(spec: Partial<PlacementDesired> = {}): World {
@@ -189,7 +191,7 @@ export function reconcileVrg(world: World, name: Name): void {
   const peer = world.clusters[other(name)];
   const doesResync = vrg.action === 'Failover' || vrg.test === 'true';
   if (doesResync) {
-    if (cluster.workload) return;
+    if (cluster.workload || vrg.dataProtected) return;
     cluster.resyncing = true;
     cluster.pvc = 'none';
     vrg.dataReady = true;
@@ -216,7 +218,8 @@ export function reconcileVrg(world: World, name: Name): void {
 /** GitOps: the workload runs where a decision says, retained ones too. */
 export function reconcileWorkload(world: World, name: Name): void {
   const cluster = world.clusters[name];
-  if (!cluster.alive) return;
+  // Without any PlacementDecision nothing is removed.
+  if (!cluster.alive || world.decision.token === undefined) return;
   const isWanted = world.decision.current === name || world.decision.retained.includes(name);
   if (isWanted) {
     const { vrg } = cluster;
@@ -277,7 +280,7 @@ function factsOf(vrg: Vrg, pvc: Cluster['pvc']): VrgFacts {
   const at = vrg.observedGeneration;
   return {
     ...{ uid: 'vrg', deleting: false, generation: vrg.generation, observedGeneration: at },
-    ...{ token: vrg.token, drpcUid: vrg.drpcUid, replicationState: vrg.replicationState },
+    ...{ token: vrg.token || undefined, drpcUid: vrg.drpcUid, replicationState: vrg.replicationState },
     ...{ action: vrg.action ?? '', dryRun: vrg.dryRun, state: vrg.state },
     ...{ prepareForFinalSync: vrg.prepareForFinalSync, runFinalSync: vrg.runFinalSync },
     ...(vrg.test !== undefined && { test: vrg.test }),
@@ -333,6 +336,7 @@ function hubOf(world: World, { judge }: Pick<ObserveTask, 'judge'>): HubFacts {
     leaseHeld: false,
     drpc: {
       ...{ generation, deleting: world.deleting, conditions: {} },
+      ...world.status,
       ...(a[ANNOTATIONS.plan] !== undefined && { plan: a[ANNOTATIONS.plan] }),
       ...(a[ANNOTATIONS.lastAction] !== undefined && { lastAction: a[ANNOTATIONS.lastAction] }),
       ...(a[ANNOTATIONS.lastCluster] !== undefined && { lastCluster: a[ANNOTATIONS.lastCluster] }),
@@ -346,7 +350,7 @@ function hubOf(world: World, { judge }: Pick<ObserveTask, 'judge'>): HubFacts {
     decision: {
       ...(decision.current !== undefined && { current: decision.current }),
       retained: [...decision.retained],
-      ...(decision.token !== undefined && { token: decision.token }),
+      token: decision.token || undefined,
       stray: false,
     },
     clusters: Object.fromEntries(CLUSTERS.map((name) => [name, hubCluster(world, name)])),
@@ -362,10 +366,9 @@ function hubCluster(world: World, name: Name): HubFacts['clusters'][string] {
   const work = world.works[name];
   const claims = world.claims[name] ?? [];
   return {
-    ...{ managed: true, available: world.clusters[name].available },
     ...(work !== undefined && {
       work: {
-        ...{ uid: work.uid, deleting: work.deleting, drpcUid: work.drpcUid, token: work.token },
+        ...{ uid: work.uid, deleting: work.deleting, drpcUid: work.drpcUid, token: work.token || undefined },
         ...{ replicationState: work.replicationState, action: work.action ?? '', dryRun: work.dryRun },
         ...{ prepareForFinalSync: work.prepareForFinalSync, runFinalSync: work.runFinalSync },
         ...(work.test !== undefined && { test: work.test }),
@@ -404,6 +407,7 @@ export function writeHub(world: World, mutation: Mutation, token: Token | undefi
     case 'decision':
       return writeDecision(world, mutation, token ?? '');
     case 'vrg':
+      checkPromotion(world, mutation.cluster as Name, mutation.want);
       return writeWork(world, mutation.cluster as Name, mutation.want, token ?? '');
     case 'adopt': {
       const vrg = world.clusters[mutation.cluster as Name].view?.vrg;
@@ -422,7 +426,6 @@ function writeWork(world: World, name: Name, want: VrgWant, token: Token): Write
   if (before?.deleting === true) return { kind: 'Deleting', message: 'it goes' };
   if (before !== undefined && compareTokens(before.token, token) > 0)
     return { kind: 'Superseded', token: before.token };
-  checkPromotion(world, name, want);
   world.uids += 1;
   const test = want.test ?? before?.test;
   const action = want.action ?? before?.action;
@@ -478,9 +481,13 @@ function writeDecision(
   const before = world.decision;
   if (before.token !== undefined && compareTokens(before.token, token) > 0)
     return { kind: 'Superseded', token: before.token };
-  const had = [...before.retained, ...(before.current === undefined ? [] : [before.current])] as Name[];
+  const had = CLUSTERS.filter((name) =>
+    before.token === undefined
+      ? world.clusters[name].workload
+      : [before.current, ...before.retained].includes(name),
+  );
   const has = [...retained, ...(current === null ? [] : [current])];
-  if (current !== null && before.current !== current && !before.retained.includes(current)) {
+  if (current !== null && !had.includes(current as Name)) {
     const { vrg } = world.clusters[current as Name];
     const isReady = vrg?.replicationState === 'primary' && vrg.clusterDataReady;
     if (!isReady) world.violations.push(`I3: a decision names ${current}, which is not ready`);
@@ -535,4 +542,25 @@ function checkEnd(world: World, { target, home, sequence }: RecordedPlan): void 
   const { current } = world.decision;
   if (sequence === 'revert' ? current !== home : current !== target)
     world.violations.push(`I5: a plan to ${target} ended with the decision on ${current ?? 'nothing'}`);
+}
+
+/** A new hub from a backup: annotations and spec, a new uid, and nothing else. */
+export function restoreHub(world: World, backup: Pick<World, 'annotations' | 'spec'> = world): void {
+  const { annotations, spec } = backup;
+  Object.assign(world, {
+    annotations: { ...annotations },
+    spec,
+    uid: `${world.uid}'`,
+    generation: 1,
+    works: {},
+    claims: {},
+    decision: { retained: [] },
+  });
+  for (const name of CLUSTERS) delete world.clusters[name].view;
+}
+
+/** A snapshot of the hub's etcd. @returns what puts it back */
+export function snapshotHub(world: World): () => void {
+  const { annotations, spec, generation, works, claims, decision } = structuredClone(world);
+  return () => void Object.assign(world, { annotations, spec, generation, works, claims, decision });
 }

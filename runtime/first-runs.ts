@@ -1,13 +1,12 @@
 import { LRUCache } from 'lru-cache';
-import type { Workflows } from '../../client/runs/workflows.js';
 
 /** So many are kept: the first run of a run never changes. */
 const KEPT_CALLERS = 10_000;
 
 /** The run that a chain of runs began with, for those who ask often; undefined where Temporal does not know it. */
-export function createFirstRuns(
-  workflows: Pick<Workflows, 'describe'>,
-): (asking: { workflowId: string; runId: string }) => Promise<string | undefined> {
+export function createFirstRuns(workflows: {
+  describe: (workflowId: string, runId: string) => Promise<{ firstRunId: string } | undefined>;
+}): (asking: { workflowId: string; runId: string }) => Promise<string | undefined> {
   const firstRuns = new LRUCache<string, string>({ max: KEPT_CALLERS });
   return async ({ workflowId, runId }) => {
     const known = firstRuns.get(runId);

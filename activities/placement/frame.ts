@@ -1,0 +1,81 @@
+/** What stands around every activity of placements: authority, the Lease, heartbeats, and what errors mean (P1.4, P16). */
+import { Context } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import { DRPC } from '../../api/placement/names.js';
+import { KubeError } from '../../kube/error.js';
+import { withSignsOfLife } from '../../runtime/signs-of-life.js';
+import { PLACEMENT_WORKFLOWS, type PlacementAuthority } from '../../workflows/placement/contract.js';
+import { refuseOutdated, refuseUnsealed, type NotSealed } from './authority.js';
+import type { PlacementDeps } from './deps.js';
+import { openHub, type Hub } from './hub.js';
+import type { Stores } from './store.js';
+
+interface Asked {
+  authority: PlacementAuthority<unknown>;
+}
+type Refused = NotSealed | { kind: 'Forbidden'; message: string };
+
+/** Answers of an API server that no further attempt changes. All other errors are tried again. */
+const REFUSALS: ReadonlySet<number> = new Set([400, 401, 403, 422]);
+
+/**
+ * Reads for a workflow that the bridge has sealed.
+ *
+ * @throws ApplicationFailure `NotSealed` or `Forbidden`, both final
+ */
+export async function reading<T>(
+  deps: PlacementDeps,
+  asked: Asked,
+  read: (stores: Stores) => Promise<T>,
+): Promise<T> {
+  const result = await framed(deps, asked, async (stores) => ({
+    kind: 'Read' as const,
+    value: await read(stores),
+  }));
+  if (result.kind !== 'Read') throw ApplicationFailure.nonRetryable(result.message, result.kind);
+  return result.value;
+}
+
+/** Writes for the workflow that looks after the object now, unless the original runs. */
+export const writing = <T>(
+  deps: PlacementDeps,
+  asked: Asked,
+  write: (hub: Hub) => Promise<T>,
+): Promise<T | Refused | { kind: 'LeaseHeld'; message: string }> =>
+  framed(deps, asked, async ({ hub }) => {
+    const { kind, namespace, name } = asked.authority.entity;
+    const [object, lease] = await Promise.all([
+      kind === DRPC.kind ? hub.drpc({ namespace, name }) : hub.drCluster(name),
+      hub.lease(),
+    ]);
+    const outdated = await refuseOutdated(deps, asked.authority, object);
+    if (outdated !== undefined) return outdated;
+    if (lease.isHeld)
+      return {
+        kind: 'LeaseHeld' as const,
+        message: "Ramen's hub operator holds its Lease: scale it down first",
+      };
+    return write(hub);
+  });
+
+function framed<T>(
+  deps: PlacementDeps,
+  { authority }: Asked,
+  work: (stores: Stores) => Promise<T>,
+): Promise<T | Refused> {
+  const context = Context.current();
+  const signal = context.cancellationSignal;
+  const type =
+    authority.entity.kind === DRPC.kind ? PLACEMENT_WORKFLOWS.placement : PLACEMENT_WORKFLOWS.cluster;
+  return withSignsOfLife(context, async () => {
+    try {
+      return (
+        (await refuseUnsealed(deps, authority, type)) ?? (await work({ hub: openHub(deps, signal), signal }))
+      );
+    } catch (error) {
+      if (error instanceof KubeError && REFUSALS.has(error.code))
+        return { kind: 'Forbidden', message: error.message };
+      throw error;
+    }
+  });
+}

@@ -1,0 +1,97 @@
+/** The kinds of Ramen's hub (P1.1, P1.2). */
+import { ANNOTATIONS } from '../core/group.js';
+import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_GROUP, RECORDED_ANNOTATIONS } from './names.js';
+import { clusterSpecSchema, clusterStatusSchema } from './schema/cluster.js';
+import { controlSpecSchema, controlStatusSchema } from './schema/placement-control.js';
+import { policySpecSchema, policyStatusSchema } from './schema/policy.js';
+
+const column = (name: string, jsonPath: string, description: string): PrinterColumn => ({
+  name,
+  type: 'string',
+  jsonPath,
+  description,
+});
+const wide = (...parts: Parameters<typeof column>): PrinterColumn => ({ ...column(...parts), priority: 1 });
+const AGE: PrinterColumn = {
+  ...column('Age', '.metadata.creationTimestamp', 'Time since creation'),
+  type: 'date',
+};
+const VALIDATED = column(
+  'Validated',
+  '.status.conditions[?(@.type=="Validated")].status',
+  'Whether it can be used',
+);
+
+const ACCESS: readonly Access[] = [
+  { role: 'bridge', verbs: ['get', 'list', 'watch', 'patch'] },
+  { role: 'bridge', part: 'status', verbs: ['patch'] },
+  { role: 'worker', verbs: ['get', 'list'] },
+  { role: 'operator', verbs: ['get', 'list', 'watch'] },
+];
+const SHARED = { group: RAMEN_GROUP, version: 'v1alpha1', foreign: { system: 'placement' }, selectable: [] };
+
+/** The kinds of placements. */
+export const PLACEMENT_KINDS = [
+  {
+    ...SHARED,
+    kind: 'DRPlacementControl',
+    plural: 'drplacementcontrols',
+    shortName: 'drpc',
+    word: 'placement',
+    words: 'placements',
+    scope: 'Namespaced',
+    description: 'Protects an application and its volumes, and moves them between two clusters.',
+    spec: controlSpecSchema,
+    status: controlStatusSchema,
+    columns: [
+      AGE,
+      column('preferredCluster', '.spec.preferredCluster', 'Target of deploy and Relocate'),
+      column('failoverCluster', '.spec.failoverCluster', 'Target of Failover'),
+      column('desiredState', '.spec.action', 'The action'),
+      column('currentState', '.status.phase', 'The phase'),
+      wide('progression', '.status.progression', 'The step'),
+      wide('start time', '.status.actionStartTime', 'When the action began'),
+      wide('duration', '.status.actionDuration', 'How long it took'),
+      wide('peer ready', '.status.conditions[1].status', 'Whether the peer can take over'),
+    ],
+    reviewed: true,
+    stamps: {
+      guarded: [...RECORDED_ANNOTATIONS, ANNOTATIONS.workflow, PLACEMENT_ANNOTATIONS.requests],
+      requests: [PLACEMENT_ANNOTATIONS.resolve, PLACEMENT_ANNOTATIONS.abandon],
+    },
+    access: [
+      ...ACCESS,
+      { role: 'bridge', verbs: ['delete'], why: 'It goes with its Placement.' },
+      { role: 'operator', verbs: ['patch', 'update', 'resolve', 'abandon'] },
+    ],
+  },
+  {
+    ...SHARED,
+    kind: 'DRPolicy',
+    plural: 'drpolicies',
+    word: 'placement-policy',
+    words: 'placement-policies',
+    scope: 'Cluster',
+    description: 'A pair of clusters between which applications move.',
+    spec: policySpecSchema,
+    status: policyStatusSchema,
+    columns: [AGE, VALIDATED],
+    reviewed: false,
+    access: ACCESS,
+  },
+  {
+    ...SHARED,
+    kind: 'DRCluster',
+    plural: 'drclusters',
+    word: 'drcluster',
+    words: 'drclusters',
+    scope: 'Cluster',
+    description: 'A managed cluster that takes part in disaster recovery.',
+    spec: clusterSpecSchema,
+    status: clusterStatusSchema,
+    columns: [AGE, VALIDATED, column('Phase', '.status.phase', 'Whether it is fenced')],
+    reviewed: false,
+    access: ACCESS,
+  },
+] as const satisfies readonly KindDescriptor[];

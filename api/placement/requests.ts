@@ -1,0 +1,30 @@
+/** What a person writes into `D/resolve` and `D/abandon` (P11.3, P12.3, P13.2). */
+import { PLACEMENT_ANNOTATIONS } from './names.js';
+
+/** A request for the workflow. */
+export type StepRequest =
+  | { verb: 'retry' | 'skip'; plan: number; /** Such as `F5`, or `pause`. */ step: string }
+  | { verb: 'abandon'; /** A cluster, or `plan`. */ what: string };
+
+/** A request as it was read. `adopt` is for the bridge: it starts the next epoch in the Temporal that it is connected to. */
+export type ReadRequest = StepRequest | { verb: 'adopt' } | { verb: 'malformed'; message: string };
+
+/** Reads the value of the annotation of a verb, `resolve` or `abandon`. */
+export function parseRequest({ verb, text }: { verb: string; text: string }): ReadRequest {
+  const malformed = (annotation: string, allowed: string): ReadRequest => ({
+    verb: 'malformed',
+    message: `annotation ${annotation} is ${JSON.stringify(text.slice(0, 80))}; allowed: ${allowed}`,
+  });
+  if (verb === 'abandon')
+    return /^[a-z0-9][-a-z0-9.]{0,252}$/.test(text)
+      ? { verb, what: text }
+      : malformed(PLACEMENT_ANNOTATIONS.abandon, 'the name of a cluster, or plan');
+  if (text === 'adopt') return { verb: 'adopt' };
+  const [, plan, step, how] = /^(\d{1,9})\/([A-Z][0-9H]{1,2}|pause)\/(retry|skip)$/.exec(text) ?? [];
+  return step === undefined
+    ? malformed(
+        PLACEMENT_ANNOTATIONS.resolve,
+        'PLAN/STEP/retry or PLAN/STEP/skip, such as 3/F5/retry, or adopt',
+      )
+    : { verb: how === 'skip' ? 'skip' : 'retry', plan: Number(plan), step };
+}

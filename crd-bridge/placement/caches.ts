@@ -1,0 +1,60 @@
+/** The bridge's copies of the hub. A hub has thousands of large ManifestWorks and views: only what is read is kept. */
+import { isVrg, listOf, vrgInWork } from '../../api/placement/managed-objects.js';
+import { DRPC, OCM_APIS, RAMEN_API } from '../../api/placement/names.js';
+import type {
+  DRCluster,
+  DRPlacementControl,
+  DRPolicy,
+  ManagedCluster,
+  ManagedClusterView,
+  ManifestWork,
+  Placement,
+  PlacementDecision,
+} from '../../api/placement/types.js';
+import type { Cacheable, Informer } from '../../kube/informer.js';
+import type { CacheMaker } from '../core/caches.js';
+
+/** Makes the copies. */
+export const placementCaches = (cache: CacheMaker): PlacementCaches => ({
+  controls: cache<DRPlacementControl>(DRPC),
+  policies: cache<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
+  clusters: cache<DRCluster>({ apiVersion: RAMEN_API, kind: 'DRCluster' }),
+  managed: cache<ManagedCluster>({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster' }),
+  placements: cache<Placement>({ apiVersion: OCM_APIS.placement, kind: 'Placement' }),
+  decisions: cache<PlacementDecision>({ apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' }),
+  works: cache<ManifestWork>({ apiVersion: OCM_APIS.work, kind: 'ManifestWork', trim: trimWork }),
+  views: cache<ManagedClusterView>({ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView', trim: trimView }),
+});
+
+/** The copies, by kind. */
+export interface PlacementCaches {
+  controls: Informer<DRPlacementControl>;
+  policies: Informer<DRPolicy>;
+  clusters: Informer<DRCluster>;
+  managed: Informer<ManagedCluster>;
+  placements: Informer<Placement>;
+  decisions: Informer<PlacementDecision>;
+  works: Informer<ManifestWork>;
+  views: Informer<ManagedClusterView>;
+}
+
+const lean = <M extends Cacheable['metadata']>(metadata: M): M => ({ ...metadata, managedFields: undefined });
+
+function trimWork(work: ManifestWork): ManifestWork {
+  const vrg = vrgInWork(work);
+  return {
+    ...work,
+    metadata: lean(work.metadata),
+    spec: { workload: { manifests: vrg === undefined ? [] : [{ ...vrg }] } },
+    status: { conditions: listOf(work.status?.conditions).filter(({ type }) => type === 'Applied') },
+  };
+}
+
+function trimView(view: ManagedClusterView): ManagedClusterView {
+  const { conditions, result } = view.status ?? {};
+  return {
+    ...view,
+    metadata: lean(view.metadata),
+    status: { conditions, ...(isVrg(result) && { result: { ...result, metadata: lean(result.metadata) } }) },
+  };
+}

@@ -1,0 +1,202 @@
+/**
+ * Which changes on the hub make the workflow of a DRPlacementControl look (P11.1). A sync that ends, or a view that is made anew
+ * with the same answer, is no change: an idle workflow sleeps, and one that asks fresh does not wake itself.
+ */
+import { conditionOf, homeOf, isAtRest, vrgNamespaceOf } from '../../api/placement/control.js';
+import { isHeard, isVrg, listOf, viewState, vrgInWork } from '../../api/placement/managed-objects.js';
+import {
+  decisionName,
+  PLACEMENT_ANNOTATIONS,
+  RAMEN_ANNOTATIONS,
+  RAMEN_LABELS,
+  viewName,
+  workName,
+} from '../../api/placement/names.js';
+import { planOf } from '../../api/placement/recorded-plan.js';
+import { compareTokens } from '../../api/placement/token.js';
+import type { DRPlacementControl, ManagedClusterView, ManifestWork } from '../../api/placement/types.js';
+import type { Cacheable, Change, Informer } from '../../kube/informer.js';
+import { keyOf } from '../core/object-ref.js';
+import { objectOf, wakeOn, type Wake } from '../core/row.js';
+import type { PlacementCaches } from './caches.js';
+import { sequenceOf } from './control-status.js';
+import type { PlacementDeps } from './deps.js';
+import { digestOf, whenOriginalStops } from './ramen-entity.js';
+
+/** A view that is gone for so long is not being made anew. */
+const VIEW_GONE_MS = 5000;
+
+/** The DRPlacementControl that a ManifestWork, view or Placement is annotated for, if any (P1.5). */
+export function ownerKeys(object: Cacheable | undefined): string[] {
+  const { [RAMEN_ANNOTATIONS.drpcName]: name, [RAMEN_ANNOTATIONS.drpcNamespace]: namespace } =
+    object?.metadata.annotations ?? {};
+  return name === undefined || namespace === undefined ? [] : [`${namespace}/${name}`];
+}
+
+/** Like `wakeOn`, but not for the objects that are there when the bridge starts. */
+const onNews = <T extends Cacheable>(cache: Informer<T>, keys: (change: Change<T>) => string[]): Wake => ({
+  connect(queue) {
+    let isListed = false;
+    wakeOn(cache, (change) => (isListed ? keys(change) : [])).connect(queue);
+    isListed = true;
+  },
+});
+
+/** Wakes when an object comes or goes, and when a part of it changes. */
+export const onChangeOf = <T extends Cacheable>(
+  cache: Informer<T>,
+  part: (object: T) => unknown,
+  keys: (object: T) => string[],
+): Wake =>
+  onNews(cache, (change) =>
+    change.kind === 'set' &&
+    change.previous !== undefined &&
+    digestOf([part(change.previous)]) === digestOf([part(change.object)])
+      ? []
+      : keys(change.object),
+  );
+
+const keysWhere = ({ controls }: PlacementCaches, test: (control: DRPlacementControl) => boolean): string[] =>
+  controls.list().filter(test).map(keyOf);
+
+const isOn = ({ policies }: PlacementCaches, control: DRPlacementControl, cluster: string): boolean =>
+  (
+    policies.get(undefined, control.spec.drPolicyRef.name ?? '')?.spec.drClusters ?? planOf(control)?.clusters
+  )?.includes(cluster) === true;
+
+/** Wakes the placements of a managed cluster when it falls silent or returns. */
+export const whenClusterChanges = (
+  caches: PlacementCaches,
+  test: (control: DRPlacementControl) => boolean = () => true,
+): Wake =>
+  onChangeOf(caches.managed, isHeard, ({ metadata }) =>
+    keysWhere(caches, (control) => test(control) && isOn(caches, control, metadata.name)),
+  );
+
+/** All that a workflow is told of. */
+export function controlLooks(deps: PlacementDeps): Wake[] {
+  const { caches } = deps;
+  const isBusy = (control: DRPlacementControl): boolean => !isAtRest(control);
+  const placedBy = (namespace: string | undefined, name: string | undefined): string[] =>
+    keysWhere(
+      caches,
+      ({ metadata, spec }) => metadata.namespace === namespace && spec.placementRef.name === name,
+    );
+  return [
+    // Also when this bridge starts: what has happened while none was watching.
+    whenOriginalStops(deps, caches.controls, (control) => isBusy(control) || !seemsWhole(caches, control)),
+    whenClusterChanges(caches, isBusy),
+    viewLooks(caches),
+    onNews(caches.works, (change) => (isOwnWrite(change) ? [] : ownerKeys(change.object))),
+    onChangeOf(
+      caches.decisions,
+      ({ status }) => status?.decisions,
+      ({ metadata }) => placedBy(metadata.namespace, metadata.labels?.[RAMEN_LABELS.placement]),
+    ),
+    onChangeOf(
+      caches.placements,
+      ({ metadata }) => [metadata.annotations, metadata.finalizers],
+      ({ metadata }) => placedBy(metadata.namespace, metadata.name),
+    ),
+    onChangeOf(
+      caches.policies,
+      ({ spec, status }) => [spec, status],
+      ({ metadata }) => keysWhere(caches, ({ spec }) => spec.drPolicyRef.name === metadata.name),
+    ),
+    onChangeOf(
+      caches.clusters,
+      ({ status }) => status,
+      ({ metadata }) =>
+        keysWhere(caches, (control) => isBusy(control) && isOn(caches, control, metadata.name)),
+    ),
+    onNews(caches.controls, (change) => {
+      // One that was refused because of its neighbour is judged again.
+      if (change.kind === 'gone')
+        return keysWhere(
+          caches,
+          (control) => conditionOf(control, 'Available')?.reason === 'ValidationFailed',
+        );
+      const { object, previous = object } = change;
+      return (object.metadata.generation ?? 0) < (previous.metadata.generation ?? 0) ? [keyOf(object)] : [];
+    }),
+  ];
+}
+
+/** The workflow knows what it has written, and an agent's receipt proves nothing (P3.6). */
+function isOwnWrite(change: Change<ManifestWork>): boolean {
+  if (change.kind === 'gone') return false;
+  const { object, previous = object } = change;
+  if (object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp) return false;
+  if (object.metadata.generation === previous.metadata.generation) return true;
+  const tokenOf = (work: ManifestWork): string | undefined =>
+    vrgInWork(work)?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
+  return compareTokens(tokenOf(object), tokenOf(previous)) > 0;
+}
+
+function viewLooks({ controls, views }: PlacementCaches): Wake {
+  return {
+    connect(queue) {
+      const answers = new Map(views.list().map((view) => [keyOf(view), answerOf(view)]));
+      views.onChange(({ kind, object }) => {
+        const key = keyOf(object);
+        const [owner] = ownerKeys(object);
+        if (owner === undefined) return;
+        if (kind === 'gone') {
+          setTimeout(() => {
+            if (objectOf(views, key) !== undefined) return;
+            answers.delete(key);
+            if (objectOf(controls, owner) !== undefined) queue.add(owner);
+          }, VIEW_GONE_MS).unref();
+          return;
+        }
+        const answer = answerOf(object);
+        if (answer === undefined || answers.get(key) === answer) return;
+        answers.set(key, answer);
+        queue.add(owner);
+      });
+    },
+  };
+}
+
+/** A digest of what steps read in a view; undefined while it has no answer. */
+function answerOf(view: ManagedClusterView): string | undefined {
+  const state = viewState(view);
+  if (state === 'processing') return undefined;
+  const vrg = view.status?.result;
+  if (state !== 'found' || !isVrg(vrg)) return state;
+  const { metadata, status } = vrg;
+  return digestOf([
+    [metadata.uid, metadata.generation, metadata.annotations, metadata.deletionTimestamp],
+    [
+      status?.state,
+      status?.observedGeneration,
+      status?.prepareForFinalSyncComplete,
+      status?.finalSyncComplete,
+    ],
+    listOf(status?.conditions).map((one) => [one.type, one.status, one.observedGeneration]),
+    listOf(status?.protectedPVCs).map((one) => [one.storageClassName, one.replicationID]),
+  ]);
+}
+
+/** Whether the hub shows what it should of a placement at rest. */
+function seemsWhole({ decisions, views, works }: PlacementCaches, control: DRPlacementControl): boolean {
+  const { name, namespace } = control.metadata;
+  const home = homeOf(control);
+  const vrgNamespace = vrgNamespaceOf(control);
+  const placed = decisions.get(namespace, decisionName(control.spec.placementRef.name ?? ''))?.status
+    ?.decisions;
+  const isWholeOn = (cluster: string): boolean => {
+    const view = views.get(cluster, viewName(name, vrgNamespace));
+    const state = vrgInWork(works.get(cluster, workName(name, vrgNamespace)))?.spec.replicationState;
+    return (
+      view !== undefined &&
+      viewState(view) === 'found' &&
+      state === (cluster === home ? 'primary' : 'secondary')
+    );
+  };
+  return (
+    sequenceOf(control, Date.now()) !== undefined &&
+    placed?.map(({ clusterName }) => clusterName).join() === home &&
+    planOf(control)?.clusters.every(isWholeOn) === true
+  );
+}

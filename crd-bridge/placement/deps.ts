@@ -1,0 +1,29 @@
+import type { PlacementTimes } from '../../workflows/placement/contract.js';
+import type { BridgeConfig } from '../config.js';
+import type { Services } from '../core/services.js';
+import type { PlacementCaches } from './caches.js';
+
+/** What the rows of placements work with. Their `gate` is closed while Ramen's own hub operator runs. */
+export interface PlacementDeps extends Services {
+  caches: PlacementCaches;
+  /** Whether that operator held its Lease at the last look, or nobody has looked yet (P1.4). */
+  isOriginalRunning: () => boolean;
+}
+
+/** The times that workflows are given (P11). */
+export function timesOf(config: BridgeConfig): PlacementTimes {
+  const minute = config['placement-minute'];
+  return {
+    pollScale: minute / 60_000,
+    answer: config['placement-answer-wait'],
+    applied: config['placement-applied-wait'],
+    gate: config['placement-gate-wait'],
+    secondary: config['placement-secondary-wait'],
+    finalSync: config['placement-final-sync-wait'],
+    restore: config['placement-restore-wait'],
+    delete: config['placement-delete-wait'],
+    repair: minute,
+    remind: 10 * minute,
+    superseded: 10 * minute,
+  };
+}

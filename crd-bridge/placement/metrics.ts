@@ -1,0 +1,104 @@
+/** Metrics of placements (P10.6). Those named `ramen_…` are the original's, so that its alerts keep working. */
+import type { Histogram, Registry } from 'prom-client';
+import { parseDuration } from '../../api/core/duration.js';
+import { conditionOf } from '../../api/placement/control.js';
+import { schedulingIntervalMs } from '../../api/placement/policy.js';
+import type { DRPlacementControl } from '../../api/placement/types.js';
+import { createHistogram } from '../../runtime/histogram.js';
+import { readGauge } from '../core/read-gauge.js';
+import type { PlacementCaches } from './caches.js';
+
+const OBJECT = ['obj_type', 'obj_name', 'obj_namespace'] as const;
+type Label = (typeof OBJECT)[number] | 'policyname' | 'scheduling_interval' | 'state';
+
+const OF_CONTROLS: readonly {
+  name: string;
+  help: string;
+  labelNames: readonly Label[];
+  value: (control: DRPlacementControl) => number;
+}[] = [
+  {
+    name: 'ramen_last_sync_timestamp_seconds',
+    help: 'When the volumes of an application were last synced; 0 if never.',
+    labelNames: [...OBJECT, 'policyname', 'scheduling_interval'],
+    value: ({ status }) => Date.parse(status?.lastGroupSyncTime ?? '') / 1000 || 0,
+  },
+  {
+    name: 'ramen_last_sync_duration_seconds',
+    help: 'How long that sync took.',
+    labelNames: [...OBJECT, 'scheduling_interval'],
+    value: ({ status }) => (parseDuration(status?.lastGroupSyncDuration ?? '') ?? 0) / 1000,
+  },
+  {
+    name: 'ramen_last_sync_data_bytes',
+    help: 'How many bytes that sync moved.',
+    labelNames: [...OBJECT, 'scheduling_interval'],
+    value: ({ status }) => status?.lastGroupSyncBytes ?? 0,
+  },
+  {
+    name: 'ramen_workload_protection_status',
+    help: '1 while condition Protected is True.',
+    labelNames: OBJECT,
+    value: (control) => Number(conditionOf(control, 'Protected')?.status === 'True'),
+  },
+  {
+    name: 'ramen_progression_state',
+    help: '1 while a person has to clean up on the old home.',
+    labelNames: [...OBJECT, 'state'],
+    value: ({ status }) => Number(status?.progression === 'WaitOnUserToCleanUp'),
+  },
+];
+
+/** Registers them. Gauges are read from the caches at each scrape. */
+export function createPlacementMetrics(
+  registry: Registry,
+  caches: Pick<PlacementCaches, 'controls' | 'policies'>,
+): { stepSeconds: Histogram<'action' | 'step'> } {
+  const controls = (): DRPlacementControl[] => caches.controls.list();
+  const labelsOf = (
+    { metadata, spec }: DRPlacementControl,
+    names: readonly Label[],
+  ): Record<string, string> => {
+    const policyname = spec.drPolicyRef.name ?? '';
+    const all: Record<Label, string> = {
+      obj_type: 'DRPlacementControl',
+      obj_name: metadata.name,
+      obj_namespace: metadata.namespace ?? '',
+      policyname,
+      scheduling_interval: caches.policies.get(undefined, policyname)?.spec.schedulingInterval ?? '',
+      state: 'WaitOnUserToCleanUp',
+    };
+    return Object.fromEntries(names.map((name) => [name, all[name]]));
+  };
+  for (const metric of OF_CONTROLS)
+    readGauge(registry, metric).add(() =>
+      controls().map((control) => [labelsOf(control, metric.labelNames), metric.value(control)]),
+    );
+  readGauge(registry, {
+    name: 'ramen_policy_schedule_interval_seconds',
+    help: 'Time between two syncs under a policy.',
+    labelNames: ['policyname'],
+  }).add(() =>
+    caches.policies
+      .list()
+      .map((policy) => [{ policyname: policy.metadata.name }, schedulingIntervalMs(policy) / 1000]),
+  );
+  readGauge(registry, {
+    name: 'drover_placement_stuck',
+    help: 'Placements whose condition Stuck is True, by its reason.',
+    labelNames: ['reason'],
+  }).add(() =>
+    controls().flatMap((control) => {
+      const stuck = conditionOf(control, 'Stuck');
+      return stuck?.status === 'True' ? [[{ reason: stuck.reason }, 1] as const] : [];
+    }),
+  );
+  return {
+    stepSeconds: createHistogram(registry, {
+      name: 'drover_placement_step_seconds',
+      help: 'Time of a step of a placement, waits included.',
+      labelNames: ['action', 'step'] as const,
+      buckets: [0.1, 0.3, 1, 3, 10, 30, 100, 300, 1000, 3000],
+    }),
+  };
+}

@@ -1,0 +1,89 @@
+/** Ramen's DRPolicies: a condition and a finalizer, no workflow (P14.1). */
+import { conditionOf } from '../../api/placement/control.js';
+import { RAMEN_FINALIZERS, RAMEN_GROUP } from '../../api/placement/names.js';
+import type { DRPolicy } from '../../api/placement/types.js';
+import { keyOf, refOf } from '../core/object-ref.js';
+import { wakeOn, type Row } from '../core/row.js';
+import { statusRow } from '../core/status-row.js';
+import type { PlacementCaches } from './caches.js';
+import { withConditions, type Stated } from './conditions.js';
+import type { PlacementDeps } from './deps.js';
+import { labelForBackup, whenOriginalStops } from './ramen-entity.js';
+
+const FINALIZER = RAMEN_FINALIZERS.drPolicy;
+
+/** Makes the row. */
+export function policyRow(deps: PlacementDeps): Row {
+  const { clusters, controls, policies } = deps.caches;
+  const row = statusRow(deps, {
+    cache: policies,
+    async reconcile(policy) {
+      await (policy.metadata.deletionTimestamp === undefined ? validate : release)(deps, policy);
+      return undefined;
+    },
+    wakes: [
+      whenOriginalStops(deps, policies),
+      wakeOn(clusters, () => policies.list().map(keyOf)),
+      wakeOn(controls, ({ kind, object }) =>
+        kind === 'gone' ? [`/${object.spec.drPolicyRef.name ?? ''}`] : [],
+      ),
+    ],
+  });
+  return { ...row, name: `DRPolicy.${RAMEN_GROUP}` };
+}
+
+async function validate(deps: PlacementDeps, policy: DRPolicy): Promise<void> {
+  const { caches, writer } = deps;
+  await labelForBackup(deps, caches.policies, policy);
+  await writer.metadata(caches.policies, refOf(policy), ({ metadata: { finalizers = [] } }) => ({
+    finalizers: [...new Set([...finalizers, FINALIZER])],
+  }));
+  await writer.status(caches.policies, refOf(policy), (current) => ({
+    ...current.status,
+    conditions: withConditions(
+      current.status?.conditions,
+      { Validated: validationOf(caches, current) },
+      new Date().toISOString(),
+    ),
+  }));
+}
+
+function validationOf({ clusters }: PlacementCaches, policy: DRPolicy): Stated[string] {
+  const observedGeneration = policy.metadata.generation;
+  const no = (reason: string, message: string): Stated[string] => ({
+    status: 'False',
+    reason,
+    message,
+    observedGeneration,
+  });
+  const names = policy.spec.drClusters;
+  if (new Set(names).size !== 2)
+    return no(
+      'ValidationFailed',
+      `spec.drClusters is ${names.join(', ')}; it must name two different clusters`,
+    );
+  for (const name of names) {
+    const cluster = clusters.get(undefined, name);
+    if (cluster === undefined) return no('DRClusterNotFound', `DRCluster ${name} does not exist; create it`);
+    const validated = conditionOf(cluster, 'Validated');
+    // Never withdrawn: a store or cluster that is down is what the policy is for.
+    if (validated?.status !== 'True' && conditionOf(policy, 'Validated')?.status !== 'True')
+      return no(
+        'DRClustersUnavailable',
+        `DRCluster ${name} is not validated: ${validated?.message ?? 'it was not checked yet'}`,
+      );
+  }
+  return { status: 'True', reason: 'Succeeded', message: 'both clusters are validated', observedGeneration };
+}
+
+async function release({ caches, events, writer }: PlacementDeps, policy: DRPolicy): Promise<void> {
+  const user = caches.controls.list().find(({ spec }) => spec.drPolicyRef.name === policy.metadata.name);
+  if (user !== undefined) {
+    const message = `it stays while DRPlacementControl ${keyOf(user)} names it`;
+    events.record(policy, { type: 'Warning', reason: 'InUse', action: 'Delete', message, key: keyOf(user) });
+    return;
+  }
+  await writer.metadata(caches.policies, refOf(policy), ({ metadata: { finalizers = [] } }) => ({
+    finalizers: finalizers.filter((name) => name !== FINALIZER),
+  }));
+}

@@ -1,0 +1,69 @@
+/** What DRPlacementControl and DRCluster share as entities. */
+import { createHash } from 'node:crypto';
+import { ApplicationFailure } from '@temporalio/common';
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { canonicalJson } from '../../api/core/json.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
+import type { DRCluster, DRPlacementControl } from '../../api/placement/types.js';
+import type { Cacheable, Informer } from '../../kube/informer.js';
+import type { MirrorEnvelope } from '../../workflows/core/contract.js';
+import type { PlacementEvent } from '../../workflows/placement/contract.js';
+import type { EntityView } from '../core/entity.js';
+import { keyOf, refOf } from '../core/object-ref.js';
+import type { Wake } from '../core/row.js';
+import type { PlacementDeps } from './deps.js';
+
+/** What the metadata of an object say of its workflow. */
+export function viewOf({ metadata }: DRCluster | DRPlacementControl, finalizer: string): EntityView {
+  return {
+    recorded: annotatedEpoch(metadata),
+    over: false,
+    deleting: metadata.deletionTimestamp !== undefined,
+    held: metadata.finalizers?.includes(finalizer) === true,
+    forceRelease: metadata.annotations?.[PLACEMENT_ANNOTATIONS.forceDelete] === 'true',
+  };
+}
+
+/** A short digest of any value. */
+export const digestOf = (value: unknown): string =>
+  createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 16);
+
+/** Gives an object the label by which a backup of the hub takes it (P1.5). */
+export async function labelForBackup<T extends Cacheable>(
+  { writer }: PlacementDeps,
+  cache: Informer<T>,
+  object: T,
+): Promise<void> {
+  await writer.metadata(cache, refOf(object), ({ metadata }) => ({
+    labels: { [RAMEN_LABELS.backup]: 'ramen', ...metadata.labels },
+  }));
+}
+
+/** Brings up all objects of a kind once the original has stopped. */
+export const whenOriginalStops = <T extends Cacheable>(
+  { gate }: PlacementDeps,
+  cache: Informer<T>,
+  isDue: (object: T) => boolean = () => true,
+): Wake => ({
+  connect: (queue) =>
+    gate.onOpen(() => {
+      for (const object of cache.list().filter(isDue)) queue.add(keyOf(object));
+    }),
+});
+
+/** @throws ApplicationFailure, which is tried again, while the original runs (P1.4) */
+export function refuseWhileOriginalRuns({ isOriginalRunning }: PlacementDeps): void {
+  if (isOriginalRunning())
+    throw ApplicationFailure.retryable("Ramen's hub operator holds its Lease", 'OriginalControllerRunning');
+}
+
+/** Records the Events of an update. One that is sent twice is recorded once. */
+export function recordEvents(
+  { events }: PlacementDeps,
+  object: Cacheable,
+  { epoch, sequence }: MirrorEnvelope,
+  told: readonly PlacementEvent[] = [],
+): void {
+  for (const [index, event] of told.entries())
+    events.record(object, { ...event, action: 'Reconcile', key: `${epoch}/${sequence}/${index}` });
+}

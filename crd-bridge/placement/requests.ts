@@ -1,0 +1,106 @@
+/**
+ * Hands `D/resolve` and `D/abandon` to the workflow (P1.8). A request leaves the object once the workflow has it. After a crash
+ * in between it is sent again, and the workflow knows its id.
+ */
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { GROUP } from '../../api/core/group.js';
+import { PLACEMENT_ANNOTATIONS } from '../../api/placement/names.js';
+import { parseRequest } from '../../api/placement/requests.js';
+import type { DRPlacementControl } from '../../api/placement/types.js';
+import { PLACEMENT_SIGNALS, sealedResolve } from '../../workflows/placement/contract.js';
+import { refOf } from '../core/object-ref.js';
+import { readRequests, requestAnnotation, type RequestRecord, type RequestRules } from '../core/requests.js';
+import { isElsewhere } from '../core/temporal-identity.js';
+import type { PlacementDeps } from './deps.js';
+
+/** What may be asked for at a DRPlacementControl. */
+export const CONTROL_REQUESTS: RequestRules = { group: GROUP, verbs: ['resolve', 'abandon'] };
+const KEYS: readonly string[] = [
+  PLACEMENT_ANNOTATIONS.requests,
+  PLACEMENT_ANNOTATIONS.resolve,
+  PLACEMENT_ANNOTATIONS.abandon,
+];
+/** Until a workflow that has ended may have its successor. */
+const AGAIN_MS = 2000;
+
+/** The requests at DRPlacementControls. */
+export interface Requests {
+  /** Verifies an object's requests, lets it be reconciled, and delivers them. @returns when to look again, in milliseconds */
+  around(
+    control: DRPlacementControl,
+    reconcile: () => Promise<number | undefined>,
+  ): Promise<number | undefined>;
+  /** During that reconcile: whether one of them is `adopt` (P13.2). */
+  asksToAdopt(control: DRPlacementControl): boolean;
+}
+
+/** Makes them. */
+export function createRequests(deps: PlacementDeps): Requests {
+  const { caches, config, sealer, writer } = deps;
+  const adopting = new Set<string | undefined>();
+  return {
+    asksToAdopt: ({ metadata }) => adopting.has(metadata.uid),
+    async around(control, reconcile) {
+      const { uid, namespace = '', annotations = {} } = control.metadata;
+      if (!KEYS.some((key) => key in annotations)) return reconcile();
+      const allowUnverified = config['webhook-port'] === undefined || !deps.isAdmitted(namespace);
+      const { requests, unverified } = await readRequests(control.metadata, {
+        rules: CONTROL_REQUESTS,
+        sealer,
+        allowUnverified,
+      });
+      for (const { verb } of unverified)
+        refuse(
+          deps,
+          control,
+          `annotation ${requestAnnotation(CONTROL_REQUESTS, verb)} was written while admission did not answer, so nobody knows who asked; write it again`,
+        );
+      if (requests.some((request) => parseRequest(request).verb === 'adopt')) adopting.add(uid);
+      const again = await reconcile().finally(() => adopting.delete(uid));
+      for (const request of requests) if (!(await deliver(deps, control, request))) return AGAIN_MS;
+      await writer.metadata(caches.controls, refOf(control), ({ metadata }) => ({
+        annotations: Object.fromEntries(
+          Object.entries(metadata.annotations ?? {}).filter(
+            ([key, value]) => !KEYS.includes(key) || value !== annotations[key],
+          ),
+        ),
+      }));
+      return again;
+    },
+  };
+}
+
+/** @returns false where no workflow runs that could take it */
+async function deliver(
+  deps: PlacementDeps,
+  control: DRPlacementControl,
+  record: RequestRecord,
+): Promise<boolean> {
+  const request = parseRequest(record);
+  if (request.verb === 'malformed') refuse(deps, control, request.message);
+  if (request.verb === 'malformed' || request.verb === 'adopt') return true;
+  const { uid = '', resourceVersion = '' } = control.metadata;
+  const epoch = annotatedEpoch(control.metadata);
+  if (epoch === undefined || isElsewhere(epoch, deps.temporal)) return false;
+  // Without admission the same text has the same id each time, and no time.
+  const stamp =
+    record.at === ''
+      ? { id: `${record.id}/${resourceVersion}`, at: new Date().toISOString() }
+      : { id: record.id, at: record.at };
+  const said = { ...request, ...stamp, requestedBy: record.user };
+  const seal = deps.sealer.seal('resolve', sealedResolve({ workflowId: epoch.workflowId, uid }, said));
+  return (
+    (await deps.workflows.signal(epoch.workflowId, PLACEMENT_SIGNALS.resolve, { ...said, seal })) ===
+    'accepted'
+  );
+}
+
+function refuse({ events }: PlacementDeps, control: DRPlacementControl, message: string): void {
+  events.record(control, {
+    type: 'Warning',
+    reason: 'DRPCResolveRefused',
+    action: 'Resolve',
+    message,
+    key: control.metadata.resourceVersion,
+  });
+}

@@ -1,0 +1,56 @@
+/** The rows of placements in the bridge's table. */
+import { isHeld, leaseKey, type Lease } from '../../api/placement/lease.js';
+import { RAMEN_LEASE } from '../../api/placement/names.js';
+import { createGate, type Gate } from '../core/gate.js';
+import type { Row } from '../core/row.js';
+import type { Services } from '../core/services.js';
+import { placementCaches, type PlacementCaches } from './caches.js';
+import { clusterRow } from './cluster-row.js';
+import { controlRow } from './control-row.js';
+import type { PlacementDeps } from './deps.js';
+import { policyRow } from './policy-row.js';
+
+/** Between two readings of the Lease (P1.4). */
+const LEASE_MS = 3000;
+
+/** Makes the rows; none unless `--systems` names placement. */
+export function placementRows(services: Services): Row[] {
+  if (!services.config.systems.includes('placement')) return [];
+  const caches = placementCaches(services.cache);
+  const lease = leaseGate(services, caches);
+  const deps: PlacementDeps = {
+    ...services,
+    caches,
+    gate: { ...lease, closed: () => services.gate.closed() ?? lease.closed() },
+    isOriginalRunning: () => lease.closed() !== undefined,
+  };
+  return [controlRow(deps), clusterRow(deps), { ...policyRow(deps), sweeps: [lease] }];
+}
+
+/** Closed while Ramen's own hub operator holds its Lease. Each DRPlacementControl is told so once. */
+function leaseGate({ config, events, kube, log }: Services, { controls }: PlacementCaches): Gate {
+  const namespace = config['ramen-namespace'];
+  const message = `Ramen's hub operator holds Lease ${namespace}/${RAMEN_LEASE}; scale it to zero, and Drover takes its placements over`;
+  const told = new Set<string | undefined>();
+  return createGate({
+    async look() {
+      if (!isHeld(await kube.get<Lease>(leaseKey(namespace)), kube.now())) {
+        told.clear();
+        return undefined;
+      }
+      for (const control of controls.list().filter(({ metadata }) => !told.has(metadata.uid))) {
+        told.add(control.metadata.uid);
+        events.record(control, {
+          type: 'Warning',
+          reason: 'OriginalControllerRunning',
+          action: 'Adopt',
+          message,
+        });
+      }
+      return message;
+    },
+    openMs: LEASE_MS,
+    closedMs: LEASE_MS,
+    log,
+  });
+}

@@ -1,0 +1,171 @@
+# Rights for placements: see docs/placement.md. The worker acts on the hub as this account.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: drover-placement
+  namespace: drover-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-placement
+rules:
+  # kinds of worker, by `npm run generate`
+  - apiGroups: [ramendr.openshift.io]
+    resources: [drplacementcontrols, drpolicies, drclusters]
+    verbs: [get, list]
+  # end of kinds
+  - apiGroups: [work.open-cluster-management.io]
+    resources: [manifestworks]
+    verbs: [get, list, create, patch, delete]
+  - apiGroups: [view.open-cluster-management.io]
+    resources: [managedclusterviews]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [managedclusters]
+    verbs: [get]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [placements]
+    verbs: [get, patch]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [placementdecisions]
+    verbs: [list, create, patch]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [placementdecisions/status]
+    verbs: [patch]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules]
+    verbs: [get]
+  - apiGroups: [argoproj.io]
+    resources: [applicationsets]
+    verbs: [list]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [hub.ramendr.openshift.io]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-placement
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: drover-placement
+subjects:
+  - kind: ServiceAccount
+    name: drover-placement
+    namespace: drover-system
+---
+# Ramen's settings, and the keys of its S3 profiles: in the namespace that --ramen-namespace names.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-placement-settings
+  namespace: ramen-system
+rules:
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [ramen-hub-operator-config]
+    verbs: [get]
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-placement-settings
+  namespace: ramen-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: drover-placement-settings
+subjects:
+  - kind: ServiceAccount
+    name: drover-placement
+    namespace: drover-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-placement-worker
+  namespace: drover-system
+rules:
+  - apiGroups: ['']
+    resources: [serviceaccounts]
+    resourceNames: [drover-placement]
+    verbs: [impersonate]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-placement-worker
+  namespace: drover-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: drover-placement-worker
+subjects:
+  - kind: ServiceAccount
+    name: drover-worker
+    namespace: drover-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-placement-bridge
+rules:
+  # kinds of bridge, by `npm run generate`
+  - apiGroups: [ramendr.openshift.io]
+    resources: [drplacementcontrols, drpolicies, drclusters]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [ramendr.openshift.io]
+    resources: [drplacementcontrols/status, drpolicies/status, drclusters/status]
+    verbs: [patch]
+  # It goes with its Placement.
+  - apiGroups: [ramendr.openshift.io]
+    resources: [drplacementcontrols]
+    verbs: [delete]
+  # end of kinds
+  - apiGroups: [work.open-cluster-management.io]
+    resources: [manifestworks]
+    verbs: [get, list, watch]
+  - apiGroups: [view.open-cluster-management.io]
+    resources: [managedclusterviews]
+    verbs: [get, list, watch]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [managedclusters, placements, placementdecisions]
+    verbs: [get, list, watch]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [hub.ramendr.openshift.io]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-placement-bridge
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: drover-placement-bridge
+subjects:
+  - kind: ServiceAccount
+    name: drover-bridge
+    namespace: drover-system
+---
+# For people who move applications and help those that are stuck. Bind it in their namespaces.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-placement-operator
+rules:
+  # kinds of operator, by `npm run generate`
+  - apiGroups: [ramendr.openshift.io]
+    resources: [drplacementcontrols, drpolicies, drclusters]
+    verbs: [get, list, watch]
+  - apiGroups: [ramendr.openshift.io]
+    resources: [drplacementcontrols]
+    verbs: [patch, update, resolve, abandon]
+  # end of kinds

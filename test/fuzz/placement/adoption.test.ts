@@ -1,0 +1,223 @@
+/** The loss of a workflow or of the hub, before each effect of each action (P13). */
+import { describe, expect, it } from 'vitest';
+import { ANNOTATIONS } from '../../../workflows/placement/plan.js';
+import { Lost, type Driver } from './driver.js';
+import {
+  after,
+  DEPLOY,
+  failover,
+  hasAllLines,
+  interrupted,
+  relocate,
+  SCENES,
+  settle,
+  standing,
+  wholeOn,
+  type Spec,
+} from './scenes.js';
+import { CLUSTERS, restoreHub, snapshotHub, tick, type Name } from './world.js';
+
+const answerOf = ({ life }: Driver): string => life.state.paused?.answer ?? 'Continue';
+
+describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { open, end }) => {
+  const isLossless = ['deploy', 'relocate', 'turn'].includes(name);
+
+  it('the workflow is lost: the next epoch finishes the plan [P4.1] [P13.2] [P13.3]', async () => {
+    const lose = (): never => {
+      throw new Lost();
+    };
+    for await (const { driver, at } of interrupted(open, lose)) {
+      expect(standing(driver.world), at).toEqual(wholeOn(end));
+      if (isLossless) expect(hasAllLines(driver.world, end), at).toBe(true);
+    }
+  });
+
+  it('the hub is lost: a new one finishes what was recorded, and begins nothing (Ramen 575, 724, 789, 912, 1165, 1179, 1440, 2038, 2141, 2146) [P13.3]', async () => {
+    let wasRecorded = false;
+    const lose = ({ world }: Driver): never => {
+      wasRecorded = name === 'deploy' || world.plans.at(-1)?.generation === world.generation;
+      restoreHub(world);
+      throw new Lost();
+    };
+    for await (const { driver, at } of interrupted(open, lose)) {
+      if (wasRecorded) expect(standing(driver.world), at).toEqual(wholeOn(end));
+      else if (name === 'failover' || name === 'relocate')
+        expect([answerOf(driver), standing(driver.world).workloads], at).toEqual(['AllowFailover', ['east']]);
+      expect(driver.world.violations, at).toEqual([]);
+      if (isLossless && wasRecorded) expect(hasAllLines(driver.world, end), at).toBe(true);
+    }
+  });
+});
+
+interface Case {
+  spec?: Spec;
+  silent?: Name[];
+  empty?: Name[];
+  store?: 'unknown' | 'none' | 'west';
+  says?: Partial<Record<Name, 'primary' | 'secondary'>>;
+}
+
+/** An application that was deployed to east, on a new hub that knows no plan. */
+async function withoutPlan({
+  spec = DEPLOY,
+  silent = [],
+  empty = [],
+  store,
+  says = {},
+}: Case): Promise<Driver> {
+  const driver = await after();
+  const { world } = driver;
+  restoreHub(world, { annotations: { [ANNOTATIONS.lastCluster]: 'east' }, spec: { digest: 'd', ...spec } });
+  for (const name of CLUSTERS) {
+    const cluster = world.clusters[name];
+    Object.assign(cluster, { alive: !silent.includes(name), lazy: true });
+    if (empty.includes(name)) delete cluster.vrg;
+    if (cluster.vrg !== undefined) cluster.vrg.replicationState = says[name] ?? cluster.vrg.replicationState;
+  }
+  if (store !== undefined)
+    world.store = {
+      known: store !== 'unknown',
+      ...(store === 'west' && { primary: { cluster: store, at: '2100' } }),
+    };
+  driver.restart();
+  await driver.look();
+  return driver;
+}
+
+it.each<[string, Case]>([
+  ['Stop', { silent: ['east', 'west'] }],
+  ['Continue', { empty: ['east', 'west'] }],
+  ['AllowFailover', { empty: ['east', 'west'], spec: failover('west') }],
+  ['Stop', { silent: ['east'], empty: ['west'], store: 'unknown' }],
+  ['Stop', { silent: ['east'], empty: ['west'], store: 'none' }],
+  ['AllowFailover', { silent: ['east'], empty: ['west'] }],
+  ['AllowFailover', { silent: ['east'], empty: ['west'], spec: failover('west') }],
+  ['Continue', { silent: ['west'], empty: ['east'] }],
+  ['Continue', { silent: ['west'] }],
+  ['Stop', { silent: ['west'], store: 'west' }],
+  ['Stop', { silent: ['west'], spec: relocate('east') }],
+  ['AllowFailover', { silent: ['east'] }],
+  ['Stop', { says: { east: 'secondary' } }],
+  ['Stop', { says: { west: 'primary' } }],
+  ['Continue', {}],
+  ['AllowFailover', { spec: failover('west') }],
+])('without a known plan: %s where %j [P13.3]', async (answer, given) => {
+  expect(answerOf(await withoutPlan(given))).toBe(answer);
+});
+
+it.each(['edit', 'retry'])(
+  'an old Failover in a backup starts nothing, until a person says so by an %s [P13.4]',
+  async (how) => {
+    const driver = await after(failover('west'));
+    const { world } = driver;
+    const backup = structuredClone(world);
+    driver.ask(relocate('east'));
+    await settle(driver);
+    restoreHub(world, backup);
+    driver.restart();
+    for (let looks = 0; looks < 20; looks += 1) await driver.look();
+    expect([answerOf(driver), standing(world).manifests]).toEqual(['AllowFailover', ['east']]);
+    if (how === 'edit') driver.ask(failover('west'));
+    else
+      driver.words.push({
+        verb: 'retry',
+        plan: driver.life.state.plan,
+        step: 'pause',
+        id: 'a',
+        at: new Date(world.now).toISOString(),
+        seal: '',
+      });
+    await settle(driver);
+    expect(standing(world)).toEqual(wholeOn('west'));
+  },
+);
+
+it.each(CLUSTERS)('of two primaries on a new hub, a failover keeps %s [P13.4]', async (to) => {
+  const driver = await withoutPlan({ says: { west: 'primary' } });
+  const { world } = driver;
+  for (const name of CLUSTERS)
+    Object.assign(world.clusters[name], { lazy: false, workload: true, pvc: 'there' });
+  world.violations = [];
+  driver.ask(failover(to));
+  await settle(driver);
+  expect(standing(world)).toEqual(wholeOn(to));
+});
+
+describe("the hub's etcd is put back", () => {
+  it('to any moment of a failover, agents running: nothing is promoted [P3.8] [P13.3]', async () => {
+    let putBack = (): void => undefined;
+    for await (const { driver, at } of interrupted(
+      SCENES.failover.open,
+      ({ world }) => (putBack = snapshotHub(world)),
+    )) {
+      driver.ask(relocate('east'));
+      await settle(driver);
+      putBack();
+      tick(driver.world);
+      const { manifests } = standing(driver.world);
+      for (let looks = 0; looks < 20; looks += 1) await driver.look();
+      expect(standing(driver.world).manifests, at).toEqual(manifests);
+      expect(driver.events.join(), at).toContain('HubPutBack');
+    }
+  });
+
+  it('before the agents have seen it: the newer manifests are written again, and the old spec starts nothing [P13.3]', async () => {
+    const driver = await after(failover('west'));
+    const { world, meanwhile } = driver;
+    const putBack = snapshotHub(world);
+    driver.ask(relocate('east'));
+    await settle(driver);
+    putBack();
+    driver.meanwhile = () => undefined;
+    await settle(driver);
+    driver.meanwhile = meanwhile;
+    await settle(driver);
+    expect([answerOf(driver), standing(world)]).toEqual(['AllowFailover', wholeOn('east')]);
+  });
+});
+
+it.each(['failover', 'relocate'] as const)(
+  'a %s in the middle of which the original was stopped is finished [P1.4] [P13.3]',
+  async (name) => {
+    const handOver = ({ world, updates }: Driver): void => {
+      const { phase = '', progression = '' } = updates.at(-1) ?? {};
+      if (phase === 'Deployed' || phase === 'Initiating') return;
+      world.status = { phase, progression };
+      delete world.annotations[ANNOTATIONS.plan];
+      for (const marked of [
+        world.decision,
+        ...CLUSTERS.flatMap((each) => [world.works[each], world.clusters[each].vrg]),
+      ])
+        if (marked !== undefined) marked.token = '';
+      throw new Lost();
+    };
+    for await (const { driver, at } of interrupted(SCENES[name].open, handOver))
+      expect(standing(driver.world), at).toEqual(wholeOn('west'));
+  },
+);
+
+it.each<[string, (plan: object) => string | undefined]>([
+  ['missing', () => undefined],
+  ['cut', (plan) => JSON.stringify(plan).slice(0, 80)],
+  ['older', (plan) => JSON.stringify({ ...plan, plan: 1, home: 'west', target: 'east', done: undefined })],
+  [
+    'of other clusters',
+    (plan) => JSON.stringify({ ...plan, clusters: ['west', 'north'], home: 'west', target: 'north' }),
+  ],
+  ['beyond all numbers', (plan) => JSON.stringify({ ...plan, fence: 2 ** 40 })],
+  ['at the last number', (plan) => JSON.stringify({ ...plan, fence: 2 ** 31 })],
+  [
+    'of a generation to come',
+    (plan) => JSON.stringify({ ...plan, generation: 99, home: 'west', target: 'east', done: undefined }),
+  ],
+])('a recorded plan that is %s moves nothing, and hinders nothing [P4.1]', async (_how, spoil) => {
+  const driver = await after(failover('west'));
+  const { world } = driver;
+  Object.assign(world.annotations, { [ANNOTATIONS.plan]: spoil(world.plans.at(-1) ?? {}) });
+  driver.restart();
+  await settle(driver);
+  expect([answerOf(driver), standing(world)]).toEqual(['Continue', wholeOn('west')]);
+  driver.ask(relocate('east'));
+  await settle(driver);
+  expect(standing(world)).toEqual(wholeOn('east'));
+});

@@ -1,0 +1,150 @@
+/** Another spec while a plan runs (P9): each cell before and after each step, and random edits. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { Lost, type Driver } from './driver.js';
+import {
+  after,
+  DEPLOY,
+  failover,
+  hasAllLines,
+  interrupted,
+  relocate,
+  SCENES,
+  settle,
+  standing,
+  test,
+  wholeOn,
+  type Spec,
+} from './scenes.js';
+import { CLUSTERS, type Name } from './world.js';
+
+const EDITS = CLUSTERS.flatMap((to) =>
+  [failover(to), relocate(to)].map((spec) => [spec.action, to, spec] as const),
+);
+
+describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { open }) => {
+  it.each(EDITS)(
+    '%s to %s ends there, whole (Ramen 398, 470, 1446, 2040) [P4.3] [P4.4] [P9.3]',
+    async (action, to, spec) => {
+      for await (const { driver, at } of interrupted(open, (struck) => struck.ask(spec))) {
+        // Nothing was deployed yet, or a test still runs: both have their own answers.
+        if (driver.life.state.home === undefined || driver.step() === 'T1') {
+          expect(at).toMatch(/^(idle|T1), before effect [01]:/);
+          continue;
+        }
+        expect(standing(driver.world), at).toEqual(wholeOn(to));
+        if (action === 'Relocate' && ['deploy', 'relocate', 'turn'].includes(name))
+          expect(hasAllLines(driver.world, to), at).toBe(true);
+      }
+    },
+  );
+
+  it('a deletion ends the plan first, and leaves at most one workload [P9.3] [P12.1]', async () => {
+    for await (const { driver, at } of interrupted(open, ({ world }) => (world.deleting = true))) {
+      const { workloads, ...rest } = standing(driver.world);
+      expect(rest, at).toMatchObject({ manifests: [], primaries: [], claims: [], violations: [] });
+      expect(name === 'deploy' ? [0, 1] : [1], at).toContain(workloads.length);
+    }
+  });
+});
+
+it('a test is reverted from before each of its effects [P8.3]', async () => {
+  const open = async (): Promise<Driver> => {
+    const driver = await after();
+    driver.ask(test('west'));
+    return driver;
+  };
+  for await (const { driver, at } of interrupted(open, (struck) => struck.ask(DEPLOY)))
+    expect(standing(driver.world), at).toEqual(wholeOn('east'));
+});
+
+it('a claim on a MaintenanceMode that goes missing is made again [P14.3]', async () => {
+  for await (const { driver, at } of interrupted(SCENES.failover.open, ({ world }) => (world.claims = {})))
+    expect(standing(driver.world), at).toEqual(wholeOn('west'));
+});
+
+it('a retained decision stays while the target is not Ready now [P4.3]', async () => {
+  const driver = await SCENES.failover.open();
+  await driver.until('F8', () => driver.step() === 'F8');
+  // The hub has not noticed: the view of west still looks healthy.
+  const { meanwhile, world } = driver;
+  world.clusters.west.alive = false;
+  driver.meanwhile = (what) => {
+    meanwhile(what);
+    world.clusters.west.available = true;
+  };
+  for (let looks = 0; looks < 30; looks += 1) await driver.look();
+  expect([driver.step(), world.decision.retained]).toEqual(['F9', ['east']]);
+});
+
+it('an old home that is away for a day costs at most 300 polls (Ramen 175) [P11.1]', async () => {
+  const driver = await SCENES.failover.open();
+  const { world } = driver;
+  world.clusters.east.alive = false;
+  await driver.until('F8', () => driver.step() === 'F8');
+  const [began, updates] = [world.now, driver.updates.length];
+  await driver.until('a day', () => world.now - began > 86_400_000, 300);
+  expect(driver.updates.length - updates).toBe(1);
+});
+
+type Happening = { after: number } & ({ ask: Spec } | { toggle: Name } | { isLost: true });
+const cluster = fc.constantFrom(...CLUSTERS);
+const later = fc.nat(25);
+const happening: fc.Arbitrary<Happening> = fc.oneof(
+  {
+    weight: 6,
+    arbitrary: fc.record({
+      after: later,
+      ask: fc.constantFrom(DEPLOY, ...CLUSTERS.flatMap((to) => [failover(to), relocate(to), test(to)])),
+    }),
+  },
+  { weight: 2, arbitrary: fc.record({ after: later, toggle: cluster }) },
+  { weight: 1, arbitrary: fc.record({ after: later, isLost: fc.constant(true as const) }) },
+);
+
+async function play(happenings: readonly Happening[]): Promise<Driver> {
+  const driver = await after();
+  const { meanwhile, world } = driver;
+  const left = [...happenings];
+  let waited = 0;
+  driver.meanwhile = (what) => {
+    meanwhile(what);
+    if (waited++ < (left[0]?.after ?? Infinity)) return;
+    waited = 0;
+    const next = left.shift();
+    if (next === undefined) return;
+    if ('ask' in next) driver.ask(next.ask);
+    else if ('toggle' in next) world.clusters[next.toggle].alive = !world.clusters[next.toggle].alive;
+    else throw new Lost();
+  };
+  await driver.until('all has happened', () => left.length === 0);
+  for (const name of CLUSTERS) world.clusters[name].alive = true;
+  await settle(driver);
+  return driver;
+}
+
+it(
+  'random edits, outages and lost workflows break no invariant, and leave it movable [P4.3] [P4.4] [P9.3]',
+  { timeout: 1_800_000 },
+  async () => {
+    const property = fc.asyncProperty(
+      fc.array(happening, { minLength: 1, maxLength: 10 }),
+      cluster,
+      async (happenings, to) => {
+        const driver = await play(happenings);
+        if (driver.step() === 'T1') {
+          driver.ask(failover(driver.life.state.running?.record.target as Name));
+          await settle(driver);
+        }
+        driver.ask(relocate(to));
+        await settle(driver);
+        const found = standing(driver.world);
+        // Who fails over again before the first sync is told what that costs, and obeyed.
+        const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
+        expect({ ...found, violations }, driver.writes.slice(-30).join('\n')).toEqual(wholeOn(to));
+      },
+    );
+    const cases = process.env.DROVER_PLACEMENT_CASES;
+    await fc.assert(property, cases === undefined ? { numRuns: 100, seed: 1 } : { numRuns: Number(cases) });
+  },
+);
