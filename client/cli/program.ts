@@ -14,6 +14,7 @@ import { addGet } from './plan/commands/get.js';
 import { addImport } from './plan/commands/import.js';
 import { addKubectl } from './core/commands/kubectl.js';
 import { addLogs } from './plan/commands/logs.js';
+import { addPlacement } from './placement/commands/placement.js';
 import { addPreflight } from './plan/commands/preflight.js';
 import { addResolve } from './plan/commands/resolve.js';
 import { addRestore } from './plan/commands/restore.js';
@@ -99,6 +100,8 @@ export function buildProgram(parts: ProgramParts): Command {
   for (const add of [addTf, addEngines]) add(program, perform);
   program.commandsGroup('Operators:');
   for (const add of [addFlow, addGenerate, addSim]) add(program, perform);
+  program.commandsGroup('Applications with volumes:');
+  addPlacement(program, perform);
   program.commandsGroup('Files:');
   for (const add of [addValidate, addPreflight, addImport]) add(program, perform);
   for (const command of program.commands) command.copyInheritedSettings(program);

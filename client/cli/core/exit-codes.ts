@@ -28,7 +28,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   2    with --watch: the run was Cancelled
   3    the command could not be carried out (nothing found, refused, unreachable)
   4    not confirmed
-  5    tf run, tf watch: the run waits for a person, such as for an approval
+  5    tf run, tf watch, placement watch: it waits for a person, such as for an approval
   64   wrong command line
   130  stopped by Ctrl-C; a run that was being watched goes on`;
 

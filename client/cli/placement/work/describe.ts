@@ -1,0 +1,154 @@
+import { annotatedEpoch } from '../../../../api/core/epoch-annotation.js';
+import { conditionOf, homeOf } from '../../../../api/placement/control.js';
+import { moveOf, wordsOf } from '../../../../api/placement/move.js';
+import type { DRPlacementControl } from '../../../../api/placement/types.js';
+import {
+  PLACEMENT_PROGRESS_QUERY,
+  type PlacementProgress,
+  type PlanView,
+} from '../../../../workflows/placement/contract.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { printValue, withoutManagedFields } from '../../core/output.js';
+import { fieldLines, timeWithAge } from '../../core/render/fields.js';
+import { table } from '../../core/render/table.js';
+import { oneLine } from '../../core/render/text.js';
+import { age } from '../../core/render/time.js';
+import { openTemporalOf } from '../../core/temporal.js';
+import { openControl, phaseOf, type Opened } from '../control.js';
+
+const QUERY_MS = 10_000;
+
+/** Shows a DRPlacementControl. With `-o`: `{ object, progress }`. */
+export async function describe(
+  context: CommandContext,
+  name: string,
+  { output }: { output?: OutputFormat },
+): Promise<number> {
+  const { terminal } = context;
+  const opened = await openControl(context, name);
+  const { control } = opened;
+  // What the hub knows comes first: Temporal may be slow, or away.
+  if (output === undefined) for (const line of statusLines(context, control)) terminal.out(line);
+  const progress = await progressOf(context, opened).catch((error: unknown) => {
+    terminal.note(
+      `steps and answers of clusters are not shown: ${error instanceof Error ? error.message : String(error)}`,
+    );
+    return undefined;
+  });
+  if (output !== undefined)
+    await printValue(terminal, { object: withoutManagedFields(control), progress }, output);
+  else
+    for (const line of [
+      ...progressLines(context, progress),
+      ...section(context, 'What to do', adviceOf(context, control)),
+    ])
+      terminal.out(line);
+  return EXIT.ok;
+}
+
+async function progressOf(
+  context: CommandContext,
+  { hub, control }: Opened,
+): Promise<PlacementProgress | undefined> {
+  const epoch = annotatedEpoch(control.metadata);
+  if (epoch === undefined) return undefined;
+  const temporal = await openTemporalOf(context, hub, {
+    recordedNamespace: undefined,
+    whose: `placement "${control.metadata.name}"`,
+  });
+  const handle = temporal.client.workflow.getHandle(epoch.workflowId);
+  try {
+    return await temporal.client.withDeadline(Date.now() + QUERY_MS, () =>
+      handle.query<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY),
+    );
+  } finally {
+    await temporal.close();
+  }
+}
+
+const section = ({ terminal }: CommandContext, title: string, lines: readonly string[]): string[] =>
+  lines.length === 0 ? [] : ['', terminal.outStyle.bold(title), ...lines.map((line) => `  ${line}`)];
+
+const rows = (cells: string[][]): string[] => {
+  const [first, ...others] = cells.map((row) => row.map(oneLine));
+  return first === undefined ? [] : table(first, others);
+};
+
+function statusLines(context: CommandContext, control: DRPlacementControl): string[] {
+  const { metadata, spec, status } = control;
+  const synced = status?.lastGroupSyncTime;
+  const fields = fieldLines(
+    [
+      ['Application', `${metadata.namespace ?? ''}/${metadata.name}`],
+      ['Runs on', oneLine(homeOf(control) ?? 'no cluster yet')],
+      ['Asks for', oneLine(wordsOf(moveOf(spec)))],
+      ['State', phaseOf(control)],
+      ['Last sync', timeWithAge(synced, age(synced, context.now()))],
+      ['Policy', oneLine(`drpolicies.ramendr.openshift.io/${spec.drPolicyRef.name ?? ''}`)],
+      ['Workflow', oneLine(annotatedEpoch(metadata)?.workflowId ?? 'none yet')],
+    ],
+    context.terminal.outStyle,
+  );
+  const conditions = (status?.conditions ?? []).map((one) => [
+    one.type,
+    one.status,
+    one.reason,
+    one.type === 'Stuck' ? '' : (one.message ?? ''),
+  ]);
+  return [...fields, ...section(context, 'Conditions', rows(conditions))];
+}
+
+function progressLines(context: CommandContext, progress: PlacementProgress | undefined): string[] {
+  if (progress === undefined) return [];
+  const now = context.now();
+  const [plan, ...earlier] = [...(progress.plan === undefined ? [] : [progress.plan]), ...progress.past];
+  const answers = Object.entries(progress.answers).map(([cluster, { kind, state, message, at }]) => [
+    cluster,
+    kind,
+    `asked ${age(at, now)} ago`,
+    state ?? message ?? '',
+  ]);
+  return [
+    ...(plan === undefined ? [] : section(context, titleOf(plan), rows(stepsOf(plan, now)))),
+    ...section(context, 'Last answers', rows(answers)),
+    ...section(
+      context,
+      'Earlier',
+      rows(earlier.map((one) => [titleOf(one), `${age(one.endedAt, now)} ago`])),
+    ),
+  ];
+}
+
+function titleOf({ plan, action, sequence, home, target, done }: PlanView): string {
+  const what = { test: 'Test', revert: 'End of the test' }[sequence as string] ?? action;
+  return `Plan ${plan}: ${what} ${home === target || what !== action ? 'on' : `from ${home} to`} ${target}, ${done ?? 'running'}`;
+}
+
+const stepsOf = ({ steps, endedAt }: PlanView, now: number): string[][] =>
+  steps.map(({ summary, startedAt }, index) => {
+    const end = steps[index + 1]?.startedAt ?? endedAt;
+    const seconds = ((end === undefined ? now : Date.parse(end)) - Date.parse(startedAt)) / 1000;
+    return [summary, `${seconds.toFixed(1)}s`.padStart(7), end === undefined ? 'under way' : ''];
+  });
+
+function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[] {
+  const { name } = control.metadata;
+  const stuck = conditionOf(control, 'Stuck');
+  if (annotatedEpoch(control.metadata) === undefined)
+    return [
+      "No workflow looks after it. Check that the bridge runs with --systems placement, and that Ramen's hub operator is stopped.",
+    ];
+  if (stuck?.status === 'True') return [oneLine(stuck.message ?? '')];
+  if (control.status?.progression === 'TestingFailover')
+    return [
+      `End the test: ${say(`placement revert-test ${name}`)}`,
+      `Or keep its copy: ${say(`placement promote ${name}`)}`,
+    ];
+  return conditionOf(control, 'Progressing')?.reason === 'WaitingForOldHome'
+    ? [
+        `Nothing: the old home is cleaned up when it returns. If it never will: ${say(`placement abandon ${name} CLUSTER`)}`,
+      ]
+    : [];
+}

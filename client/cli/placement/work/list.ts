@@ -1,0 +1,68 @@
+import { conditionOf, homeOf } from '../../../../api/placement/control.js';
+import { DRPC } from '../../../../api/placement/names.js';
+import type { DRPlacementControl } from '../../../../api/placement/types.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { listAll } from '../../core/list-all.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { asList, printValue, withoutManagedFields } from '../../core/output.js';
+import { table } from '../../core/render/table.js';
+import { oneLine } from '../../core/render/text.js';
+import { age } from '../../core/render/time.js';
+import { explainNoHub, phaseOf } from '../control.js';
+
+/** Options of `drover placement list`. */
+export interface ListOptions {
+  allNamespaces?: boolean;
+  output?: OutputFormat;
+}
+
+const HEADER = [
+  'NAMESPACE',
+  'NAME',
+  'CLUSTER',
+  'STATE',
+  'AVAILABLE',
+  'PEER READY',
+  'PROTECTED',
+  'LAST SYNC',
+  'STUCK',
+];
+
+/** Lists DRPlacementControls. */
+export async function list(
+  context: CommandContext,
+  { allNamespaces = false, output }: ListOptions,
+): Promise<number> {
+  const { terminal } = context;
+  const { kube, namespace } = await context.openCluster();
+  const controls = await listAll<DRPlacementControl>(kube, DRPC, allNamespaces ? undefined : namespace).catch(
+    explainNoHub,
+  );
+  const shown = (cells: string[]): string[] => cells.slice(allNamespaces ? 0 : 1).map(oneLine);
+  if (output !== undefined) await printValue(terminal, asList(controls.map(withoutManagedFields)), output);
+  else if (controls.length === 0)
+    terminal.note(
+      `no DRPlacementControls in ${allNamespaces ? 'any namespace' : `namespace ${namespace}; -A lists all`}`,
+    );
+  else
+    for (const line of table(
+      shown(HEADER),
+      controls.map((control) => shown(rowOf(control, context.now()))),
+    ))
+      terminal.out(line);
+  return EXIT.ok;
+}
+
+function rowOf(control: DRPlacementControl, now: number): string[] {
+  const stuck = conditionOf(control, 'Stuck');
+  return [
+    control.metadata.namespace ?? '',
+    control.metadata.name,
+    homeOf(control) ?? '',
+    phaseOf(control),
+    ...['Available', 'PeerReady', 'Protected'].map((type) => conditionOf(control, type)?.status ?? ''),
+    age(control.status?.lastGroupSyncTime, now),
+    stuck?.status === 'True' ? stuck.reason : '',
+  ];
+}

@@ -1,0 +1,65 @@
+import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { conditionOf } from '../../../../api/placement/control.js';
+import { PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
+import { planOf } from '../../../../api/placement/recorded-plan.js';
+import { parseRequest, type ReadRequest } from '../../../../api/placement/requests.js';
+import { CliError, usageError } from '../../core/cli-error.js';
+import { confirmIntent } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { factsOf, openControl } from '../control.js';
+
+/** `drover placement resolve` and `abandon`: writes the annotation of that name. */
+export async function request(
+  context: CommandContext,
+  asked: { verb: 'resolve' | 'abandon'; name: string; text: string },
+  options: { yes?: boolean },
+): Promise<number> {
+  const { verb, name, text } = asked;
+  const read = parseRequest(asked);
+  if (read.verb === 'malformed') throw usageError(read.message);
+  const opened = await openControl(context, name);
+  const { control, hub, key } = opened;
+  const plan = planOf(control);
+  const hints = [context.say(`placement describe ${name}`)];
+  if (read.verb === 'abandon' && read.what !== 'plan' && plan?.clusters.includes(read.what) === false)
+    throw new CliError(`"${read.what}" is no cluster of ${name}; it has ${plan.clusters.join(' and ')}`, {
+      hints,
+    });
+  if ('step' in read && conditionOf(control, 'Progressing')?.reason === 'Idle')
+    throw new CliError(`${name} waits for nothing`, { hints });
+  const facts = [...factsOf(opened), [verb, text] as const];
+  await confirmIntent(
+    context.terminal,
+    { question: `Send this to ${name}?`, facts, warnings: warningsOf(read) },
+    options.yes === true,
+  );
+  await hub.kube.patch(
+    key,
+    { metadata: { annotations: { [PLACEMENT_ANNOTATIONS[verb]]: text } } },
+    { kind: 'merge', fieldManager: FIELD_MANAGER },
+  );
+  context.terminal.note(
+    `sent; an Event says whether it was taken: kubectl events -n ${key.namespace} --for drpc/${name}`,
+  );
+  return EXIT.ok;
+}
+
+function warningsOf(read: Exclude<ReadRequest, { verb: 'malformed' }>): string[] {
+  switch (read.verb) {
+    case 'retry':
+      return read.step === 'pause'
+        ? ['if the spec asks for a Failover, it begins: writes since the last sync are lost']
+        : [];
+    case 'skip':
+      return [`step ${read.step} goes on without what it waits for`];
+    case 'adopt':
+      return ['a new workflow takes over; the one in the other Temporal can no longer write'];
+    case 'abandon':
+      return [
+        read.what === 'plan'
+          ? 'the plan ends as it stands: the application may run nowhere, or twice'
+          : `if ${read.what} returns, the application may still run there`,
+      ];
+  }
+}

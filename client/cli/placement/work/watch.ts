@@ -1,0 +1,73 @@
+import { conditionOf, homeOf } from '../../../../api/placement/control.js';
+import { moveOf, stateOf, type Until } from '../../../../api/placement/move.js';
+import { DRPC } from '../../../../api/placement/names.js';
+import type { DRPlacementControl } from '../../../../api/placement/types.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { followObject } from '../../core/follow.js';
+import { onInterrupt } from '../../core/interrupt.js';
+import { oneLine } from '../../core/render/text.js';
+import { openControl, phaseOf, type Opened } from '../control.js';
+
+/** Follows what the spec of a DRPlacementControl asks for. */
+export const watch = async (
+  context: CommandContext,
+  name: string,
+  options: { until?: Until },
+): Promise<number> => watchOpened(context, await openControl(context, name), options);
+
+/** Prints a line for each step and each wait. @returns the exit code */
+export async function watchOpened(
+  context: CommandContext,
+  { hub, key, control }: Opened,
+  options: { until?: Until },
+): Promise<number> {
+  const { out, note, outStyle: style } = context.terminal;
+  const move = moveOf(control.spec);
+  const until = options.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
+  const began = context.now();
+  const interrupt = onInterrupt();
+  let shown = '';
+  try {
+    for await (const event of followObject<DRPlacementControl>(
+      hub.kube,
+      { ...key, type: DRPC },
+      interrupt.signal,
+    )) {
+      if (event.kind === 'deleted') {
+        out(`${key.name} is deleted`);
+        return control.metadata.deletionTimestamp === undefined ? EXIT.runFailed : EXIT.ok;
+      }
+      if (event.kind === 'unreachable') {
+        note(`the hub does not answer, trying again: ${event.message}`);
+        continue;
+      }
+      const { object } = event;
+      const state = stateOf(object, move, until);
+      const seconds = `${((context.now() - began) / 1000).toFixed(1)}s`.padStart(7);
+      if (state.kind === 'failed') {
+        out(`${style.sign('Failed')} ${state.reason}: ${oneLine(state.message)}`);
+        return state.reason === 'WaitForUser' ? EXIT.waits : EXIT.runFailed;
+      }
+      if (state.kind === 'done') {
+        const where = move.dryRun ? `is tested on ${move.cluster}` : `runs on ${homeOf(object) ?? ''}`;
+        out(
+          `${style.dim(seconds)}  ${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${phaseOf(object)}`,
+        );
+        return EXIT.ok;
+      }
+      // What was last seen changes with every answer of a cluster.
+      const [what = ''] = state.message.split('; last seen');
+      if (what === shown) continue;
+      shown = what;
+      const isGate = ['F1', 'R1'].includes(conditionOf(object, 'Progressing')?.reason ?? '');
+      out(
+        `${style.dim(seconds)}  ${state.isStuck || isGate ? style.warn(oneLine(state.message)) : oneLine(what)}`,
+      );
+    }
+  } finally {
+    interrupt.dispose();
+  }
+  note(`stopped watching; it goes on: ${context.say(`placement watch ${key.name}`)}`);
+  return EXIT.interrupted;
+}
