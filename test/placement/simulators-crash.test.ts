@@ -1,10 +1,15 @@
 /** Parts of the simulated clusters die in the middle of what they do, and lose nothing by it. */
-import { afterEach, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { isProtected, isReady, isSecondary, openManual, type Manual } from './support/by-hand.js';
-import { openStand, type SitePart, type Stand, type TestSite } from './support/stand.js';
+import { startStand, type SitePart, type Stand, type TestSite } from './support/stand.js';
 import { watch } from './support/watcher.js';
 
 const HOUR_MS = 3_600_000;
+let stand: Stand;
+beforeAll(async () => {
+  stand = await startStand();
+});
+afterAll(() => stand.close());
 let app: Manual | undefined;
 afterEach(async () => {
   await app?.close();
@@ -12,7 +17,7 @@ afterEach(async () => {
 });
 
 /** Ends parts of a site while something there takes an hour, brings them back, and lets it go on. */
-async function interrupt(stand: Stand, site: TestSite, parts: SitePart[]): Promise<void> {
+async function interrupt(site: TestSite, parts: SitePart[]): Promise<void> {
   await site.kill(...parts);
   await stand.heal();
   await site.knobs({ finalSyncDelay: 0, demoteDelay: 0, restoreDelay: 0 });
@@ -30,7 +35,7 @@ it.each(CASES)(
   'relocates without losing a line though it dies in final sync, demotion and restore: %s [P17.1]',
   { tags: ['nightly'] },
   async (_name, parts) => {
-    const stand = await openStand();
+    await stand.reset();
     const { east, west } = stand;
     const manual = (app = await openManual(stand, 'crash'));
     const watcher = watch(stand, manual);
@@ -43,21 +48,21 @@ it.each(CASES)(
     await manual.place();
     const pending = await manual.vrg(east, { replicationState: 'primary', runFinalSync: true });
     expect(pending.status?.finalSyncComplete).toBe(false);
-    await interrupt(stand, east, parts);
+    await interrupt(east, parts);
     await manual.until(east, (vrg) => vrg.status?.finalSyncComplete === true);
     await watcher.note('final sync');
 
     await east.knobs({ demoteDelay: HOUR_MS });
     const demoting = await manual.vrg(east, { replicationState: 'secondary', action: 'Relocate' });
     expect(isSecondary(demoting)).toBe(false);
-    await interrupt(stand, east, parts);
+    await interrupt(east, parts);
     await manual.until(east, (vrg) => isSecondary(vrg) && isProtected(vrg));
     await watcher.note('demote');
 
     await west.knobs({ restoreDelay: HOUR_MS });
     const restoring = await manual.vrg(west, { replicationState: 'primary', action: 'Relocate' });
     expect(isReady(restoring)).toBe(false);
-    await interrupt(stand, west, parts);
+    await interrupt(west, parts);
     await manual.until(west, isReady);
     await manual.place('west');
     const written = await east.written(await manual.image(west));

@@ -1,21 +1,21 @@
 /** The simulated clusters by themselves: that they behave as the real ones do, and lose data where those would. */
-import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { listKeys } from '../../local/placement/s3.js';
 import { poll } from '../support/stack.js';
 import { isProtected, isReady, isSecondary, openManual, type Manual } from './support/by-hand.js';
-import { lost, openStand, type Stand } from './support/stand.js';
+import { lost, startStand, type Stand } from './support/stand.js';
 import { watch } from './support/watcher.js';
 
 let stand: Stand;
 let app: Manual | undefined;
 beforeAll(async () => {
-  stand = await openStand();
+  stand = await startStand();
 });
+afterAll(() => stand.close());
 afterEach(async () => {
   await app?.close();
   app = undefined;
-  // With all knobs as they were.
-  stand = await openStand();
+  await stand.reset();
 });
 const begin = async (prefix: string): Promise<Manual> => (app = await openManual(stand, prefix));
 

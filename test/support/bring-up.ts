@@ -4,19 +4,14 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { up } from '../../local/index.js';
 import type { Progress, UpResult } from '../../local/index.js';
-import { stopInOrder } from '../../local/down.js';
 import { dataPaths } from '../../local/paths.js';
-import { hasStand, standRecords, stopStand } from '../../local/placement/records.js';
-import type { PlacementOptions } from '../../local/placement/stand.js';
 import { stopProcess } from '../../local/processes.js';
-import { isAlive, readState, writeJson, type State } from '../../local/state.js';
+import { isAlive, readState } from '../../local/state.js';
 
 /** Settings of the programs beside their defaults. */
 export interface Settings {
   bridge?: Record<string, string>;
   worker?: Record<string, string>;
-  /** Managed clusters beside it. Absent: those that are there already are revived. */
-  placement?: PlacementOptions;
 }
 
 // The API server, etcd and Temporal collect garbage more rarely: less CPU for more memory, and tests are short of CPU.
@@ -33,7 +28,7 @@ const changedMark = (dataDir: string, program: (typeof PROGRAMS)[number]): strin
 /** Starts what does not run in a data dir; what runs is left as it is. */
 export async function bringUp(
   dataDir: string,
-  { bridge = {}, worker = {}, placement }: Settings = {},
+  { bridge = {}, worker = {} }: Settings = {},
   progress: Progress = () => undefined,
 ): Promise<UpResult> {
   const result = await up({
@@ -47,7 +42,6 @@ export async function bringUp(
     },
     worker: { command: process.execPath, args: ['dist/programs/worker.js'], env: worker },
     server: { command: process.execPath, args: ['dist/programs/drover-server.js'] },
-    ...(placement !== undefined && { placement }),
     progress,
   });
   for (const [program, settings] of Object.entries({ bridge, worker }) as ['bridge' | 'worker', object][]) {
@@ -56,19 +50,6 @@ export async function bringUp(
     else await rm(changedMark(dataDir, program), { force: true });
   }
   return result;
-}
-
-/** What runs of the managed clusters beside a stack ends, and what they hold is gone; the next that needs them has new ones. */
-export async function takeDownStand(dataDir: string): Promise<void> {
-  const paths = dataPaths(dataDir);
-  if (!(await hasStand(paths))) return;
-  const quickly = { progress: () => undefined, graceMs: 0 };
-  await stopStand(paths, (processes) => stopInOrder(processes, quickly));
-  const state = await readState(paths.state);
-  if (state === undefined) return;
-  const { ocmHub, ...processes } = state.processes;
-  await stopInOrder({ ...(ocmHub !== undefined && { ocmHub }) }, quickly);
-  await writeJson(paths.state, { ...state, processes } satisfies State);
 }
 
 /**
@@ -80,7 +61,7 @@ export async function makeWhole(dataDir: string): Promise<void> {
   for (const program of PROGRAMS) {
     if (existsSync(changedMark(dataDir, program))) await stopProcess(processes[program], 0);
   }
-  const records = [...Object.values(processes), ...(await standRecords(dataPaths(dataDir)))];
+  const records = Object.values(processes);
   const alive = await Promise.all(records.map((record) => isAlive(record)));
   for (const { pid } of records.filter((_, index) => alive[index])) process.kill(pid, 'SIGCONT');
   if (records.length === 0 || !alive.every(Boolean)) await bringUp(dataDir);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { inject } from 'vitest';
 import type { Endpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
-import { makeWhole, takeDownStand } from './bring-up.js';
+import { makeWhole } from './bring-up.js';
 
 /** What is needed to reach a stack. */
 export interface Servers {
@@ -21,16 +21,12 @@ export interface Servers {
   endpoints: Endpoints;
 }
 
-async function open(testFile: string): Promise<Servers> {
+async function open(): Promise<Servers> {
   const { root, dataDir: given } = inject('stacks');
   const dataDir = given ?? join(root, `stack-${process.env.VITEST_POOL_ID ?? '1'}`);
   // What tests put into the temporary folder goes with the run.
   process.env.TMPDIR = root;
-  if (given === undefined) {
-    // Two clusters beside those of the stack take memory and processors from tests that do not need them.
-    if (!testFile.includes('placement')) await takeDownStand(dataDir);
-    await makeWhole(dataDir);
-  }
+  if (given === undefined) await makeWhole(dataDir);
   const endpoints = JSON.parse(await readFile(dataPaths(dataDir).endpoints, 'utf8')) as Endpoints;
   const { temporal, temporalNamespace } = endpoints;
   return { dataDir, kubeconfig: dataPaths(dataDir).kubeconfig, temporal, temporalNamespace, endpoints };
@@ -40,6 +36,6 @@ async function open(testFile: string): Promise<Servers> {
 export const servers = {} as Servers;
 
 /** Makes the stack whole for the next file: the files of a worker share their modules. */
-export async function renewServers(testFile: string): Promise<void> {
-  Object.assign(servers, await open(testFile));
+export async function renewServers(): Promise<void> {
+  Object.assign(servers, await open());
 }

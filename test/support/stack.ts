@@ -18,7 +18,10 @@ import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import type { KubeObject } from '../../kube/object.js';
 import { compressingConverter } from '../../runtime/compression.js';
+import { PATIENCE_MS, poll } from './poll.js';
 import { servers } from './servers.js';
+
+export { poll };
 
 export interface Stack {
   kube: KubeClient;
@@ -50,9 +53,6 @@ export interface Stack {
   ended(execution: DRPlanExecution, timeoutMs?: number): Promise<DRPlanExecution>;
   close(): Promise<void>;
 }
-
-/** How long a test waits for what takes a second or two on an idle machine: one that is busy may take long. */
-const PATIENCE_MS = 120_000;
 
 export const unique = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
 
@@ -163,27 +163,6 @@ export async function openStack(
     },
   };
   return stack;
-}
-
-/** Quick at first, then so that asking is not what the machine is busy with, in milliseconds. */
-const POLL_MS = { first: 40, factor: 1.15, longest: 250 };
-
-/** Asks again and again; the last answer is in the error. */
-export async function poll<T>(
-  read: () => Promise<T>,
-  done: (value: T) => boolean,
-  timeoutMs = PATIENCE_MS,
-): Promise<T> {
-  const end = Date.now() + timeoutMs;
-  for (let pause = POLL_MS.first; ; pause = Math.min(pause * POLL_MS.factor, POLL_MS.longest)) {
-    const value = await read();
-    if (done(value)) return value;
-    if (Date.now() > end)
-      throw new Error(
-        `not within ${timeoutMs} ms; last seen: ${JSON.stringify((value as { status?: unknown } | undefined)?.status ?? value, undefined, 1)}`,
-      );
-    await new Promise((resolve) => setTimeout(resolve, pause));
-  }
 }
 
 /** An HTTP action. */

@@ -4,6 +4,7 @@ import type { Claim, Vrg } from '../../../local/placement/kinds.js';
 import { KINDS } from '../../../local/placement/kinds.js';
 import { profileOf } from '../../../local/placement/hub-objects.js';
 import { SITES } from '../../../local/placement/records.js';
+import { applicationOf } from '../../../local/placement/sample.js';
 import { poll, unique } from '../../support/stack.js';
 import type { SiteName, Stand, TestSite } from './stand.js';
 
@@ -150,45 +151,6 @@ const saysSame = ({ spec }: Vrg, want: Want): boolean =>
   spec.replicationState === want.replicationState && (spec.action ?? '') === (want.action ?? '');
 
 const workName = (name: string): string => `${name}-${name}-vrg-mw`;
-
-/** A claim and a Deployment that uses it. */
-export const applicationOf = (namespace: string, storageClassName = 'regional'): KubeObject => ({
-  ...KINDS.configMap,
-  metadata: { name: 'app', namespace, labels: { 'simulator.drover.dev/placement': 'app' } },
-  data: {
-    namespace,
-    manifests: [
-      {
-        apiVersion: 'v1',
-        kind: 'PersistentVolumeClaim',
-        metadata: { name: 'data', labels: { app: 'app' } },
-        spec: {
-          storageClassName,
-          accessModes: ['ReadWriteOnce'],
-          resources: { requests: { storage: '1Gi' } },
-        },
-      },
-      {
-        apiVersion: 'apps/v1',
-        kind: 'Deployment',
-        metadata: { name: 'app', labels: { app: 'app' } },
-        spec: {
-          replicas: 1,
-          selector: { matchLabels: { app: 'app' } },
-          template: {
-            metadata: { labels: { app: 'app' } },
-            spec: {
-              containers: [{ name: 'app', image: 'example.invalid/app' }],
-              volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
-            },
-          },
-        },
-      },
-    ]
-      .map((object) => JSON.stringify(object))
-      .join('\n---\n'),
-  },
-});
 
 async function writeWork({ hub }: Stand, cluster: SiteName, name: string, want: Want): Promise<void> {
   const { test, ...spec } = want;

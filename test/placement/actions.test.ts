@@ -1,0 +1,163 @@
+/** Actions Failover and Relocate in plans (P15). */
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { API_VERSION } from '../../api/core/group.js';
+import { isTerminalExecution } from '../../api/core/phase.js';
+import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
+import { droverIn } from '../support/drover.js';
+import { poll } from '../support/poll.js';
+import { Application } from './support/application.js';
+import { startStand, type Stand } from './support/stand.js';
+
+let stand: Stand;
+beforeAll(async () => {
+  stand = await startStand();
+});
+afterEach(() => stand.reset());
+afterAll(() => stand.close());
+
+const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
+const HOUR_MS = 3_600_000;
+
+const move = (type: string, { namespace }: Application, more: Partial<Action> = {}): Action => ({
+  name: namespace,
+  type,
+  placement: { name: 'app', namespace, cluster: 'west' },
+  ...more,
+});
+
+/** A plan with a stage for each list of actions. Its account may move these applications, and nothing else. */
+async function openPlan(apps: Application[], ...stages: Action[][]) {
+  const namespace = apps[0]?.namespace ?? '';
+  const create = (kind: string, name: string, spec: object) =>
+    stand.hub.create({ apiVersion: API_VERSION, kind, metadata: { namespace, name }, spec });
+  await stand.hub.create({
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { namespace, name: 'mover' },
+  });
+  for (const app of apps)
+    await app.allow({ kind: 'ServiceAccount', namespace, name: 'mover' }, ['get', 'list', 'watch', 'patch']);
+  for (const [index, actions] of stages.entries()) await create('DRWorkflow', `w${index}`, { actions });
+  await create('DRPlan', 'plan', {
+    serviceAccountName: 'mover',
+    stages: stages.map((_, index) => ({
+      name: `s${index}`,
+      dependsOn: index === 0 ? [] : [`s${index - 1}`],
+      workflows: [{ workflowRef: { name: `w${index}` } }],
+    })),
+  });
+  await poll(
+    () =>
+      stand.hub.get<{ status?: { phase?: string } }>({
+        apiVersion: API_VERSION,
+        kind: 'DRPlan',
+        namespace,
+        name: 'plan',
+      }),
+    (plan) => plan?.status?.phase === 'Ready',
+  );
+  const cli = (...args: string[]) => droverIn(stand.dataDir, ...args, '-n', namespace);
+  const ended = async (name: string): Promise<ActionStatus[]> => {
+    const read = () =>
+      stand.hub.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
+    const found = await poll(read, (execution) => isTerminalExecution(execution?.status?.phase), 300_000);
+    return (found?.status?.stageStatuses ?? [])
+      .flatMap((stage) => stage.workflowExecutions ?? [])
+      .flatMap((workflow) => workflow.actionStatuses ?? []);
+  };
+  return {
+    cli,
+    ended,
+    run: (spec: object = {}) =>
+      create('DRPlanExecution', 'run', { planRef: 'plan', operationType: 'Execute', ...spec }),
+    async revert(name = 'revert') {
+      expect(await cli('revert', 'run', '--name', name, '--yes')).toMatchObject({ code: 0 });
+      return ended(name);
+    },
+  };
+}
+
+it(
+  'three failovers in two stages, the worker killed in the second: each is asked once, and the revert relocates all back [P15.1] [P15.2] [P15.3] [P15.4]',
+  NIGHTLY,
+  async () => {
+    const apps = await Promise.all([
+      new Application(stand, 'db').deploy(),
+      new Application(stand, 'shop').deploy({ storageClass: 'regional-mode' }),
+      new Application(stand, 'mail').deploy(),
+    ]);
+    const [db, shop, mail] = apps;
+    const plan = await openPlan(
+      apps,
+      [move('Failover', db)],
+      [move('Failover', shop), move('Failover', mail)],
+    );
+    expect(await plan.cli('preflight', 'plan')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('would take Failover to west'),
+    });
+    await stand.west.knobs({ modeNever: true });
+    for (const app of apps) await app.keepsOnly('west');
+    await plan.run();
+    await shop.waitsAt('F3');
+    await stand.kill('worker');
+    await stand.reset();
+    const placement = {
+      from: 'east',
+      to: 'west',
+      phase: 'FailedOver',
+      availableSeconds: expect.any(Number),
+      lastGroupSyncTime: expect.any(String),
+    };
+    expect(await plan.ended('run')).toMatchObject(
+      apps.map(() => ({ phase: 'Succeeded', outputs: { placement } })),
+    );
+    for (const app of apps) expect((await app.restsOn('west')).metadata.generation).toBe(2);
+    expect(await plan.revert()).toMatchObject(apps.map(() => ({ phase: 'Succeeded' })));
+    for (const app of apps)
+      expect(await app.restsOn('east')).toMatchObject({
+        metadata: { generation: 3 },
+        status: { phase: 'Relocated' },
+      });
+    await Promise.all(apps.map((app) => app.remove()));
+  },
+);
+
+it(
+  'a Drill tests a failover and relocates nothing; its revert ends the test [P15.1] [P15.3]',
+  NIGHTLY,
+  async () => {
+    const [tested, left] = await Promise.all([
+      new Application(stand, 'tested').deploy(),
+      new Application(stand, 'left').deploy(),
+    ]);
+    const plan = await openPlan([tested, left], [move('Failover', tested), move('Relocate', left)]);
+    await tested.keepsOnly('east');
+    await plan.run({ runMode: 'Drill' });
+    expect(await plan.ended('run')).toMatchObject([
+      { phase: 'Succeeded' },
+      { message: 'a Drill does not relocate' },
+    ]);
+    expect((await tested.get())?.status?.progression).toBe('TestingFailover');
+    await plan.revert();
+    expect((await tested.restsOn('east')).status?.phase).toBe('Deployed');
+    expect((await left.get())?.metadata.generation).toBe(1);
+    await Promise.all([tested.remove(), left.remove()]);
+  },
+);
+
+it('a cancel ends the watching, not the move; a revert waits for the peer [P15.3]', NIGHTLY, async () => {
+  const app = await new Application(stand, 'cancel').deploy();
+  const plan = await openPlan([app], [move('Relocate', app, { timeout: '60s' })]);
+  await stand.west.knobs({ restoreDelay: HOUR_MS });
+  await plan.run();
+  await app.waitsAt('R6');
+  await plan.cli('cancel', 'run', '--yes');
+  expect(await plan.ended('run')).toMatchObject([{ reason: 'Cancelled', effect: 'Done' }]);
+  expect(await plan.revert('early')).toMatchObject([{ phase: 'Failed', reason: 'PeerNotReady' }]);
+  await stand.west.knobs({ restoreDelay: 0 });
+  await app.restsOn('west');
+  expect(await plan.revert()).toMatchObject([{ phase: 'Succeeded' }]);
+  await app.restsOn('east');
+  await app.remove();
+});

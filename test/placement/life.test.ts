@@ -1,0 +1,235 @@
+/** The life of placements on a real hub with two simulated clusters. Every rest is checked against I1 to I5 and the volumes [P4.3]. */
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { LABELS } from '../../api/core/group.js';
+import { conditionOf } from '../../api/placement/control.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
+import { dataPaths } from '../../local/paths.js';
+import { KINDS } from '../../local/placement/kinds.js';
+import { readState } from '../../local/state.js';
+import { droverIn } from '../support/drover.js';
+import { Application } from './support/application.js';
+import { startStand, type Stand } from './support/stand.js';
+
+let stand: Stand;
+beforeAll(async () => {
+  stand = await startStand();
+});
+afterAll(() => stand.close());
+
+describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
+  it('deploy, failover, relocate and delete show the golden traces (Ramen 340, 715, 1880, 2268) [P1.1] [P4.2] [P4.3] [P10.1] [P10.2] [P12.1]', async ({
+    expect,
+  }) => {
+    const app = await new Application(stand, 'golden').deploy({ storageClass: 'regional-mode' });
+    await app.failOver('west');
+    await app.restsOn('west');
+    await app.relocate('east');
+    await app.restsOn('east');
+    await app.remove();
+    await expect
+      .poll(() => app.trace().slice(app.trace().indexOf('Deploying CreatingMW FF')), { timeout: 10_000 })
+      .toEqual([
+        'Deploying CreatingMW FF',
+        'Deploying UpdatingPlRule FF',
+        'Deployed UpdatingPlRule TF',
+        'Deployed EnsuringVolSyncSetup TF',
+        'Deployed SettingUpVolSyncDest TF',
+        'Deployed Completed TT',
+        'Initiating CheckingFailoverPrerequisites TF',
+        'FailingOver CheckingFailoverPrerequisites FF',
+        'FailingOver WaitForStorageMaintenanceActivation FF',
+        'FailingOver FailingOverToCluster FF',
+        'FailingOver WaitingForResourceRestore FF',
+        'FailedOver WaitForReadiness FF',
+        'FailedOver WaitForReadiness TF',
+        'FailedOver UpdatedPlacement TF',
+        'FailedOver Cleaning Up TF',
+        'FailedOver EnsuringVolSyncSetup TF',
+        'FailedOver SettingUpVolSyncDest TF',
+        'FailedOver Completed TT',
+        'Initiating PreparingFinalSync TT',
+        'Relocating ClearingPlacement FF',
+        'Relocating RunningFinalSync FF',
+        'Relocating FinalSyncComplete FF',
+        'Relocating EnsuringVolumesAreSecondary FF',
+        'Relocating WaitingForResourceRestore FF',
+        'Relocating WaitForReadiness FF',
+        'Relocated UpdatedPlacement TF',
+        'Relocated Cleaning Up TF',
+        'Relocated EnsuringVolSyncSetup TF',
+        'Relocated SettingUpVolSyncDest TF',
+        'Relocated Completed TT',
+        'Deleting Deleting TT',
+        'Deleting Deleted TT',
+      ]);
+    expect(await app.decisions()).toEqual(['east']);
+    const left = [app.workKey('east'), app.workKey('west'), app.viewKey('east'), app.viewKey('west')];
+    for (const key of left) expect(await stand.hub.get(key)).toBeUndefined();
+    const placement = await stand.hub.get({ ...app.key, ...KINDS.placement });
+    expect(placement?.metadata.finalizers).toBeUndefined();
+  });
+
+  it('a test is reverted, and conditions are of the newest spec again [P8.1] [P8.3] [P10.3]', async ({
+    expect,
+  }) => {
+    const app = await new Application(stand, 'test').deploy();
+    await app.test('west');
+    expect(await app.decisions()).toEqual(['west', '(east)']);
+    await Promise.all([app.writesOn('east'), app.writesOn('west')]);
+    await app.patch({ spec: { action: null, dryRun: null } });
+    const control = await app.restsOn('east');
+    expect(control.status?.phase).toBe('Deployed');
+    for (const type of ['Available', 'PeerReady', 'Protected'])
+      expect(conditionOf(control, type)).toMatchObject({ status: 'True', observedGeneration: 3 });
+    await app.remove();
+  });
+
+  it('admission refuses a wrong cluster, and guards what is recorded; without it the workflow refuses (Ramen 1047, 1070) [P1.2] [P1.5] [P1.6] [P2.4]', async ({
+    expect,
+  }) => {
+    const app = await new Application(stand, 'wrong').deploy();
+    const north = { spec: { action: 'Failover', failoverCluster: 'north' } };
+    await expect(app.patch(north)).rejects.toThrow(
+      'spec.failoverCluster "north": one of east, west is allowed',
+    );
+    await expect(app.patch({ spec: { drPolicyRef: { name: 'metro' } } })).rejects.toThrow(
+      'drPolicyRef is immutable',
+    );
+    const { metadata } = await app.patch({
+      metadata: {
+        annotations: {
+          [RAMEN_ANNOTATIONS.appNamespace]: 'kube-system',
+          [RAMEN_ANNOTATIONS.lastCluster]: null,
+        },
+      },
+    });
+    expect(metadata.annotations).toMatchObject({
+      [RAMEN_ANNOTATIONS.appNamespace]: app.namespace,
+      [RAMEN_ANNOTATIONS.lastCluster]: 'east',
+    });
+
+    await stand.hub.patch(
+      { ...KINDS.namespace, name: app.namespace },
+      { metadata: { labels: { [LABELS.admission]: 'disabled' } } },
+      { kind: 'merge' },
+    );
+    await expect.poll(() => app.patch(north), { timeout: 60_000 }).toBeDefined();
+    expect(await app.says('Available', 'ValidationFailed')).toContain('"north": one of east, west');
+    await app.event('DRPCRequestRefused', '"north"');
+    await app.patch({ spec: { action: null } });
+    const control = await app.restsOn('east');
+    expect(control.status?.conditions?.map(({ type }) => type)).toEqual([
+      'Available',
+      'PeerReady',
+      'Protected',
+      'Stuck',
+      'Progressing',
+    ]);
+    await app.remove();
+  });
+
+  it('a request takes its verb, and one for a step long gone is refused aloud [P1.8] [P11.3]', async ({
+    expect,
+  }) => {
+    const app = await new Application(stand, 'asks').deploy();
+    await app.allow({ kind: 'User', name: 'ann' }, ['get', 'patch']);
+    const byAnn = (): Promise<unknown> =>
+      stand.hub
+        .as({ user: 'ann' })
+        .patch(
+          app.key,
+          { metadata: { annotations: { [PLACEMENT_ANNOTATIONS.abandon]: 'west' } } },
+          { kind: 'merge' },
+        )
+        .catch(String);
+    await expect.poll(byAnn, { timeout: 60_000 }).toContain('ann lacks the verb "abandon"');
+    await expect(app.annotate('resolve', 'please')).rejects.toThrow('allowed: PLAN/STEP/retry');
+    await app.annotate('resolve', '1/D2/skip');
+    await app.event('DRPCResolveRefused', 'plan 1 is not at step D2; no plan runs');
+    await app.until(({ metadata }) => metadata.annotations?.[PLACEMENT_ANNOTATIONS.requests] === undefined);
+    await app.remove();
+  });
+
+  it('a cancel changes nothing, and a terminated workflow is followed by the next [P9.1] [P13.2]', async ({
+    expect,
+  }) => {
+    const app = await new Application(stand, 'epochs').deploy();
+    const first = await app.workflow();
+    await first.cancel();
+    await app.event('CancelIgnored');
+    await app.patch({ spec: { failoverCluster: 'west' } });
+    await app.restsOn('east');
+    expect((await app.workflow()).workflowId).toBe(first.workflowId);
+    await first.terminate();
+    await app.relocate('west');
+    await app.restsOn('west');
+    expect((await app.workflow()).workflowId).toBe(first.workflowId.replace(/1$/, '2'));
+    await app.remove();
+  });
+
+  it('a ManifestWork that is deleted comes back, and a Placement takes its control along (Ramen 2808) [P3.8] [P12.1]', async ({
+    expect,
+  }) => {
+    const app = await new Application(stand, 'drift').deploy();
+    await stand.hub.delete(app.workKey('west'));
+    await app.event('DRPCDriftRepaired', 'the ManifestWork of west is gone');
+    expect(await stand.hub.get(app.workKey('west'))).toBeDefined();
+    await stand.hub.delete({ ...app.key, ...KINDS.placement });
+    await app.gone();
+    expect(await stand.hub.get({ ...app.key, ...KINDS.placement })).toBeUndefined();
+    await app.remove();
+  });
+});
+
+it(
+  'east dies: the command line fails over without it, and east is cleaned up on return (Ramen 533, 830, 1151, 1659, 2156, 2370, 2809, 2811) [P1.3] [P3.4] [P10.4] [P10.5] [P10.6] [P12.3]',
+  { timeout: 400_000 },
+  async ({ expect }) => {
+    const [app, doomed] = await Promise.all([
+      new Application(stand, 'dead').deploy(),
+      new Application(stand, 'doomed').deploy(),
+    ]);
+    const cli = (...args: string[]) => droverIn(stand.dataDir, 'placement', ...args, '-n', app.namespace);
+    await stand.east.kill('agents', 's3');
+    await stand.hub.delete(doomed.key);
+    await app.relocate('west');
+    expect(await app.says('Stuck', 'ClusterUnreachable')).toContain('to leave a dead cluster use Failover');
+    await app.event('DRPCStuck');
+    await app.says('Protected', 'Unknown');
+    const metrics = await fetch(
+      `http://127.0.0.1:${(await readState(dataPaths(stand.dataDir).state))?.ports.bridgeMetrics}/metrics`,
+    );
+    expect(await metrics.text()).toMatch(
+      /^ramen_workload_protection_status\{[^]*^drover_placement_stuck\{reason="ClusterUnreachable"[^]*^drover_placement_step_seconds_count/m,
+    );
+
+    const unconfirmed = await cli('failover', 'app', 'west');
+    expect(unconfirmed).toMatchObject({
+      code: 4,
+      err: expect.stringMatching(/east +does not answer[^]*what east has written since the last sync/),
+    });
+    await app.keepsOnly('west');
+    expect(await cli('failover', 'app', 'west', '--watch', '--yes')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('app runs on west'),
+    });
+    await app.says('Progressing', 'WaitingForOldHome');
+    await app.writesOn('west');
+    expect(await app.decisions()).toEqual(['west', '(east)']);
+    expect((await app.get())?.status?.lastGroupSyncTime).toBeUndefined();
+    expect((await cli('list')).out).toMatch(/app +west +FailedOver, Cleaning Up +True +False +False/);
+    await expect
+      .poll(async () => (await cli('describe', 'app')).out, { timeout: 60_000 })
+      .toMatch(
+        /drpolicies.ramendr.openshift.io\/regional[^]*F8 demote east .* under way[^]*east +Unknown[^]*placement abandon app/,
+      );
+
+    expect(await doomed.says('Stuck', 'ClusterUnreachable')).toContain('placement abandon app');
+    await doomed.annotate('abandon', 'east');
+    await doomed.gone();
+    await stand.heal();
+    await app.restsOn('west');
+    await expect.poll(() => stand.hub.get(doomed.workKey('east')), { timeout: 60_000 }).toBeUndefined();
+    await Promise.all([app.remove(), doomed.remove()]);
+  },
+);
