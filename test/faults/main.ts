@@ -2,8 +2,10 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeRoot, removeLeftovers } from '../support/leftovers.js';
+import { openConsole } from './console.js';
 import { mountSmallDisk } from './disk.js';
 import { readSession } from './options.js';
+import { strikePlacement } from './placement/main.js';
 import { runSession } from './session.js';
 import { writeReport } from './report.js';
 import { isLong } from './schedule.js';
@@ -11,7 +13,8 @@ import { emptyCells, tables } from './table.js';
 import { strikeFlows } from './task-flow/main.js';
 import { strikeTerraform } from './terraform/main.js';
 
-const [system, ...rest] = process.argv.slice(2);
+const [system, ...rest] = process.argv.slice(process.argv[2] === '--kind' ? 3 : 2);
+if (system === 'placement') process.exit(await strikePlacement(rest));
 if (system === 'terraform') process.exit(await strikeTerraform(rest));
 if (system === 'flow') process.exit(await strikeFlows(rest));
 const options = readSession(process.argv.slice(2), process.env);
@@ -20,13 +23,7 @@ if ('help' in options) {
   process.exit(options.code);
 }
 
-const begun = Date.now();
-const log = (line: string): void => {
-  const seconds = ((Date.now() - begun) / 1000).toFixed(1).padStart(7);
-  process.stdout.write(`${seconds}  ${line}\n`);
-};
-const abort = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => abort.abort());
+const { begun, log, signal } = openConsole();
 
 await removeLeftovers();
 const root = options.dataDir === undefined ? await makeRoot() : undefined;
@@ -34,11 +31,9 @@ const dataDir = options.dataDir ?? join(root ?? '', 'data');
 await mkdir(dataDir, { recursive: true });
 const unmount = mountSmallDisk(dataDir);
 if (unmount === undefined) log('the disk is not filled: this user may not mount a small one');
-const outcome = await runSession(
-  { ...options, dataDir, disk: unmount !== undefined },
-  log,
-  abort.signal,
-).finally(() => unmount?.());
+const outcome = await runSession({ ...options, dataDir, disk: unmount !== undefined }, log, signal).finally(
+  () => unmount?.(),
+);
 for (const folder of [dataDir, root ?? dataDir]) await rm(folder, { recursive: true, force: true });
 const { struck, missed, violations, journeys, pieces, notes } = outcome;
 

@@ -6,6 +6,7 @@ import type { Program } from '../../../runtime/options/option.js';
 import { readOptions } from '../../../runtime/options/read-options.js';
 import { count, path } from '../../../runtime/options/types.js';
 import { makeRoot, removeLeftovers } from '../../support/leftovers.js';
+import { openConsole } from '../console.js';
 import { MOMENTS, VICTIMS } from './cells.js';
 import { runTerraformSession, type TerraformOutcome } from './session.js';
 
@@ -33,19 +34,14 @@ export async function strikeTerraform(argv: readonly string[]): Promise<number> 
     process.stdout.write(read.kind === 'help' ? read.text : `${read.problems.join('\n')}\ntry --help\n`);
     return read.kind === 'help' ? 0 : 2;
   }
-  const begun = Date.now();
-  const log = (line: string): void => {
-    process.stdout.write(`${((Date.now() - begun) / 1000).toFixed(1).padStart(7)}  ${line}\n`);
-  };
-  const abort = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => abort.abort());
+  const { begun, log, signal } = openConsole();
   await removeLeftovers();
   const root = await makeRoot();
   const { 'data-dir': given, ...rest } = read.values;
   const dataDir = given ?? join(root, 'data');
   await mkdir(dataDir, { recursive: true });
   try {
-    const outcome = await runTerraformSession({ ...rest, dataDir }, log, abort.signal);
+    const outcome = await runTerraformSession({ ...rest, dataDir }, log, signal);
     process.stdout.write(reportOf(outcome, (Date.now() - begun) / 1000, rest.seed));
     return outcome.violations.length > 0 ? 1 : outcome.struck.length === 0 ? 3 : 0;
   } finally {

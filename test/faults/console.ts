@@ -1,0 +1,12 @@
+/** The terminal of a session: lines with the seconds since it began, and a signal that aborts when somebody interrupts it. */
+export function openConsole(): { begun: number; log: (line: string) => void; signal: AbortSignal } {
+  const begun = Date.now();
+  const abort = new AbortController();
+  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => abort.abort());
+  return {
+    begun,
+    log: (line) =>
+      void process.stdout.write(`${((Date.now() - begun) / 1000).toFixed(1).padStart(7)}  ${line}\n`),
+    signal: abort.signal,
+  };
+}

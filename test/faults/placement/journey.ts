@@ -1,0 +1,60 @@
+/** What one application goes through while faults strike. Every rest checks the invariants and the lines of its volume. */
+import { conditionOf } from '../../../api/placement/control.js';
+import type { Application } from '../../placement/support/application.js';
+import type { SiteName } from '../../placement/support/stand.js';
+import type { Random } from '../random.js';
+
+/** @returns where it must rest afterwards */
+type Move = (app: Application, home: SiteName, peer: SiteName) => Promise<SiteName>;
+
+const MOVES: Record<string, Move> = {
+  async failover(app, _home, peer) {
+    await app.failOver(peer);
+    return peer;
+  },
+  async relocate(app, _home, peer) {
+    await app.relocate(peer);
+    return peer;
+  },
+  async turn(app, home, peer) {
+    await app.relocate(peer);
+    await app.until((now) => conditionOf(now, 'PeerReady')?.observedGeneration === now.metadata.generation);
+    await app.relocate(home);
+    return home;
+  },
+  async 'test and revert'(app, home, peer) {
+    const { action = null, failoverCluster = null } = (await app.get())?.spec ?? {};
+    await app.test(peer);
+    await app.patch({ spec: { action, failoverCluster, dryRun: null } });
+    return home;
+  },
+  async 'test and promote'(app, _home, peer) {
+    await app.test(peer);
+    await app.failOver(peer);
+    return peer;
+  },
+};
+
+/**
+ * Deploys an application, moves it in every way in a random order until the signal aborts, and deletes it.
+ *
+ * @throws Error where a promise was broken, or a move did not end
+ */
+export async function travel(
+  app: Application,
+  { random, signal, done }: { random: Random; signal: AbortSignal; done: (what: string) => void },
+): Promise<void> {
+  await app.deploy({ storageClass: random.pick(['regional', 'regional-mode']) });
+  done('deploy');
+  let home: SiteName = 'east';
+  for (const [name, move] of random.shuffle(Object.entries(MOVES)).slice(random.int(4))) {
+    if (signal.aborted) break;
+    home = await move(app, home, home === 'east' ? 'west' : 'east');
+    await app.restsOn(home);
+    done(name);
+  }
+  await app.remove();
+  const violations = app.violations();
+  if (violations.length > 0) throw new Error(violations.join('; '));
+  done('delete');
+}

@@ -1,0 +1,78 @@
+/** Faults under placements: `npm run faults -- --kind placement --help`. */
+import { group, setting, type Program } from '../../../runtime/options/option.js';
+import { readOptions } from '../../../runtime/options/read-options.js';
+import { count } from '../../../runtime/options/types.js';
+import { startStand } from '../../placement/support/stand.js';
+import { openConsole } from '../console.js';
+import { FAULT_NAMES } from './faults.js';
+import { runPlacementSession, STRUCK_STEPS, type PlacementOutcome } from './session.js';
+
+const OPTIONS = group('Faults', {
+  seed: setting(count({ min: 0 }), '1', { means: 'decides the order of faults and of moves' }),
+  faults: setting(count({ min: 1 }), '400', {
+    means: 'faults in all; one counts for each step at which it catches an application',
+  }),
+  journeys: setting(count({ min: 8 }), '16', { means: 'applications on their way at once' }),
+  seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
+});
+
+const PROGRAM: Program<typeof OPTIONS> = {
+  name: 'faults --kind placement',
+  summary: `Applications move while hub and clusters fail: invariants I1 to I5 hold, and no line is lost that had been synced.
+Struck: ${FAULT_NAMES.join(', ')}.`,
+  options: OPTIONS,
+  prefix: 'DROVER_FAULTS',
+};
+
+/** @returns the exit code: 1 for a violation, 3 where too little was struck */
+export async function strikePlacement(argv: readonly string[]): Promise<number> {
+  const read = readOptions(PROGRAM, argv, process.env);
+  if (read.kind !== 'values') {
+    process.stdout.write(read.kind === 'help' ? read.text : `${read.problems.join('\n')}\ntry --help\n`);
+    return read.kind === 'help' ? 0 : 2;
+  }
+  const { seconds, ...values } = read.values;
+  const { log, signal } = openConsole();
+  log('bringing up a hub and two clusters');
+  const stand = await startStand({ isDurable: true, patienceMs: 900_000 });
+  const late = new AbortController();
+  setTimeout(() => late.abort(), seconds * 1000).unref();
+  try {
+    const { struck, moves, violations } = await runPlacementSession(stand, {
+      ...values,
+      log,
+      signal: AbortSignal.any([signal, late.signal]),
+    });
+    process.stdout.write(
+      `\nFaults by step: before its proof was awaited + while it was\n\n${tableOf(struck)}\n\n`,
+    );
+    log(
+      [...new Set(moves)].map((move) => `${moves.filter((one) => one === move).length} ${move}`).join(', '),
+    );
+    log(
+      `${struck.length} faults struck ${moves.length} moves: ${violations.length} violations (seed ${values.seed})`,
+    );
+    return violations.length > 0 ? 1 : struck.length < values.faults ? 3 : 0;
+  } finally {
+    await stand.close();
+  }
+}
+
+function tableOf(struck: PlacementOutcome['struck']): string {
+  const cell = (step: string, fault: string): string => {
+    const here = struck.filter((one) => one.step === step && one.fault === fault);
+    const waiting = here.filter(({ isWaiting }) => isWaiting).length;
+    return here.length === 0 ? '–' : `${here.length - waiting}+${waiting}`;
+  };
+  const head = ['Step', ...FAULT_NAMES];
+  return [
+    head,
+    head.map(() => '---'),
+    ...STRUCK_STEPS.map((step) => [step, ...FAULT_NAMES.map((fault) => cell(step, fault))]),
+  ]
+    .map(
+      (row) =>
+        `| ${row.map((text, index) => text.padEnd(Math.max(6, head[index]?.length ?? 0))).join(' | ')} |`,
+    )
+    .join('\n');
+}
