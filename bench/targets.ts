@@ -134,4 +134,31 @@ export const TARGETS: readonly Target[] = [
     must: { atLeast: 100 },
     sizes: { callbacks: 1000 },
   },
+  { scenario: 'placement', figure: 'failover placed p50', must: { atMost: 3000 } },
+  {
+    scenario: 'placement',
+    figure: 'at once last placed',
+    must: { atMost: 90 },
+    sizes: { applications: 100 },
+  },
+  {
+    scenario: 'placement',
+    figure: 'at once CPU of bridge, worker and Temporal',
+    must: { atMost: 1 },
+    sizes: { applications: 100 },
+  },
+  {
+    scenario: 'placement-idle',
+    figure: 'bridge and worker',
+    must: { atMost: 2 },
+    sizes: { applications: 1000 },
+  },
+  {
+    scenario: 'placement-idle',
+    figure: 'more memory, bridge',
+    must: { atMost: 150 },
+    sizes: { applications: 1000 },
+  },
+  { scenario: 'placement-idle', figure: 'new events', must: { atMost: 0 } },
+  { scenario: 'placement-idle', figure: 'writes after a restart', must: { atMost: 0 } },
 ];

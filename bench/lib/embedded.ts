@@ -124,6 +124,9 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
     async restore() {
       await up(upOptions);
     },
+    async addSites() {
+      await up({ ...upOptions, placement: {} });
+    },
     async readyUrl(name) {
       const port = (await readState(paths.state))?.ports[`${name}Health`];
       return `http://127.0.0.1:${port}/readyz`;

@@ -35,6 +35,8 @@ export interface Embedded {
    * @returns ends those that were started
    */
   addReplicas(count: number): Promise<() => Promise<void>>;
+  /** Makes it a hub, with the simulated clusters east and west. */
+  addSites(): Promise<void>;
   /** URL of the bridge's or worker's readiness probe. */
   readyUrl(name: 'bridge' | 'worker'): Promise<string>;
 }

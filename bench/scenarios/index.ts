@@ -9,6 +9,7 @@ import { idle } from './idle.js';
 import { lag } from './lag.js';
 import { latency } from './latency.js';
 import { long } from './long.js';
+import { placement, placementIdle } from './placement.js';
 import { readmission } from './readmission.js';
 import { resume } from './resume.js';
 import { scale } from './scale.js';
@@ -37,5 +38,7 @@ export const SCENARIOS: readonly Scenario[] = [
   burst,
   flow,
   terraform,
+  placement,
+  placementIdle,
   idle,
 ];

@@ -1,0 +1,75 @@
+/** A hub with protected applications that have no volumes: their clusters answer at once. */
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { homeOf, isAtRest } from '../../api/placement/control.js';
+import { specFor } from '../../api/placement/move.js';
+import { DRPC } from '../../api/placement/names.js';
+import type { DRPlacementControl } from '../../api/placement/types.js';
+import { applyObject } from '../../local/apply.js';
+import { KINDS } from '../../local/placement/kinds.js';
+import { samplePolicies, sampleProtection } from '../../local/placement/sample.js';
+import type { Bench } from './bench.js';
+import { watchObjects, type ObjectWatch } from './object-watch.js';
+import { during } from './progress.js';
+import type { Embedded } from './system.js';
+
+export interface Hub {
+  embedded: Embedded;
+  controls: ObjectWatch<DRPlacementControl>;
+  /** Deploys applications to east. @returns their names */
+  deploy(count: number): Promise<string[]>;
+  /** @returns milliseconds from the request until it was placed, and until it was completed */
+  move(
+    name: string,
+    action: 'Failover' | 'Relocate',
+    cluster: string,
+  ): Promise<{ placed: number; completed: number }>;
+  /** How many events are in the history of its workflow's newest run. */
+  events(name: string): Promise<number>;
+}
+
+const namespace = 'protected';
+const AT_ONCE = 10;
+
+/** Turns a fresh embedded system into a hub. Nothing is cleaned up: it goes with the system. */
+export async function openHub({ system, progress }: Bench): Promise<Hub> {
+  const { kube, embedded, temporal } = system;
+  if (embedded === undefined || temporal === undefined) throw new Error('a hub needs the embedded default');
+  await during(progress, 'bringing up two clusters', () => embedded.addSites());
+  for (const object of [{ ...KINDS.namespace, metadata: { name: namespace } }, ...samplePolicies()])
+    await applyObject(kube, object);
+  const controls = await watchObjects<DRPlacementControl>(kube, DRPC, namespace);
+  return {
+    embedded,
+    controls,
+    async deploy(count) {
+      const names = Array.from({ length: count }, (_, index) => `app-${controls.objects.size + index}`);
+      const open = names.values();
+      const lane = async (): Promise<void> => {
+        for (const name of open) {
+          for (const object of sampleProtection({ namespace, name })) await kube.create(object);
+          await controls.until(name, isAtRest);
+        }
+      };
+      await during(progress, `deploying ${count} applications`, () =>
+        Promise.all(Array.from({ length: AT_ONCE }, lane)),
+      );
+      return names;
+    },
+    async move(name, action, cluster) {
+      const began = performance.now();
+      await kube.patch(
+        { ...DRPC, namespace, name },
+        { spec: specFor({ action, cluster, dryRun: false }) },
+        { kind: 'merge' },
+      );
+      const placed = await controls.until(name, (control) => homeOf(control) === cluster);
+      const completed = await controls.until(name, isAtRest);
+      return { placed: placed.at - began, completed: completed.at - began };
+    },
+    async events(name) {
+      const { object } = await controls.until(name, () => true);
+      const workflow = temporal.client.workflow.getHandle(annotatedEpoch(object.metadata)?.workflowId ?? '');
+      return (await workflow.describe()).historyLength;
+    },
+  };
+}

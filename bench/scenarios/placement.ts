@@ -1,0 +1,158 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Bench, Scenario } from '../lib/bench.js';
+import { timesOf, type Figure } from '../lib/figures.js';
+import { openHub, type Hub } from '../lib/hub.js';
+import { measured } from '../lib/measure.js';
+import { usageOf } from '../lib/processes.js';
+import { during } from '../lib/progress.js';
+import { sum } from '../lib/statistics.js';
+
+const ON_A_HUB = { needs: 'embedded', fresh: true, once: true } as const;
+/** Until what follows a deploy or a start is over. */
+const SETTLE_MS = 20_000;
+
+export const placement: Scenario = {
+  ...ON_A_HUB,
+  name: 'placement',
+  summary: 'failovers and relocates one by one, then many failovers at once; the simulated agents count too',
+  sizes: {
+    moves: { value: 9, meaning: 'applications that move one after another' },
+    applications: { value: 100, meaning: 'applications that fail over at once' },
+  },
+  async run(bench) {
+    const hub = await openHub(bench);
+    try {
+      const few = await hub.deploy(bench.size('moves'));
+      return [
+        ...(await oneByOne(bench, hub, { names: few, action: 'Failover', cluster: 'west' })),
+        ...(await oneByOne(bench, hub, { names: few, action: 'Relocate', cluster: 'east' })),
+        ...(await allAtOnce(bench, hub, await hub.deploy(bench.size('applications')))),
+      ];
+    } finally {
+      await hub.controls.close();
+    }
+  },
+};
+
+export const placementIdle: Scenario = {
+  ...ON_A_HUB,
+  name: 'placement-idle',
+  summary: 'what protected applications cost while nothing moves, and at a restart of the bridge',
+  sizes: {
+    applications: { value: 1000, meaning: 'applications at rest' },
+    seconds: { value: 600, meaning: 'time that is measured' },
+  },
+  async run(bench) {
+    const hub = await openHub(bench);
+    try {
+      const memory = async (): Promise<number> =>
+        (await usageOf((await bench.system.pids()).bridge ?? 0))?.rssMiB ?? 0;
+      const empty = await memory();
+      const names = await hub.deploy(bench.size('applications'));
+      await sleep(SETTLE_MS);
+      const [seconds, events] = [bench.size('seconds'), await eventsOf(hub, names)];
+      const { figures } = await during(bench.progress, `${seconds} s of rest`, () =>
+        measured(bench, { prefix: '', runs: 1, per: '', ownWrites: 0 }, () => sleep(seconds * 1000)),
+      );
+      return [
+        {
+          name: 'bridge and worker',
+          value: (100 * cpuOf(figures, ['bridge', 'worker'])) / seconds,
+          unit: 'CPU %',
+          better: 'lower',
+        },
+        { name: 'new events', value: (await eventsOf(hub, names)) - events, unit: 'events', better: 'lower' },
+        { name: 'more memory, bridge', value: (await memory()) - empty, unit: 'MiB', better: 'lower' },
+        {
+          name: 'writes after a restart',
+          value: await writesAfterRestart(hub),
+          unit: 'requests',
+          better: 'lower',
+        },
+        ...figures,
+      ];
+    } finally {
+      await hub.controls.close();
+    }
+  },
+};
+
+async function oneByOne(
+  bench: Bench,
+  hub: Hub,
+  { names, action, cluster }: { names: string[]; action: 'Failover' | 'Relocate'; cluster: string },
+): Promise<Figure[]> {
+  const prefix = action.toLowerCase();
+  const events = await eventsOf(hub, names);
+  const times: Awaited<ReturnType<Hub['move']>>[] = [];
+  const { figures } = await during(bench.progress, `${prefix}, one by one`, () =>
+    measured(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
+      for (const name of names) times.push(await hub.move(name, action, cluster));
+    }),
+  );
+  return [
+    ...timesOf(
+      `${prefix} placed`,
+      times.map(({ placed }) => placed),
+    ),
+    ...timesOf(
+      `${prefix} completed`,
+      times.map(({ completed }) => completed),
+    ),
+    {
+      name: `${prefix} history`,
+      value: ((await eventsOf(hub, names)) - events) / names.length,
+      unit: 'events',
+      better: 'lower',
+    },
+    ...figures,
+  ];
+}
+
+async function allAtOnce(bench: Bench, hub: Hub, names: string[]): Promise<Figure[]> {
+  const { value: times, figures } = await during(bench.progress, `${names.length} failovers at once`, () =>
+    measured(
+      bench,
+      { prefix: 'at once', runs: names.length, per: 'each', ownWrites: names.length, memory: true },
+      () => Promise.all(names.map((name) => hub.move(name, 'Failover', 'west'))),
+    ),
+  );
+  return [
+    {
+      name: 'at once last placed',
+      value: Math.max(...times.map(({ placed }) => placed)) / 1000,
+      unit: 's',
+      better: 'lower',
+    },
+    {
+      name: 'at once CPU of bridge, worker and Temporal',
+      value: cpuOf(figures, ['bridge', 'worker', 'temporal']),
+      unit: 'CPU s',
+      better: 'lower',
+    },
+    ...figures,
+  ];
+}
+
+const cpuOf = (figures: Figure[], processes: string[]): number =>
+  sum(
+    figures.flatMap(({ name, unit, value }) =>
+      unit === 'CPU s' && processes.some((one) => name.endsWith(`, ${one}`)) ? value : [],
+    ),
+  );
+
+async function eventsOf(hub: Hub, names: string[]): Promise<number> {
+  let events = 0;
+  for (const name of names) events += await hub.events(name);
+  return events;
+}
+
+async function writesAfterRestart({ embedded, controls }: Hub): Promise<number> {
+  let writes = 0;
+  const stop = controls.onChange(() => void (writes += 1));
+  await embedded.kill('bridge');
+  await embedded.restore();
+  await sleep(SETTLE_MS);
+  stop();
+  return writes;
+}
