@@ -4,18 +4,15 @@
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { parseAllDocuments } from 'yaml';
 import { executionName } from '../client/cli/plan/execution-name.js';
 import { processTerminal } from '../client/cli/core/terminal.js';
-import { keyOf } from '../kube/client.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { KubeClient } from '../kube/client.js';
 import { loadKubeConfig } from '../kube/config.js';
-import type { KubeObject } from '../kube/object.js';
 import { readEndpoints } from '../local/endpoints.js';
 import type { Endpoints } from '../local/endpoints.js';
 import { status } from '../local/index.js';
@@ -23,18 +20,27 @@ import { dataPaths } from '../local/paths.js';
 import { packageRoot } from '../runtime/package-root.js';
 import { checkRevert, checkSetUp, checkSwitchover } from './demo/checks.js';
 import type { Check, Places } from './demo/checks.js';
+import { demoPlacement } from './demo/placement.js';
 import { NAMESPACE, PLAN, readExecution, readPlan } from './demo/shop.js';
 import { demoTerraform } from './demo/terraform.js';
+import { applyExample, type DemoTools } from './demo/tools.js';
 import { startTrafficProcess, stopTrafficProcess } from './demo/traffic-process.js';
 
 const HELP = `Brings everything up on this machine, moves the example shop to another site and back, and checks every effect.
 
   npm run demo                 and takes everything down at the end
   npm run demo -- terraform    runs of Terraform in place of the shop: needs terraform on the PATH
+  npm run demo -- placement    an application fails over with its volume, between two simulated clusters
   npm run demo -- --keep       leaves everything up, to look around
   npm run demo -- --down       takes down what --keep has left
   npm run demo -- --data-dir DIR   (default .drover-demo)
 `;
+
+/** The demos of the other systems, with what each needs of `drover up`. */
+const SYSTEMS: Partial<Record<string, { up: string[]; run: (tools: DemoTools) => Promise<void> }>> = {
+  terraform: { up: [], run: demoTerraform },
+  placement: { up: ['--placement'], run: demoPlacement },
+};
 
 const root = packageRoot();
 const { values: flags, positionals } = parseArgs({
@@ -92,16 +98,6 @@ function report(checks: Check[]): void {
   failed.push(...checks.filter((check) => !check.ok));
 }
 
-/** Applies the documents of a file of the example. */
-async function apply(kube: KubeClient, file: string): Promise<void> {
-  const text = await readFile(join(root, 'examples', 'switchover', file), 'utf8');
-  const objects = parseAllDocuments(text).map((document) => document.toJS() as KubeObject);
-  for (const object of objects) {
-    await kube.patch(keyOf(object), object, { kind: 'apply', force: true, fieldManager: 'demo' });
-  }
-  out(`  applied examples/switchover/${file} (${objects.length} objects)`);
-}
-
 async function waitReady(kube: KubeClient): Promise<void> {
   const deadline = Date.now() + 15_000;
   for (;;) {
@@ -148,11 +144,12 @@ async function whereToLook(
 
 async function demo(): Promise<void> {
   heading('1. Bring up Kubernetes, Temporal, bridge and worker on this machine');
-  await mustRun('up', '--ephemeral');
+  const system = SYSTEMS[positionals[0] ?? ''];
+  await mustRun('up', '--ephemeral', ...(system?.up ?? []));
   const endpoints = await readEndpoints(paths.endpoints);
   const kube = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
-  if (positionals[0] === 'terraform') {
-    await demoTerraform({ kube, paths, out, heading, report, mustEnd });
+  if (system !== undefined) {
+    await system.run({ kube, paths, out, heading, report, mustEnd });
     return;
   }
   const traffic = await startTrafficProcess(paths.root);
@@ -160,7 +157,8 @@ async function demo(): Promise<void> {
   out(`  a traffic manager listens at ${traffic.url}`);
 
   heading('2. Set up the web shop on site-a, and the plan that moves it');
-  for (const file of ['00-setup.yaml', '10-workflows.yaml', '20-plan.yaml']) await apply(kube, file);
+  for (const file of ['00-setup.yaml', '10-workflows.yaml', '20-plan.yaml'])
+    await applyExample({ kube, out }, `switchover/${file}`);
   await waitReady(kube);
   const setUp = await checkSetUp(places);
   report(setUp.checks);

@@ -23,6 +23,8 @@ jobs:
           - faults -- terraform --seed ${{ github.run_number }}
           - faults -- flow
           - demo:operator
+          - test:placement:nightly
+          - demo:placement
           - mutation-check
           - test:big -- --exclude 'test/big/{manual,screenshots,site,upgrade}/**'
           # Every command of the manual, and its site in a browser: Chrome is there.

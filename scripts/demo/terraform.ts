@@ -4,26 +4,11 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseAllDocuments } from 'yaml';
-import { keyOf, type KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { DataPaths } from '../../local/paths.js';
-import { packageRoot } from '../../runtime/package-root.js';
-import type { Check } from './checks.js';
 import { applyFolder, killApply, killWorker } from './terraform-crash.js';
-import { check, NAMESPACE, readRun, readWorkspace, setVariables, until } from './terraform-objects.js';
+import { NAMESPACE, readRun, readWorkspace, setVariables } from './terraform-objects.js';
 import { startDemoServices, type DemoService } from './terraform-services.js';
-
-/** What the demo is told and told with. */
-export interface DemoTools {
-  kube: KubeClient;
-  paths: DataPaths;
-  out: (line: string) => void;
-  heading: (text: string) => void;
-  report: (checks: Check[]) => void;
-  /** Runs the command line. @throws Error unless it ends with the code */
-  mustEnd: (code: number, ...args: string[]) => Promise<void>;
-}
+import { applyExample, check, until, type DemoTools } from './tools.js';
 
 /** Seconds that an apply is held up, to be struck. */
 const PAUSE = 12;
@@ -52,16 +37,10 @@ async function setUp(
   { gate, hook }: { gate: DemoService; hook: DemoService },
 ): Promise<void> {
   heading('2. Two workspaces, a gate, somebody who is told, a trigger');
-  for (const file of FILES) {
-    const text = (await readFile(join(packageRoot(), 'examples', 'terraform', file), 'utf8'))
-      .replace('http://127.0.0.1:8480/', gate.url)
-      .replace('http://127.0.0.1:8490/', hook.url);
-    for (const document of parseAllDocuments(text)) {
-      const object = document.toJS() as KubeObject;
-      await kube.patch(keyOf(object), object, { kind: 'apply', force: true, fieldManager: 'demo' });
-    }
-    out(`  applied examples/terraform/${file}`);
-  }
+  for (const file of FILES)
+    await applyExample({ kube, out }, `terraform/${file}`, (text) =>
+      text.replace('http://127.0.0.1:8480/', gate.url).replace('http://127.0.0.1:8490/', hook.url),
+    );
   for (const name of ['network', 'app'])
     await until(
       `workspace ${name} to be ready`,
