@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { listen } from './listen.js';
+import { requestUrl } from './request-url.js';
 
 /** A server for probes and metrics. */
 export interface HealthServer {
@@ -27,7 +28,7 @@ export async function serveHealth(options: {
     const send = (code: number, type: string, body: string): void => {
       response.writeHead(code, { 'content-type': type }).end(body);
     };
-    switch (new URL(request.url ?? '/', 'http://localhost').pathname) {
+    switch (requestUrl(request).pathname) {
       case '/healthz':
         send(200, 'text/plain', 'ok\n');
         return;

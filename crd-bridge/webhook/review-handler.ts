@@ -9,6 +9,7 @@ import type { Log } from '../core/log.js';
 import { answer, readReview } from '../core/review.js';
 import type { ReviewRequest, Rules, ReviewResponse } from '../core/review.js';
 import { createSlots } from './slots.js';
+import { requestUrl } from '../../runtime/request-url.js';
 
 /** What a handler is made of. */
 export interface ReviewHandlerOptions {
@@ -72,7 +73,7 @@ export function createReviewHandler(
 
 async function review(options: ReviewHandlerOptions, request: IncomingMessage): Promise<object> {
   const startedAt = Date.now();
-  const path = new URL(request.url ?? '/', 'https://localhost').pathname;
+  const path = requestUrl(request).pathname;
   const asked = readReview(parse(await readBody(request)));
   if (typeof asked === 'string') throw new HttpError(400, asked);
   const { tracing = NO_TRACING } = options;

@@ -3,6 +3,7 @@ import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'n
 import { isIP } from 'node:net';
 import type { PayloadCodec } from '@temporalio/common';
 import { z } from 'zod';
+import { requestUrl } from '../request-url.js';
 
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
 
@@ -76,7 +77,7 @@ async function answer(
     response.writeHead(204).end();
     return;
   }
-  const action = /\/(encode|decode)$/.exec(new URL(request.url ?? '/', 'http://localhost').pathname)?.[1];
+  const action = /\/(encode|decode)$/.exec(requestUrl(request).pathname)?.[1];
   if (request.method !== 'POST' || action === undefined) {
     refuse(response, 404, 'serves POST /decode and POST /encode');
     return;

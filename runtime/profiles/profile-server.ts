@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
 import { listen } from '../listen.js';
 import { takeHeapSnapshot, takeProfile, threadNames } from './take-profile.js';
+import { requestUrl } from '../request-url.js';
 
 /** Whether a caller may read a path. */
 export type AuthorizeProfile = (request: {
@@ -78,7 +79,7 @@ interface Context {
 }
 
 async function answer(request: IncomingMessage, response: ServerResponse, context: Context): Promise<void> {
-  const { pathname: path, searchParams } = new URL(request.url ?? '/', 'http://localhost');
+  const { pathname: path, searchParams } = requestUrl(request);
   const what = Object.hasOwn(PATHS, path) ? PATHS[path as keyof typeof PATHS] : undefined;
   if (what === undefined) return send(response, 404, HELP);
   if (request.method !== 'GET') return send(response, 405, 'expects GET');

@@ -8,8 +8,9 @@ import type { Logger } from 'pino';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { Caller } from '../auth/callers.js';
 import type { ServerMetrics } from '../metrics.js';
-import { answerOf, type ErrorAnswer } from './refusal.js';
+import { Refusal, answerOf, type ErrorAnswer } from './refusal.js';
 import type { Answer, Route } from './route.js';
+import { requestUrl } from '../../runtime/request-url.js';
 
 /** What is served, and how. */
 export interface ServeOptions {
@@ -63,7 +64,7 @@ async function serve(
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   const began = performance.now();
-  const url = new URL(request.url ?? '/', 'http://localhost');
+  const url = requestUrl(request);
   const route = routes.find(({ method, pattern }) => method === request.method && pattern.test(url.pathname));
   const name = route?.name ?? 'unknown';
   try {
@@ -72,7 +73,7 @@ async function serve(
       return;
     }
     const caller = await callerOf(request);
-    const parts = route.pattern.exec(url.pathname)!.slice(1).map(decodeURIComponent);
+    const parts = route.pattern.exec(url.pathname)!.slice(1).map(decodePart);
     const answer = await route.handle({
       request,
       parts,
@@ -90,6 +91,14 @@ async function serve(
     else refuse(answer);
   } finally {
     metrics.answered(name, response.statusCode, (performance.now() - began) / 1000);
+  }
+}
+
+function decodePart(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    throw new Refusal('BadRequest', 'the path has a % that does not encode UTF-8');
   }
 }
 

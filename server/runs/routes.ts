@@ -65,7 +65,7 @@ export function runRoutes(context: ServerContext): Route[] {
     }),
     route('GET', 'remote/([^/]+)', ({ caller, pin, parts }) => {
       allow(caller, 'worker');
-      return remoteOutputs(store, pin, decodeURIComponent(parts[0] ?? ''));
+      return remoteOutputs(store, pin, parts[0] ?? '');
     }),
     route('POST', 'snapshot', (asked) => postSnapshot(context, asked)),
     route('GET', 'snapshot', async ({ run, caller, pin }) => {
