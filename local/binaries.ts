@@ -23,7 +23,7 @@ import {
 } from './binaries-release.js';
 import { programFromWheel } from './binaries-wheel.js';
 import { createDownloader, type Downloader } from './download.js';
-import { withLock } from './lock.js';
+import { withLock } from '../runtime/file-lock.js';
 import { cacheDir } from './paths.js';
 import { reported, type Progress } from './progress.js';
 import { versions, wheelPackages } from './versions.js';

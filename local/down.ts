@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { withLock } from './lock.js';
+import { withLock } from '../runtime/file-lock.js';
 import { dataPaths } from './paths.js';
 import { stopStand } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes.js';

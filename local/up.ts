@@ -7,7 +7,7 @@ import { ensureServerFiles, serverSpec } from './drover-server.js';
 import { stopInOrder } from './down.js';
 import { endpointsOf } from './endpoints.js';
 import { withBuiltEngine } from './engines.js';
-import { withLock } from './lock.js';
+import { withLock } from '../runtime/file-lock.js';
 import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from './options.js';
 import { startOperator } from './operator.js';
 import { stopProcess } from './processes.js';

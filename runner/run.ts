@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import { secretsOf } from '../api/core/redact.js';
 import { followEngine } from '../api/terraform/apply-progress.js';
 import type { RunnerIdentity } from '../api/terraform/operation-terms.js';
-import { RUNNER_TIMES } from '../api/terraform/runner-order.js';
+import { timesOf } from '../api/terraform/runner-order.js';
 import { bootId, processStart } from '../runtime/process-identity.js';
 import { ServerAway } from './deliver.js';
 import { folderPaths, readOrder } from './folder.js';
@@ -35,7 +35,7 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
   }
   const interruption = createInterruption();
   interruptOnSignals(interruption, process);
-  const times = { ...RUNNER_TIMES, ...order.times };
+  const times = timesOf(order);
   const client = await createServerClient(order);
   const secrets = secretsOf();
   const progress = followEngine();

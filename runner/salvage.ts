@@ -11,7 +11,7 @@ import { MAX_RESOURCE_ROWS } from '../api/terraform/bounds.js';
 import type { DeathProof, OperationRecord } from '../api/terraform/operation.js';
 import type { FoundState, OperationResult } from '../api/terraform/operation-result.js';
 import type { Digest, RunnerIdentity, Variable } from '../api/terraform/operation-terms.js';
-import { RUNNER_TIMES, type RunnerOrder, type RunnerTimes } from '../api/terraform/runner-order.js';
+import { timesOf, type RunnerOrder, type RunnerTimes } from '../api/terraform/runner-order.js';
 import { secretTexts } from '../api/terraform/variables.js';
 import { endSession } from '../runtime/session.js';
 import { deliver, insist, type Ending } from './deliver.js';
@@ -73,7 +73,7 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
   if (look.kind === 'free' || look.kind === 'running') return { kind: look.kind };
   const { runner, content } = look;
   const proof: DeathProof = look.kind === 'dead' ? look.proof : { kind: 'noProcess', bootId: runner.bootId };
-  const times = { ...RUNNER_TIMES, ...order.times };
+  const times = timesOf(order);
   const interruption = createInterruption();
   const progress = followEngine();
   const redact = await redactorOf(paths);

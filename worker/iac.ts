@@ -19,7 +19,8 @@ export interface Iac {
 }
 
 const SWEEP_MS = 60_000;
-const STARTS_AT_ONCE = 10;
+/** On a full host a start waits in line. */
+const STARTS_AT_ONCE = 1000;
 /** A watch is a request that waits: there are some for each operation that is not over. */
 const WATCHES_AT_ONCE = 1000;
 

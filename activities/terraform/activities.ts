@@ -60,7 +60,7 @@ export function createHostActivities(
   host: Host,
 ): TfExecutingActivities & TfHostActivities {
   return {
-    tfStartOperation: (task) => withHeartbeats(() => startOnHost({ server, host }, task)),
+    tfStartOperation: (task) => withHeartbeats((signal) => startOnHost({ server, host }, task, signal)),
     tfWatchOperation: (task) =>
       watchOperation(server, task, {
         nameOf: (hostId) => (hostId === host.id ? host.name : hostId),

@@ -11,12 +11,14 @@ import type { PreparedOperation } from '../../api/terraform/operation.js';
 import type { RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
 import { exists, makePrivate, writeOnce } from '../../runtime/durable-files.js';
 import { findEngines } from '../../runtime/engines.js';
+import { withLock } from '../../runtime/file-lock.js';
 import type { ServerAddress } from '../../runtime/server-requests.js';
 import { folderPaths, readOrder } from '../../runner/folder.js';
 import { lookAtRunner, type RunnerLook } from '../../runner/look.js';
 import { salvage } from '../../runner/salvage.js';
 import { createServerClient } from '../../runner/server-client.js';
 import { startRunner, writeOrder } from '../../runner/start.js';
+import { createWaitingLine, type Patience } from './waiting-line.js';
 
 /** How a host runs engines. */
 export interface HostSettings {
@@ -51,7 +53,7 @@ export interface Host {
    *
    * @param prepare asks the server for it, once there is room
    */
-  start(operation: string, prepare: () => Promise<Start | undefined>): Promise<'started' | 'full' | 'none'>;
+  start(operation: string, prepare: () => Promise<Start | undefined>, patience: Patience): Promise<'started' | 'full' | 'none'>;
   /** Starts a runner where there is none yet, and brings home in the background what a dead one has left. */
   lookAfter(operation: string): Promise<void>;
   /** Operations that have a folder here. */
@@ -74,6 +76,8 @@ export interface Start {
 const AGAIN_MS = 5000;
 /** How long it is believed which engines there are. */
 const ENGINES_MS = 60_000;
+/** How long another worker of the host is waited for; then Temporal repeats the start. */
+const LOCK_MS = 20_000;
 
 /** Opens the work folder of this host, and gives the host its name where it has none. */
 export async function openHost(settings: HostSettings): Promise<Host> {
@@ -81,8 +85,10 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   const ops = join(workDir, 'ops');
   await makePrivate(ops);
   const id = await hostIdIn(workDir);
-  /** One start at a time, so that all count the same runners. */
-  let inTurn: Promise<unknown> = Promise.resolve();
+  const alone = oneAtATime(join(workDir, 'start.lock'));
+  const waitInLine = createWaitingLine();
+  /** Folders stay while their plans wait for approvals, and to prove a death takes a look at all processes: once is enough. */
+  const dead = new Set<string>();
   const startedAt = new Map<string, number>();
   const salvaging = new Set<string>();
   let known: { at: number; engines: Promise<FoundEngine[]> } | undefined;
@@ -100,7 +106,9 @@ export async function openHost(settings: HostSettings): Promise<Host> {
     (await readdir(ops)).filter((name) => parseOperationId(name) !== undefined);
 
   async function isAlive(operation: string): Promise<boolean> {
+    if (dead.has(operation)) return false;
     const kind = await look(operation);
+    if (kind === 'dead') dead.add(operation);
     // Its runner may be about to take it.
     return kind === 'free' ? has(operation) : kind !== 'dead';
   }
@@ -135,19 +143,17 @@ export async function openHost(settings: HostSettings): Promise<Host> {
         known = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
       return chooseEngine(await known.engines, wanted);
     },
-    start(operation, prepare) {
-      const started = inTurn.then(async () => {
-        if (!(await has(operation))) {
-          if ((await countAlive()) >= maxOperations) return 'full';
-          const start = await prepare();
-          if (start === undefined) return 'none';
-          await writeOrder(folderOf(operation), orderOf(start, { ...settings, id }));
-        }
-        await run(operation);
+    async start(operation, prepare, patience) {
+      const admit = async (): Promise<'started' | 'full' | 'none'> => {
+        if ((await countAlive()) >= maxOperations) return 'full';
+        const start = await prepare();
+        if (start === undefined) return 'none';
+        await writeOrder(folderOf(operation), orderOf(start, { ...settings, id }));
         return 'started';
-      });
-      inTurn = started.catch(() => undefined);
-      return started;
+      };
+      const outcome = (await has(operation)) ? 'started' : await waitInLine(patience, () => alone(admit));
+      if (outcome === 'started') await run(operation);
+      return outcome;
     },
     async lookAfter(operation) {
       if (!(await has(operation))) return;
@@ -164,8 +170,19 @@ export async function openHost(settings: HostSettings): Promise<Host> {
     },
     async remove(operation) {
       startedAt.delete(operation);
+      dead.delete(operation);
       await rm(folderOf(operation), { recursive: true, force: true });
     },
+  };
+}
+
+/** Takes turns with all workers that share the work folder, so that no two of them give away the same room. */
+function oneAtATime(lockFile: string): <T>(work: () => Promise<T>) => Promise<T> {
+  let last: Promise<unknown> = Promise.resolve();
+  return (work) => {
+    const done = last.then(() => withLock(lockFile, { timeoutMs: LOCK_MS }, work));
+    last = done.catch(() => undefined);
+    return done;
   };
 }
 

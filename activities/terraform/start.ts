@@ -31,17 +31,20 @@ export const ENDS: ReadonlySet<string> = new Set([
 export async function startOnHost(
   { server, host }: { server: IacServer; host: Host },
   task: StartTask,
+  signal?: AbortSignal,
 ): Promise<StartAnswer> {
   refuseForeign(task.run, task.operation);
   let answer: StartAnswer = { kind: 'started', hostId: host.id, host: host.name };
-  const outcome = await host.start(task.operation, async () => {
+  const prepare = async (): Promise<Start | undefined> => {
     const asked = await ask(server, host, task);
     if (asked.kind !== 'prepared') {
       answer = asked;
       return undefined;
     }
     return asked.start;
-  });
+  };
+  const { since = Date.now(), waitMs = 0 } = task;
+  const outcome = await host.start(task.operation, prepare, { since, waitMs, ...(signal !== undefined && { signal }) });
   if (outcome !== 'full') return answer;
   return { kind: 'full', message: `${host.name} has as many engines as it may have` };
 }

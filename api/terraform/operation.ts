@@ -65,6 +65,8 @@ export interface Operation {
   plan: PlanOptions;
   /** Longest time for the engine's main step, in milliseconds: planTimeout or applyTimeout. */
   timeoutMs: number;
+  /** From the interrupt of the engine to its kill; absent: the runner's default. */
+  killAfterMs?: number;
 }
 
 /** How a plan is made. */

@@ -54,6 +54,8 @@ export interface RunPin {
   agentPool?: string;
   planTimeoutMs: number;
   applyTimeoutMs: number;
+  /** From the interrupt of an engine to its kill; absent: the runner's default. */
+  killAfterMs?: number;
   /** Who asked for the run, when, and what for. */
   about?: { requester: string; createdAt: string; description?: string };
   /** Services that are asked about the run, those that are switched off too (T10.1). */

@@ -87,3 +87,10 @@ export const RUNNER_TIMES: RunnerTimes = {
   endSession: 5000,
   serverAway: 86_400_000,
 };
+
+/** The times that hold for an order. */
+export const timesOf = ({ operation, times }: RunnerOrder): RunnerTimes => ({
+  ...RUNNER_TIMES,
+  kill: operation.killAfterMs ?? RUNNER_TIMES.kill,
+  ...times,
+});

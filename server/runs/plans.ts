@@ -94,7 +94,8 @@ export async function operationOf(
     ...(lockFile !== undefined && { lockFile }),
   };
   const { engine, workdir, targets, replace } = pin;
-  const common = { id, run, workspace, kind, workdir, lineage, serial };
+  const common = {
+...(pin.killAfterMs !== undefined && { killAfterMs: pin.killAfterMs }), id, run, workspace, kind, workdir, lineage, serial };
   const plan: Operation['plan'] = { mode: modeOf(pin), targets, replace };
   if (kind === 'plan') return { ...common, engine, inputs, plan, timeoutMs: pin.planTimeoutMs };
 

@@ -123,6 +123,10 @@ export interface TfExecutingActivities {
     run: string;
     operation: OperationId;
     place: ExecutionPlace;
+    /** When a host was first asked, in milliseconds since the epoch: the oldest gets room first. */
+    since?: number;
+    /** How long a full host may wait for room before it answers. */
+    waitMs?: number;
   }) => Promise<StartAnswer>;
 }
 

@@ -246,6 +246,8 @@ export interface TfOperationInput {
   times: TfTimes;
   /** Handed on when it continues as new. */
   carried?: { hostId: string; revision: number };
+  /** When a host was first asked, where it has continued as new before one had room. */
+  waitingSince?: number;
 }
 
 /** Where an operation is carried out. */

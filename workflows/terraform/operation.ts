@@ -1,4 +1,4 @@
-import { CancellationScope, condition, continueAsNew } from '@temporalio/workflow';
+import { CancellationScope, condition, continueAsNew, patched } from '@temporalio/workflow';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import { startActivities, startQueue } from './activities.js';
 import type { TfOperationInput } from './contract.js';
@@ -7,6 +7,12 @@ import { checkOperationOrigin } from './origin.js';
 import { createTeller } from './operation-teller.js';
 import type { Teller } from './operation-teller.js';
 import { watchOperation } from './operation-watch.js';
+
+/** Longest wait at one full host. Another may have room meanwhile, so waits begin short. */
+const MAX_HOST_WAIT_MS = 30_000;
+/** Times that hosts are asked before the history is begun anew. */
+const MAX_ASKS = 200;
+const BOUNDS_ASKS = 'bounds-asks-of-full-hosts';
 
 /**
  * One plan or apply of a run: hands it to a host, and watches it to its end. It outlives its run, and gives nothing up: a
@@ -45,8 +51,9 @@ async function startSomewhere(
   input: TfOperationInput,
   teller: Teller,
 ): Promise<{ kind: 'started'; hostId: string } | Refused> {
-  const { run, operation, place, times } = input;
-  for (;;) {
+  const { run, operation, place, times, waitingSince: since = Date.now() } = input;
+  for (let asks = 1; ; asks += 1) {
+    const waitMs = Math.min(2 * (Date.now() - since), MAX_HOST_WAIT_MS);
     const scope = new CancellationScope();
     void scope
       .run(async () => {
@@ -58,7 +65,7 @@ async function startSomewhere(
       })
       .catch(() => undefined);
     const answer = await startActivities(input, `start ${operation}`)
-      .tfStartOperation({ run, operation, place })
+      .tfStartOperation({ run, operation, place, since, waitMs })
       .finally(() => {
         scope.cancel();
       });
@@ -68,6 +75,13 @@ async function startSomewhere(
     }
     teller.waits({ reason: 'HostFull', message: answer.message });
     await condition(() => false, times.hostFull, { summary: 'the host is full' });
+    if (asks >= MAX_ASKS && patched(BOUNDS_ASKS)) {
+      await teller.last();
+      const { carried: _, ...unstarted } = input;
+      // A cancel does not reach the next run of a workflow.
+      if (!CancellationScope.current().consideredCancelled)
+        await continueAsNew<typeof tfOperation>({ ...unstarted, waitingSince: since });
+    }
   }
 }
 

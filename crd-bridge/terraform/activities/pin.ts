@@ -148,6 +148,7 @@ async function makePin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pro
     ...(agentPool !== undefined && { agentPool }),
     planTimeoutMs: msOf(workspace.spec.planTimeout, '1h'),
     applyTimeoutMs: msOf(workspace.spec.applyTimeout, '24h'),
+    killAfterMs: deps.settings.killAfterMs,
     about: {
       ...{ requester: user, createdAt: new Date(creationTimestamp).toISOString() },
       ...(description !== undefined && { description }),
