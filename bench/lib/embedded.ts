@@ -37,7 +37,13 @@ export interface EmbeddedOptions {
 }
 
 /** What runs beside the control plane for Drover alone: no other controller is to be charged with it. */
-const DROVERS_OWN: ReadonlySet<string> = new Set<ProcessName>(['temporal', 'clusternet', 'bridge', 'worker']);
+const DROVERS_OWN: ReadonlySet<string> = new Set<ProcessName>([
+  'temporal',
+  'clusternet',
+  'bridge',
+  'worker',
+  'server',
+]);
 
 /** Brings an embedded default up, or uses the one that is up in the data dir. */
 export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
@@ -81,6 +87,7 @@ function upOptionsOf(options: EmbeddedOptions, dataDir: string, running: State |
       crdDir: join(packageRoot(), 'deploy', 'crds'),
       bridge: programOf('crd-bridge', options),
       worker: programOf('worker', options),
+      server: programOf('drover-server', { ...options, env: {} }),
     }),
     // What runs already cannot change how it keeps its data.
     ephemeral: running === undefined ? !options.durable : running.mode.ephemeral,
@@ -91,7 +98,10 @@ function upOptionsOf(options: EmbeddedOptions, dataDir: string, running: State |
   };
 }
 
-function programOf(room: 'crd-bridge' | 'worker', { profile, env }: EmbeddedOptions): ChildCommand {
+function programOf(
+  room: 'crd-bridge' | 'worker' | 'drover-server',
+  { profile, env }: EmbeddedOptions,
+): ChildCommand {
   const main = join(packageRoot(), 'dist', 'programs', `${room}.js`);
   if (!existsSync(main)) throw new Error(`${main} is not there; run "npm run build"`);
   const profiling =
@@ -127,6 +137,7 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
     async addSites() {
       await up({ ...upOptions, placement: {} });
     },
+    serverUrl: async () => (await readEndpoints(paths.endpoints))?.server ?? '',
     async readyUrl(name) {
       const port = (await readState(paths.state))?.ports[`${name}Health`];
       return `http://127.0.0.1:${port}/readyz`;

@@ -47,10 +47,16 @@ async function cpuSecondsOfChildren(pid: number): Promise<number> {
 }
 
 /** CPU seconds of a `/proc/PID/stat` line, with those of children that have ended. */
-export function cpuSecondsOf(stat: string): number {
+export const cpuSecondsOf = (stat: string): number => secondsIn(stat, 4);
+
+/** The same without children. */
+export const ownCpuSecondsOf = (stat: string): number => secondsIn(stat, 2);
+
+/** Sum of the first so many of utime, stime, cutime and cstime. */
+function secondsIn(stat: string, count: number): number {
   // The second field is the program's name in parentheses and may itself hold spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return fields.slice(11, 15).reduce((total, ticks) => total + Number(ticks), 0) / TICKS_PER_SECOND;
+  return fields.slice(11, 11 + count).reduce((total, ticks) => total + Number(ticks), 0) / TICKS_PER_SECOND;
 }
 
 /** Resident memory and its peak of a `/proc/PID/status` file. */

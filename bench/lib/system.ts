@@ -37,6 +37,8 @@ export interface Embedded {
   addReplicas(count: number): Promise<() => Promise<void>>;
   /** Makes it a hub, with the simulated clusters east and west. */
   addSites(): Promise<void>;
+  /** URL of drover-server. */
+  serverUrl(): Promise<string>;
   /** URL of the bridge's or worker's readiness probe. */
   readyUrl(name: 'bridge' | 'worker'): Promise<string>;
 }

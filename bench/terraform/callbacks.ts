@@ -1,0 +1,160 @@
+import { spawn } from 'node:child_process';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DIGEST_HEADER } from '../../api/terraform/operation.js';
+import { RUNS_PATH, type PinnedRunTask, type RunPin } from '../../api/terraform/run-pin.js';
+import type { TaskCall, TaskRequestFacts } from '../../api/terraform/run-task.js';
+import { keyFolder } from '../../runtime/encryption/key-folder.js';
+import { openKeyRing } from '../../runtime/encryption/key-ring.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import { openServerRequests, type ServerRequests } from '../../runtime/server-requests.js';
+import { mintToken } from '../../runtime/server-tokens.js';
+import type { Bench } from '../lib/bench.js';
+import { timesOf, type Figure } from '../lib/figures.js';
+import { usageOf } from '../lib/processes.js';
+import { during } from '../lib/progress.js';
+
+/** Tasks of one run; all answer at the same stage. */
+const TASKS_OF_RUN = 50;
+
+/** Results of run tasks at a server of their own, on files, at a steady rate. */
+export async function measureCallbacks(bench: Bench): Promise<Figure[]> {
+  const server = await startServer(bench.system.kubeconfig);
+  try {
+    const [count, rate] = [bench.size('callbacks'), bench.size('rate')];
+    const calls = await during(bench.progress, 'calling tasks', () => callTasks(server, count));
+    return await during(bench.progress, `${count} results, ${rate} a second`, () =>
+      measure(server, calls, rate),
+    );
+  } finally {
+    await server.stop();
+  }
+}
+
+interface Server {
+  pid: number;
+  publicUrl: string;
+  bridge: ServerRequests;
+  worker: ServerRequests;
+  stop(): Promise<void>;
+}
+
+async function startServer(kubeconfig: string): Promise<Server> {
+  const folder = await mkdtemp(join(tmpdir(), 'drover-bench-server-'));
+  const keys = join(folder, 'keys');
+  await mkdir(keys);
+  await writeFile(join(keys, 'k1'), randomBytes(32).toString('base64'));
+  const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'drover-server.js')], {
+    env: {
+      ...{ PATH: process.env.PATH, DROVER_KUBECONFIG: kubeconfig, DROVER_STORE_KEYS: keys },
+      ...{ DROVER_STORE_DIR: join(folder, 'store'), DROVER_PORT: '0', DROVER_PUBLIC_PORT: '0' },
+      // Where it is reached by tasks is known once it listens; nobody is called here.
+      DROVER_PUBLIC_URL: 'http://127.0.0.1',
+    },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
+  const { port, publicPort } = await new Promise<{ port: number; publicPort: number }>((resolve, reject) => {
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      const said = JSON.parse(line) as { msg: string; port: number; publicPort: number };
+      if (said.msg === 'server is ready') resolve(said);
+    });
+    void ended.then(() => reject(new Error('drover-server ended before it was ready')));
+  });
+  const ring = await openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
+  const as = async (purpose: 'bridge' | 'worker'): Promise<ServerRequests> =>
+    openServerRequests({
+      server: { url: `http://127.0.0.1:${port}` },
+      token: { kind: 'text', text: await mintToken(ring, { purpose, id: '' }) },
+      ...{ path: '/', digestHeader: DIGEST_HEADER },
+    });
+  const [bridge, worker] = [await as('bridge'), await as('worker')];
+  return {
+    ...{ pid: child.pid ?? 0, publicUrl: `http://127.0.0.1:${publicPort}`, bridge, worker },
+    async stop() {
+      for (const each of [bridge, worker]) each.close();
+      child.kill();
+      await ended;
+      await rm(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+/** Has as many tasks called as results are to come, in runs of workspaces of their own. */
+async function callTasks({ bridge, worker }: Server, count: number): Promise<TaskRequestFacts[]> {
+  const calls: TaskRequestFacts[] = [];
+  while (calls.length < count) {
+    const run = randomUUID();
+    const names = Array.from({ length: Math.min(TASKS_OF_RUN, count - calls.length) }, (_, n) => `task-${n}`);
+    await bridge.json('PUT', `${RUNS_PATH}/${run}/pin`, pinOf(run, names));
+    for (const name of names) {
+      const path = `${RUNS_PATH}/${run}/tasks/pre_plan/${name}/call`;
+      const { request } = await worker.json<TaskCall>('POST', path, {});
+      if (request !== undefined) calls.push(request);
+    }
+  }
+  return calls;
+}
+
+const pinOf = (run: string, names: readonly string[]): RunPin => ({
+  ...{ run, workspace: randomUUID(), namespace: 'bench', runName: 'run', workspaceName: 'network' },
+  ...{ type: 'plan_and_apply', isDestroy: false, isReconcile: false, targets: [], replace: [] },
+  ...{ engine: { name: 'terraform', version: 'latest' }, workdir: '', executionMode: 'local' },
+  ...{ planTimeoutMs: 60_000, applyTimeoutMs: 60_000 },
+  tasks: names.map((name): PinnedRunTask => ({
+    ...{ name, namespace: 'bench', endpointUrl: 'https://task.invalid/', stages: ['pre_plan'] },
+    ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
+    ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+  })),
+});
+
+/** Each comes when its time has come, whether those before it were answered or not. */
+async function measure(
+  { pid, publicUrl }: Server,
+  calls: readonly TaskRequestFacts[],
+  rate: number,
+): Promise<Figure[]> {
+  const before = await usageOf(pid);
+  const began = performance.now();
+  const times = await Promise.all(
+    calls.map(async ({ id, token }, n) => {
+      await sleep((n * 1000) / rate);
+      return answer(`${publicUrl}/api/v2/task-results/${id}/callback`, token);
+    }),
+  );
+  const seconds = (performance.now() - began) / 1000;
+  const after = await usageOf(pid);
+  const used = after === undefined || before === undefined ? undefined : after.cpuSeconds - before.cpuSeconds;
+  return [
+    ...timesOf('callback', times),
+    { name: 'callbacks a second', value: calls.length / seconds, unit: '' },
+    ...(used === undefined || after === undefined
+      ? []
+      : ([
+          { name: 'CPU per callback', value: used / calls.length, unit: 'CPU s', better: 'lower' },
+          { name: 'callbacks on one core', value: calls.length / used, unit: '', better: 'higher' },
+          { name: 'server memory peak', value: after.peakMiB, unit: 'MiB', better: 'lower' },
+        ] satisfies Figure[])),
+  ];
+}
+
+const RESULT = JSON.stringify({
+  data: { type: 'task-results', attributes: { status: 'passed', message: 'nothing found' } },
+});
+
+/** @returns milliseconds until it was answered */
+async function answer(url: string, token: string): Promise<number> {
+  const began = performance.now();
+  const response = await fetch(url, {
+    method: 'PATCH',
+    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/vnd.api+json' },
+    body: RESULT,
+  });
+  await response.arrayBuffer();
+  if (response.status !== 200) throw new Error(`a result was answered with ${response.status}`);
+  return performance.now() - began;
+}

@@ -1,0 +1,66 @@
+/** A namespace in which workspaces and runs are made and watched. */
+import { TERRAFORM_API } from '../../api/terraform/annotations.js';
+import { isEnd } from '../../api/terraform/run-ends.js';
+import type { TerraformRun } from '../../api/terraform/schema/run.js';
+import type { Workspace } from '../../api/terraform/schema/workspace.js';
+import type { Bench } from '../lib/bench.js';
+import { watchObjects, type Seen } from '../lib/object-watch.js';
+import { sum } from '../lib/statistics.js';
+import { ownCpuSeconds } from './runners.js';
+
+/** What the parts of the scenario share. A workspace has one run, of its own name. */
+export interface Site {
+  bench: Bench;
+  pids: { worker: number; server: number };
+  /** Creates a workspace, and waits until its workflow runs. @returns its uid */
+  workspace(name: string, text: string, spec?: object): Promise<string>;
+  start(name: string): Promise<unknown>;
+  request(name: string, verb: string, text: string): Promise<unknown>;
+  /** Waits for a phase or a stage. @throws Error where the run ends otherwise */
+  reaches(name: string, phaseOrStage: string): Promise<Seen<TerraformRun>>;
+  /** Of bridge, worker and server so far, without runners and engines. */
+  cpuSeconds(): number;
+  close(): Promise<unknown>;
+}
+
+/** Opens a new namespace. */
+export async function openSite(bench: Bench): Promise<Site> {
+  const { kube } = bench.system;
+  const namespace = await bench.namespace();
+  const { bridge = 0, worker = 0, server = 0 } = await bench.system.pids();
+  const runType = { apiVersion: TERRAFORM_API, kind: 'TerraformRun' };
+  const workspaceType = { apiVersion: TERRAFORM_API, kind: 'Workspace' };
+  const runs = await watchObjects<TerraformRun>(kube, runType, namespace);
+  const workspaces = await watchObjects<Workspace>(kube, workspaceType, namespace);
+  return {
+    bench,
+    pids: { worker, server },
+    async workspace(name, text, more = {}) {
+      const spec = { configuration: { files: { 'main.tf': text } }, deletionPolicy: 'Orphan', ...more };
+      await kube.create({ ...workspaceType, metadata: { namespace, name }, spec });
+      const { object } = await workspaces.until(
+        name,
+        ({ status }) => status?.observedGeneration !== undefined,
+      );
+      return object.metadata.uid ?? '';
+    },
+    start: (name) =>
+      kube.create({ ...runType, metadata: { namespace, name }, spec: { workspaceRef: { name } } }),
+    request: (name, verb, text) =>
+      kube.patch(
+        { ...runType, namespace, name },
+        { metadata: { annotations: { [`iac.drover.dev/${verb}`]: text } } },
+        { kind: 'merge' },
+      ),
+    async reaches(name, wanted) {
+      const isThere = ({ status }: TerraformRun): boolean =>
+        status?.phase === wanted || status?.stage === wanted;
+      const seen = await runs.until(name, (run) => isThere(run) || isEnd(run.status?.phase));
+      if (!isThere(seen.object))
+        throw new Error(`run ${name} has ended before ${wanted}: ${seen.object.status?.message}`);
+      return seen;
+    },
+    cpuSeconds: () => sum([bridge, worker, server].map(ownCpuSeconds)),
+    close: () => Promise.all([runs.close(), workspaces.close()]),
+  };
+}
