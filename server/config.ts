@@ -18,6 +18,10 @@ const bearer = valueType<TokenBearer>('who', 'bridge, worker, or pool/NAME', (va
   return isRight ? { purpose, id } : undefined;
 });
 
+const account = valueType<string>('namespace/name', 'a service account, as NAMESPACE/NAME', (value) =>
+  /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(value) ? `system:serviceaccount:${value.replace('/', ':')}` : undefined,
+);
+
 const STORE = group('Store', {
   'store-dir': optional(path, {
     means: 'folder of the store, for one server',
@@ -46,6 +50,12 @@ const LISTENER = group('Listener', {
   port: setting(port, '8444', { means: 'port that is served' }),
   'tls-cert': optional(path, { means: 'file of the certificate; read again every minute' }),
   'tls-key': optional(path, { means: 'file of its key' }),
+  'bridge-account': optional(account, {
+    means:
+      'service account whose pods are let in as the bridge, by a projected token of audience drover-server',
+    see: 'server.md#tokens',
+  }),
+  'worker-account': optional(account, { means: 'the same for the worker', see: 'server.md#tokens' }),
   'token-for': optional(bearer, {
     means: 'print a token for bridge, worker or a pool, and end',
     see: 'server.md#tokens',
@@ -101,6 +111,9 @@ export const SERVER: Program<typeof OPTIONS> = {
         'tls-key': config['public-tls-key'],
       },
     ),
+    ...(config['bridge-account'] !== undefined && config['bridge-account'] === config['worker-account']
+      ? ['--bridge-account and --worker-account must differ: only the bridge may permit an apply']
+      : []),
     ...checkPublicUrl(config['public-url']),
   ],
   editDistance,

@@ -78,10 +78,19 @@ async function serve(
   });
   const reviewPerson = reviewPersonBy((token, options) => reviewCaller(kube, token, options));
   const podOf = rememberPods((token) => reviewPod(kube, token, SERVER_AUDIENCE));
+  const accounts = { bridge: config['bridge-account'], worker: config['worker-account'] };
   const publicUrl = config['public-url'];
   const listeners = await listenAll(
     config,
-    { store, ring, reviewPerson, reviewPod: podOf, log, ...(publicUrl !== undefined && { publicUrl }) },
+    {
+      store,
+      ring,
+      reviewPerson,
+      reviewPod: podOf,
+      accounts,
+      log,
+      ...(publicUrl !== undefined && { publicUrl }),
+    },
     metrics,
   );
   const told = stopped();

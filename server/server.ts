@@ -1,6 +1,7 @@
 /** All routes of the server, on its two listeners. */
 import type { Server } from 'node:http';
 import { callerOf } from './auth/callers.js';
+import { callerOrProgram } from './auth/pods.js';
 import type { ServerContext } from './context.js';
 import { createRouteServer } from './http/serve.js';
 import type { ServerMetrics } from './metrics.js';
@@ -25,7 +26,7 @@ export function createDroverServer(
       ...taskRoutes(context),
       ...stateRoutes(context),
     ],
-    callerOf: (request) => callerOf(request, context.ring),
+    callerOf: async (request) => callerOrProgram(await callerOf(request, context.ring), context),
     metrics,
     log: context.log,
     ...(tls !== undefined && { tls }),

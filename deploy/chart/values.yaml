@@ -159,6 +159,45 @@ worker:
   extraVolumes: []
   extraVolumeMounts: []
 
+# drover-server, which keeps the states of Terraform runs (docs/server.md). Without it such runs wait, and say NoServer.
+server:
+  enabled: false
+  replicas: 2
+  # Secret with the ring of keys of the store. Keep a copy: lost keys are lost state.
+  keysSecret: drover-server-keys
+  # Secret with tls.crt, tls.key and ca.crt, for drover-server.NAMESPACE.svc.
+  tlsSecret: drover-server-tls
+  # { kind, name, group } of an issuer of cert-manager that fills that Secret, ca.crt included. Empty: you keep it.
+  issuer: {}
+  # One of the two.
+  store:
+    # Secret with the URL of a PostgreSQL database under the key `url`.
+    databaseSecret: ''
+    # PersistentVolumeClaim for a store in files. Needs replicas: 1.
+    claim: ''
+  # Where people's command lines reach it, through an Ingress of yours. Empty: its Service.
+  url: ''
+  # Where run tasks reach port 8445 of its Service. Empty: no task is called.
+  publicUrl: ''
+  # Flags of the server without the dashes, such as { store-connections: 20 }.
+  settings: {}
+  resources:
+    requests: { cpu: 100m, memory: 128Mi }
+    limits: { memory: 256Mi }
+  podDisruptionBudget:
+    enabled: true
+    maxUnavailable: 1
+  topologySpreadConstraints: *spread
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  podLabels: {}
+  podAnnotations: {}
+  serviceAccountAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
 monitoring:
   # One of the two, for the Prometheus operator.
   podMonitor: { enabled: false, interval: 30s, labels: {} }
@@ -188,3 +227,6 @@ networkPolicy:
   apiServerPorts: [443, 6443]
   # Ports that actions reach.
   actionPorts: [80, 443, 8080, 8443, 465, 587]
+  # Where the database of drover-server is; empty: anywhere, at this port.
+  database: []
+  databasePort: 5432

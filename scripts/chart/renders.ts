@@ -6,6 +6,8 @@ const NAMESPACE = 'drover-system';
 
 /** The kustomize base: the chart with its defaults. */
 export const KUSTOMIZE_BASE = 'deploy/kustomize/drover.yaml';
+/** The same with drover-server on a database. */
+const KUSTOMIZE_TERRAFORM = 'deploy/kustomize/terraform/drover.yaml';
 /** The chart with everything switched on, by values beside the render. */
 const EVERYTHING = 'test/big/chart/everything';
 export const EVERYTHING_VALUES = `${EVERYTHING}-values.yaml`;
@@ -28,14 +30,16 @@ export const rendered = (helm: Helm, ...more: string[]): Promise<string> =>
 export async function keptRenders(helm: Helm): Promise<Map<string, string>> {
   const template = (...more: string[]): Promise<string> =>
     rendered(helm, '--set', 'crds.install=false', ...more);
-  const [base, everything, otherwise] = await Promise.all([
+  const [base, withServer, everything, otherwise] = await Promise.all([
     template(),
+    template('--set', 'server.enabled=true,server.store.databaseSecret=drover-server-store'),
     // The dashboards are in deploy/observability.
     template('--values', EVERYTHING_VALUES, '--set', 'monitoring.dashboards.enabled=false'),
     template('--values', OTHERWISE_VALUES),
   ]);
   return new Map([
     [KUSTOMIZE_BASE, BASE_HEADER + withoutHelm(base)],
+    [KUSTOMIZE_TERRAFORM, BASE_HEADER + withoutHelm(withServer)],
     [`${EVERYTHING}.yaml`, everything],
     [`${OTHERWISE}.yaml`, otherwise],
   ]);

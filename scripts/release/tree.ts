@@ -13,6 +13,7 @@ const IMAGES: Readonly<Record<string, RegExp>> = {
   'deploy/programs/bridge.yaml': /image: drover:(\S+)/,
   'deploy/programs/worker.yaml': /image: drover:(\S+)/,
   'deploy/terraform/server.yaml': /image: drover:(\S+)/,
+  'deploy/kustomize/terraform/drover.yaml': /image: "drover:([^"]+)"/,
   'deploy/kustomize/drover.yaml': /image: "drover:([^"]+)"/,
   'docker-compose.yml': /image: drover:\$\{DROVER_VERSION:-([^}]+)\}/,
 };

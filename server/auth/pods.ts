@@ -43,3 +43,21 @@ export async function callerOrPod(
   const isOfJob = found.pod.startsWith(`${job}-`) && /^[a-z0-9]{5}$/.test(found.pod.slice(job.length + 1));
   return isOfJob ? { purpose: 'operation', id } : caller;
 }
+
+/** User names of the service accounts of our programs. */
+export interface ProgramAccounts {
+  bridge?: string;
+  worker?: string;
+}
+
+/** A pod of the account of bridge or worker is that program. Anybody else stays who they are. */
+export async function callerOrProgram(
+  caller: Caller,
+  { accounts = {}, reviewPod }: { accounts?: ProgramAccounts; reviewPod: ReviewPod },
+): Promise<Caller> {
+  const known = (['bridge', 'worker'] as const).filter((each) => accounts[each] !== undefined);
+  if (caller.purpose !== 'person' || known.length === 0) return caller;
+  const found = await reviewPod(caller.token);
+  const purpose = known.find((each) => accounts[each] === found?.user);
+  return purpose === undefined ? caller : { purpose, id: '' };
+}

@@ -33,6 +33,13 @@ webhook.certificates.issuer is set, but certificates come from "{{ $certificates
 {{- if and .Values.bridge.codec.enabled (not .Values.encryption.secret) }}
 bridge.codec.enabled is true, but nothing is encrypted: name the ring of keys in encryption.secret, or switch the codec endpoint off
 {{- end }}
+{{- with .Values.server }}
+{{- if and .enabled (eq (empty .store.databaseSecret) (empty .store.claim)) }}
+server.enabled is true, so the store needs one place: set either server.store.databaseSecret or server.store.claim
+{{- else if and .enabled .store.claim (gt (int .replicas) 1) }}
+server.replicas is {{ .replicas }}, but a store in files belongs to one process: set it to 1, or use server.store.databaseSecret
+{{- end }}
+{{- end }}
 {{- $asController := dict }}
 {{- range list "bridge" "worker" }}
 {{- $_ := set $asController . (index (index $.Values .).settings "controller-identity" | default false) }}
@@ -40,7 +47,7 @@ bridge.codec.enabled is true, but nothing is encrypted: name the ring of keys in
 {{- if ne $asController.bridge $asController.worker }}
 bridge.settings.controller-identity is {{ $asController.bridge }}, but worker.settings.controller-identity is {{ $asController.worker }}: plans would be let in that the worker does not carry out, or the other way round; set both alike
 {{- end }}
-{{- range $name := list "bridge" "worker" }}
+{{- range $name := include "drover.programs" . | fromYamlArray }}
 {{- include "drover.problems.program" (dict "root" $ "name" $name) }}
 {{- end }}
 {{- if and .Values.monitoring.podMonitor.enabled .Values.monitoring.serviceMonitor.enabled }}
@@ -161,6 +168,14 @@ planNamespaces names "{{ .name }}", which does not exist: create the namespace f
 {{- if and .Values.webhook.enabled (eq .Values.webhook.certificates.from "cert-manager") (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) }}
 webhook.certificates.from is "cert-manager", which this cluster does not have: install it first, or set it to "bridge"
 {{- end }}
+{{- with .Values.server }}
+{{- if and .enabled .issuer (not ($.Capabilities.APIVersions.Has "cert-manager.io/v1")) }}
+server.issuer is set, but this cluster has no cert-manager: install it first, or create Secret "{{ .tlsSecret }}" yourself
+{{- end }}
+{{- if and .enabled .store.claim (not (lookup "v1" "PersistentVolumeClaim" $namespace .store.claim)) }}
+server.store.claim is "{{ .store.claim }}", but namespace "{{ $namespace }}" has no such claim: create it first
+{{- end }}
+{{- end }}
 {{- range list "podMonitor" "serviceMonitor" "prometheusRule" }}
 {{- if and (index $.Values.monitoring .).enabled (not ($.Capabilities.APIVersions.Has (printf "monitoring.coreos.com/v1/%s%s" (substr 0 1 . | upper) (substr 1 -1 .)))) }}
 monitoring.{{ . }}.enabled is true, but this cluster has no such kind: install the Prometheus operator first, or switch it off
@@ -186,6 +201,14 @@ priorityClassName is "{{ . }}", which this cluster does not have: create it firs
 }}
 {{- if .Values.webhook.enabled }}
 {{- $wanted = append $wanted (dict "value" "webhook.certificates.secret" "name" .Values.webhook.certificates.secret "keys" (list "tls.crt" "tls.key" "ca.crt")) }}
+{{- end }}
+{{- if .Values.server.enabled }}
+{{- $server := .Values.server }}
+{{- $wanted = append $wanted (dict "value" "server.keysSecret" "name" $server.keysSecret "keys" (list)) }}
+{{- $wanted = append $wanted (dict "value" "server.store.databaseSecret" "name" $server.store.databaseSecret "keys" (list "url")) }}
+{{- if not $server.issuer }}
+{{- $wanted = append $wanted (dict "value" "server.tlsSecret" "name" $server.tlsSecret "keys" (list "tls.crt" "tls.key" "ca.crt")) }}
+{{- end }}
 {{- end }}
 {{- range $wanted }}
 {{- $value := .value }}

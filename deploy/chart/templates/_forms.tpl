@@ -42,6 +42,9 @@ range:
 repository:
   pattern: '^[^\s@]+$'
   write: a repository, such as registry.example.com/drover
+secureOrigin:
+  pattern: '^https://[^\s,/@]+$'
+  write: https:// and a host without a path, such as https://drover.example.com
 share:
   pattern: '^([0-9]|[1-9][0-9]|100)%$'
   write: a number, or a share such as 50%
@@ -95,6 +98,12 @@ variable:
   (dict "at" "acceptUnsealedUntil" "text" $v.acceptUnsealedUntil "form" "moment" "optional" true)
   (dict "at" "webhook.certificates.life" "text" $v.webhook.certificates.life "form" "hours")
   (dict "at" "webhook.certificates.secret" "text" $v.webhook.certificates.secret "form" "name" "optional" true)
+  (dict "at" "server.keysSecret" "text" $v.server.keysSecret "form" "name")
+  (dict "at" "server.tlsSecret" "text" $v.server.tlsSecret "form" "name")
+  (dict "at" "server.store.databaseSecret" "text" $v.server.store.databaseSecret "form" "name" "optional" true)
+  (dict "at" "server.store.claim" "text" $v.server.store.claim "form" "name" "optional" true)
+  (dict "at" "server.url" "text" $v.server.url "form" "secureOrigin" "optional" true)
+  (dict "at" "server.publicUrl" "text" $v.server.publicUrl "form" "secureOrigin" "optional" true)
   (dict "at" "priorityClassName" "text" $v.priorityClassName "form" "name" "optional" true)
   (dict "at" "monitoring.podMonitor.interval" "text" $v.monitoring.podMonitor.interval "form" "duration")
   (dict "at" "monitoring.serviceMonitor.interval" "text" $v.monitoring.serviceMonitor.interval "form" "duration")
@@ -121,7 +130,7 @@ variable:
 {{- end }}
 {{- end }}
 {{- end }}
-{{- range $name := list "bridge" "worker" }}
+{{- range $name := include "drover.programs" . | fromYamlArray }}
 {{- $program := index $v $name }}
 {{- range $budget, $limit := pick $program.podDisruptionBudget "minAvailable" "maxUnavailable" }}
 {{- if kindIs "string" $limit }}

@@ -58,3 +58,13 @@ app.kubernetes.io/component: {{ .component }}
 {{- $certificates := .Values.webhook.certificates -}}
 {{- if eq $certificates.from "secret" }}{{ $certificates.secret }}{{ else }}drover-webhook-cert{{ end -}}
 {{- end }}
+
+{{/* The programs that are installed, as a list in YAML. */}}
+{{- define "drover.programs" -}}
+[bridge, worker{{ if .Values.server.enabled }}, server{{ end }}]
+{{- end }}
+
+{{/* Address of drover-server inside the cluster. */}}
+{{- define "drover.serverUrl" -}}
+https://drover-server.{{ .Release.Namespace }}.svc:8444
+{{- end }}

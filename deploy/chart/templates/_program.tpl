@@ -8,6 +8,9 @@ Everything that every program has: account, Deployment, budget for disruptions. 
   ports     ports of its own, YAML
   volumes, mounts   likewise
   graceSeconds      time that it is given to end
+  isAlone           true: the old pod ends before a new one starts
+
+The server is given nothing of Temporal: other networks reach it, and it has no use for those credentials.
 */}}
 {{- define "drover.program" -}}
 {{- $root := .root }}
@@ -15,8 +18,9 @@ Everything that every program has: account, Deployment, budget for disruptions. 
 {{- $values := index $root.Values .name }}
 {{- $labels := include "drover.labels" (dict "root" $root "component" .name) }}
 {{- $selector := include "drover.selector" (dict "component" .name) }}
-{{- $volumes := concat (include "drover.volumes" $root | fromYamlArray) (.volumes | default "" | fromYamlArray) $values.extraVolumes }}
-{{- $mounts := concat (include "drover.mounts" $root | fromYamlArray) (.mounts | default "" | fromYamlArray) $values.extraVolumeMounts }}
+{{- $isServer := eq .name "server" }}
+{{- $volumes := concat ($isServer | ternary "" (include "drover.volumes" $root) | fromYamlArray) (.volumes | default "" | fromYamlArray) $values.extraVolumes }}
+{{- $mounts := concat ($isServer | ternary "" (include "drover.mounts" $root) | fromYamlArray) (.mounts | default "" | fromYamlArray) $values.extraVolumeMounts }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -38,6 +42,9 @@ metadata:
     {{- $labels | nindent 4 }}
 spec:
   replicas: {{ $values.replicas }}
+  {{- if .isAlone }}
+  strategy: { type: Recreate }
+  {{- end }}
   selector:
     matchLabels:
       {{- $selector | nindent 6 }}
@@ -152,6 +159,7 @@ spec:
 {{- $root := .root }}
 {{- $temporal := $root.Values.temporal }}
 {{- $tls := $temporal.tls }}
+{{- if ne .name "server" }}
 - { name: TEMPORAL_ADDRESS, value: {{ $temporal.address | quote }} }
 - { name: TEMPORAL_NAMESPACE, value: {{ $temporal.namespace | quote }} }
 {{- if $tls.enabled }}
@@ -176,6 +184,12 @@ spec:
 {{- end }}
 {{- with $root.Values.acceptUnsealedUntil }}
 - { name: DROVER_ACCEPT_UNSEALED_UNTIL, value: {{ . | quote }} }
+{{- end }}
+{{- if $root.Values.server.enabled }}
+- { name: DROVER_IAC_SERVER_URL, value: {{ include "drover.serverUrl" $root | quote }} }
+- { name: DROVER_IAC_SERVER_TOKEN, value: /etc/drover/server/token }
+- { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
+{{- end }}
 {{- end }}
 {{- with $root.Values.tracing }}
 {{- if .endpoint }}
@@ -207,7 +221,7 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* Material that every program reads from Secrets. */}}
+{{/* Material that bridge and worker read from Secrets. */}}
 {{- define "drover.volumes" -}}
 {{- $tls := .Values.temporal.tls }}
 {{- if and $tls.enabled $tls.caSecret }}
@@ -217,6 +231,13 @@ spec:
 {{- if and $tls.enabled $tls.clientSecret }}
 - name: temporal-client
   secret: { secretName: {{ $tls.clientSecret }}, defaultMode: 0440 }
+{{- end }}
+{{- if .Values.server.enabled }}
+- name: server
+  projected:
+    sources:
+      - serviceAccountToken: { audience: drover-server, path: token, expirationSeconds: 3600 }
+      - secret: { name: {{ .Values.server.tlsSecret }}, items: [{ key: ca.crt, path: ca.crt }] }
 {{- end }}
 {{- with .Values.encryption.secret }}
 - name: encryption
@@ -231,6 +252,9 @@ spec:
 {{- end }}
 {{- if and $tls.enabled $tls.clientSecret }}
 - { name: temporal-client, mountPath: /etc/drover/temporal-client, readOnly: true }
+{{- end }}
+{{- if .Values.server.enabled }}
+- { name: server, mountPath: /etc/drover/server, readOnly: true }
 {{- end }}
 {{- if .Values.encryption.secret }}
 - { name: encryption, mountPath: /etc/drover/encryption, readOnly: true }

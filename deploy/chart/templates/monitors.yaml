@@ -1,5 +1,5 @@
 {{- /* What the Prometheus operator scrapes: every program has /metrics at its port of probes. */}}
-{{- $programs := list "bridge" "worker" }}
+{{- $programs := include "drover.programs" . | fromYamlArray }}
 {{- with .Values.monitoring }}
 {{- if .podMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1

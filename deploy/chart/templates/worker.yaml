@@ -1,4 +1,4 @@
-{{- /* The worker: carries actions out. */}}
+{{- /* The worker: carries actions out. It fetches configurations into /tmp, and its root is read-only. */}}
 {{- define "drover.worker.env" }}
 {{- $egress := .Values.egress }}
 {{- $never := $egress.never }}
@@ -22,4 +22,6 @@
   "root" . "name" "worker" "main" "dist/programs/worker.js"
   "graceSeconds" (add 15 .Values.worker.shutdownGraceSeconds)
   "env" (include "drover.worker.env" . | trim)
+  "volumes" "- { name: tmp, emptyDir: {} }"
+  "mounts" "- { name: tmp, mountPath: /tmp }"
 ) }}

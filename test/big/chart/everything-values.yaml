@@ -59,6 +59,13 @@ worker:
   extraEnv: [{ name: HTTP_AGENT, value: drover }]
   extraVolumes: [{ name: trust, configMap: { name: trust } }]
   extraVolumeMounts: [{ name: trust, mountPath: /etc/trust, readOnly: true }]
+server:
+  enabled: true
+  issuer: { kind: ClusterIssuer, name: internal }
+  store: { databaseSecret: drover-server-store }
+  url: https://drover.example.com
+  publicUrl: https://tasks.example.com
+  settings: { store-connections: 20 }
 monitoring:
   podMonitor: { enabled: true, labels: { release: prometheus } }
   prometheusRule: { enabled: true, labels: { release: prometheus } }

@@ -8,6 +8,7 @@ bridge:
   podDisruptionBudget: { enabled: false }
 worker:
   podDisruptionBudget: { maxUnavailable: 25% }
+server: { enabled: true, replicas: 1, store: { claim: states } }
 tracing: { endpoint: http://collector.observability, protocol: http/json }
 monitoring: { serviceMonitor: { enabled: true, interval: 1m } }
 networkPolicy:

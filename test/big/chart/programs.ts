@@ -1,4 +1,4 @@
-/** Bridge and worker as the chart would run them: as processes with the variables and the accounts of its Deployments. */
+/** Programs as the chart would run them: as processes with the variables, volumes and accounts of its Deployments. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../../kube/client.js';
@@ -8,21 +8,13 @@ import { startDetached, stopProcess, waitReady } from '../../../local/processes.
 import type { ProcessSpec } from '../../../local/processes.js';
 import { recordServer } from '../../support/leftovers.js';
 import { servers } from '../../support/servers.js';
+import { mountVolumes, type PodSpec } from './volumes.js';
 
-type Deployment = KubeObject & {
-  spec: {
-    template: {
-      spec: {
-        serviceAccountName: string;
-        containers: { args: string[]; env: { name: string; value?: string }[] }[];
-      };
-    };
-  };
-};
+type Deployment = KubeObject & { spec: { template: { spec: PodSpec } } };
 
 /** Starts one and waits until it is ready. */
 export async function startProgram(
-  name: 'bridge' | 'worker',
+  name: 'bridge' | 'worker' | 'server',
   options: {
     kube: KubeClient;
     namespace: string;
@@ -54,13 +46,21 @@ export async function startProgram(
     remembered: {},
     keep: () => false,
   });
-  const env = Object.fromEntries(container.env.map(({ name: variable, value }) => [variable, value]));
+  await mountVolumes({ kube, namespace, pod }, folder);
+  const env = Object.fromEntries(
+    container.env.map(({ name: variable, value }) => [
+      variable,
+      value?.startsWith('/') === true ? join(folder, value) : value,
+    ]),
+  );
   const spec: ProcessSpec = {
     name,
     command: process.execPath,
     args: ['--import', './dist/runtime/source-maps.js', ...container.args],
     env: {
       ...env,
+      // The root of a pod is read-only: there is a temporary folder only where one is mounted.
+      TMPDIR: join(folder, 'tmp'),
       // What is different outside of a pod and beside other programs.
       TEMPORAL_ADDRESS: options.temporal ?? servers.temporal,
       DROVER_KUBECONFIG: kubeconfig,

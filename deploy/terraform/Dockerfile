@@ -1,0 +1,19 @@
+# Drover's image with what Terraform runs need: git for workers that fetch repositories; an engine, and a shell for
+# provisioners, for Jobs. The context is a folder with your engines, programs called terraform... or tofu...:
+#   docker build -f deploy/terraform/Dockerfile --build-arg DROVER=drover:0.1.0 -t drover-terraform:0.1.0 engines/
+ARG DROVER=drover:0.1.0
+FROM ${DROVER} AS drover
+
+FROM debian:trixie-slim
+RUN apt-get update \
+  && apt-get install --yes --no-install-recommends ca-certificates git libatomic1 \
+  && rm -rf /var/lib/apt/lists/*
+COPY --from=drover /usr/bin/tini /usr/bin/tini
+COPY --from=drover /nodejs /nodejs
+COPY --from=drover /app /app
+COPY --chmod=755 . /engines
+WORKDIR /app
+ENV NODE_ENV=production MALLOC_ARENA_MAX=2 DROVER_ENGINES=/engines
+USER 1000:1000
+ENTRYPOINT ["/usr/bin/tini", "--", "/nodejs/bin/node", "--import", "/app/dist/runtime/source-maps.js", "--max-semi-space-size=8"]
+CMD ["dist/programs/worker.js"]

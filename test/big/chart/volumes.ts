@@ -1,0 +1,81 @@
+/** Plays the kubelet for the volumes of a pod: each mount becomes a folder below a root. */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { KubeClient } from '../../../kube/client.js';
+import type { KubeObject } from '../../../kube/object.js';
+
+interface Source {
+  secret?: { name?: string; secretName?: string; items?: { key: string; path: string }[] };
+  serviceAccountToken?: { audience: string; path: string };
+}
+
+/** What of a pod matters here. */
+export interface PodSpec {
+  serviceAccountName: string;
+  containers: {
+    name: string;
+    args: string[];
+    env: { name: string; value?: string }[];
+    volumeMounts?: { name: string; mountPath: string }[];
+  }[];
+  volumes?: (Source & { name: string; projected?: { sources: Source[] } })[];
+}
+
+interface Place {
+  kube: KubeClient;
+  namespace: string;
+  pod: PodSpec;
+}
+
+/** Makes the mounts of a pod's container below `root`. */
+export async function mountVolumes(place: Place, root: string): Promise<void> {
+  const { containers, volumes = [] } = place.pod;
+  for (const { name, mountPath } of containers[0]?.volumeMounts ?? []) {
+    const volume = volumes.find((each) => each.name === name);
+    if (volume === undefined) throw new Error(`the pod mounts ${name}, and has no such volume`);
+    await mkdir(join(root, mountPath), { recursive: true });
+    for (const source of volume.projected?.sources ?? [volume])
+      for (const [path, content] of await filesOf(place, source))
+        await writeFile(join(root, mountPath, path), content);
+  }
+}
+
+async function filesOf(
+  place: Place,
+  { secret, serviceAccountToken: token }: Source,
+): Promise<[string, string][]> {
+  if (token !== undefined) return [[token.path, await podToken(place, token.audience)]];
+  if (secret === undefined) return [];
+  const key = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    namespace: place.namespace,
+    name: secret.secretName ?? secret.name ?? '',
+  };
+  const { data = {} } = (await place.kube.get<KubeObject & { data: Record<string, string> }>(key)) ?? {};
+  const items = secret.items ?? Object.keys(data).map((path) => ({ key: path, path }));
+  return items.map((item) => [item.path, Buffer.from(data[item.key] ?? '', 'base64').toString()]);
+}
+
+async function podToken(
+  { kube, namespace, pod: { serviceAccountName } }: Place,
+  audience: string,
+): Promise<string> {
+  const { items } = await kube.list(
+    { apiVersion: 'v1', kind: 'Pod' },
+    { namespace, fieldSelector: `spec.serviceAccountName=${serviceAccountName}` },
+  );
+  const { status } = await kube.raw<{ status: { token: string } }>({
+    method: 'POST',
+    path: `/api/v1/namespaces/${namespace}/serviceaccounts/${serviceAccountName}/token`,
+    body: {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenRequest',
+      spec: {
+        audiences: [audience],
+        boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: items[0]?.metadata.name },
+      },
+    },
+  });
+  return status.token;
+}
