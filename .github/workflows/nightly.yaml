@@ -26,10 +26,12 @@ jobs:
           - test:placement:nightly
           - demo:placement
           - mutation-check
-          - test:big -- --exclude 'test/big/{manual,screenshots,site,upgrade}/**'
+          - test:big -- --exclude 'test/big/{manual,screenshots,site,terraform,upgrade}/**'
           # Every command of the manual, and its site in a browser: Chrome is there.
           - test:big -- test/big/manual test/big/screenshots test/big/site
           - test:big -- test/big/upgrade
+          # Both engines with a real provider, and 500 runs at once.
+          - test:big -- test/big/terraform
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         # All commits: one of the builds that are upgraded is an older one.

@@ -18,6 +18,10 @@ export const SIZES = {
   stages: size('DROVER_BIG_STAGES', 200),
   /** Actions of each of its stages. */
   actions: size('DROVER_BIG_ACTIONS', 10),
+  /** Workspaces whose runs are all created at once. */
+  workspaces: size('DROVER_BIG_WORKSPACES', 100),
+  /** Runs of each of them. */
+  workspaceRuns: size('DROVER_BIG_WORKSPACE_RUNS', 5),
 };
 
 /** Tells a figure. */

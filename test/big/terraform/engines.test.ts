@@ -1,0 +1,140 @@
+/** Both engines through the whole stack, with a real provider. */
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
+import { startCounter, thing, type Counter } from '../../iac/counter.js';
+import { prepareEngines } from '../../iac/prepare.js';
+import { drover } from '../../support/drover.js';
+import { dataPaths } from '../../../local/paths.js';
+import { createAccount } from '../../support/accounts.js';
+import { historyTexts } from '../../support/histories.js';
+import { servers } from '../../support/servers.js';
+import { openStack, poll, condition, unique, type Stack } from '../../support/stack.js';
+import { workspacesOf, type Workspaces } from '../../terraform/support/workspaces.js';
+
+let stack: Stack;
+let iac: Workspaces;
+let cloud: Counter;
+beforeAll(async () => {
+  await prepareEngines();
+  stack = await openStack('tf-engines');
+  iac = workspacesOf(stack);
+});
+beforeEach(async () => {
+  cloud = await startCounter();
+});
+afterEach(() => cloud.close());
+afterAll(async () => {
+  await iac.removeAll();
+  await stack.close();
+});
+
+const tf = async (...args: string[]): Promise<string> =>
+  (await drover('tf', ...args, '-n', stack.namespace)).out;
+
+describe.each(ENGINE_NAMES)('%s', (engine) => {
+  it('applies what was approved, finds true drift, repairs it, and destroys [T2.4] [T13.3]', async () => {
+    const name = await iac.workspace(cloud.header + thing('a') + thing('b', { after: 'a' }), { engine });
+    const run = await iac.start(name, { autoApply: false });
+    const { planDigest = '' } = await iac.until(run, ({ phase }) => phase === 'apply_pending');
+    expect(cloud.created).toEqual([]);
+    await iac.annotate('TerraformRun', run, { 'iac.drover.dev/approve': planDigest });
+    expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 2 });
+    expect((await tf('logs', run)).toLowerCase()).toContain(`${engine} 1.`);
+
+    cloud.things.get('thing-1')!.value = 'changed by hand';
+    cloud.things.delete('thing-2');
+    await iac.ended(await iac.start(name, { type: 'drift_check' }));
+    const { status } = await iac.untilWorkspace(name, (now) => now.status?.drift !== undefined);
+    expect(status?.drift).toMatchObject({
+      hasDrift: true,
+      resources: ['counter_thing.a', 'counter_thing.b'],
+    });
+
+    expect(await iac.ended(await iac.start(name))).toMatchObject({
+      phase: 'applied',
+      changesAdd: 1,
+      changesChange: 1,
+    });
+    expect([...cloud.things.values()].map(({ value }) => value)).toEqual(['one', 'one']);
+    await iac.untilWorkspace(name, (now) => now.status?.drift?.hasDrift === false);
+    expect(await iac.ended(await iac.start(name, { isDestroy: true }))).toMatchObject({ phase: 'applied' });
+    expect(cloud.things.size).toBe(0);
+  });
+
+  it('keeps a huge resource when the next one fails, and shows no secret that the error has [T8.7] [T5.5]', async () => {
+    const { kube, namespace } = stack;
+    const canary = unique('canary');
+    await stack.create({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { namespace, name: engine },
+      stringData: { canary },
+    });
+    await createAccount(kube, { namespace, name: engine }, [
+      { apiGroups: [''], resources: ['secrets'], verbs: ['get'] },
+    ]);
+    const text = `variable "secret" {}\noutput "secret" { value = var.secret }\n${thing('huge')}${thing('bad', { after: 'huge', value: 'var.secret' })}`;
+    const name = await iac.workspace(cloud.header + text, {
+      engine,
+      serviceAccountName: engine,
+      variables: [{ key: 'secret', valueFrom: { secretKeyRef: { name: engine, key: 'canary' } } }],
+    });
+    const run = await iac.start(name);
+    const failed = await iac.ended(run);
+    expect(failed).toMatchObject({ reason: 'ApplyFailed', partial: true });
+    expect(failed.message).toContain('is not allowed');
+    expect((await tf('state', 'pull', name)).length).toBeGreaterThan(8 * 1024 ** 2);
+
+    const { logs } = dataPaths(servers.dataDir);
+    const shown = {
+      status: failed,
+      events: await kube.list({ apiVersion: 'v1', kind: 'Event' }, { namespace }),
+      history: await historyTexts(stack.temporal, failed.temporal?.workflowId ?? ''),
+      output: await tf('logs', run),
+      logs: await Promise.all((await readdir(logs)).map((file) => readFile(join(logs, file), 'utf8'))),
+    };
+    const leaks = Object.entries(shown).filter(([, value]) => JSON.stringify(value).includes(canary));
+    expect(leaks.map(([place]) => place)).toEqual([]);
+  });
+});
+
+describe('a runner that falls silent', () => {
+  async function silent() {
+    const name = await iac.workspace(cloud.header + thing('slow') + thing('last', { after: 'slow' }));
+    const run = await iac.start(name);
+    await iac.until(run, ({ resources = [] }) =>
+      resources.some(({ applyStatus }) => applyStatus === 'applying'),
+    );
+    const runner = await iac.pidOf(run, 'runner.lock');
+    process.kill(runner, 'SIGSTOP');
+    return { name, run, comeBack: () => process.kill(runner, 'SIGCONT') };
+  }
+
+  it('keeps phase and slot, and ends applied when it comes back [T7.5]', async () => {
+    const { name, run, comeBack } = await silent();
+    const status = await iac.waitsFor(run, 'HostSilent');
+    expect(status.phase).toBe('running');
+    expect(condition({ status }, 'Progressing')?.message).toMatch(/since .*release/);
+    await iac.untilWorkspace(name, (now) => now.status?.lock?.kind === 'run');
+    cloud.release();
+    comeBack();
+    expect(await iac.ended(run)).toMatchObject({ phase: 'applied' });
+    expect(cloud.created).toEqual(['slow', 'last']);
+  });
+
+  it('and is released interrupts its engine when it comes back, and its late state is kept [T7.5]', async () => {
+    const { name, run, comeBack } = await silent();
+    await iac.annotate('TerraformRun', run, { 'iac.drover.dev/release': 'the host is gone' });
+    expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown' });
+    comeBack();
+    await iac.interrupted(run);
+    cloud.release();
+    await poll(
+      () => tf('state', 'versions', name),
+      (table) => /late +\d+ +1 /.test(table),
+    );
+    expect(cloud.created).toEqual(['slow']);
+  });
+});
