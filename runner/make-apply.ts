@@ -82,7 +82,7 @@ export async function makeApply(
     state,
     statePath: path,
     serialGrew: last !== undefined && last.facts.serial > (first?.facts.serial ?? 0),
-    inDoubt: progress.inDoubt(before.known, after),
+    inDoubt: progress.inDoubt(before.known, after, { hasExited: end.kind === 'exited' }),
     engineEndedAt,
     leftProcesses,
   };

@@ -198,7 +198,7 @@ async function followApply(
   const { state, path } = await mirror.finish();
   await pulse.readOutput();
   const after = (await readStateInstances(path)).known;
-  const inDoubt = progress.inDoubt(before.known, after);
+  const inDoubt = progress.inDoubt(before.known, after, { hasExited: false });
   const serial = before.file.kind === 'whole' ? before.file.facts.serial : 0;
   const result: OperationResult = {
     ...(await resultOf(orphan, { isSpawning: true })),

@@ -31,6 +31,8 @@ export interface WorkspaceRow {
   final?: number;
   /** The run whose apply began last: its snapshot and plan are kept for ever (T5.1). */
   lastApply?: string;
+  /** A person has said that it does without the state of a former workspace of its name (T9.6). */
+  startsEmpty?: true;
 }
 
 /** What a state is known by. */

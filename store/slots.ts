@@ -26,6 +26,8 @@ export interface Slots {
     workspace: string,
     what: { object: { namespace: string; name: string }; locked?: { reason: string } },
   ): Promise<WorkspaceRow>;
+  /** Notes that it does without the state of a former workspace of its name. */
+  startEmpty(workspace: string): Promise<WorkspaceRow>;
   /**
    * Gives the slot to a run: raises the turn by one.
    *
@@ -90,6 +92,7 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
         object,
         ...(locked !== undefined && { locked: { reason: locked.reason, since: before?.since ?? since() } }),
       })),
+    startEmpty: (workspace) => change(workspace, (row) => ({ ...row, startsEmpty: true })),
     grant: (workspace, { run, turn, reconcile }) =>
       change(workspace, async (row, documents) => {
         const { held, locked } = row;

@@ -5,6 +5,7 @@ import { KeyRingError, type KeyRing } from '../runtime/encryption/key-ring.js';
 import type { Backend } from './backend.js';
 import { createContents, type Contents } from './contents.js';
 import { createTransact } from './documents.js';
+import { createNamesakes, type Namesakes } from './namesakes.js';
 import { createOperations, type Operations } from './operations.js';
 import { sweep } from './retention.js';
 import { createRuns, type Runs } from './runs.js';
@@ -16,6 +17,7 @@ import { createVersions, type Versions } from './versions.js';
 /** A store. What it refuses it throws as `StoreRefused`; while it is away, everything throws `StoreUnavailable`. */
 export interface StateStore {
   slots: Slots;
+  namesakes: Namesakes;
   versions: Versions;
   runs: Runs;
   operations: Operations;
@@ -65,6 +67,7 @@ export async function openStateStore(options: {
   }
   return {
     slots: createSlots(transact, now),
+    namesakes: createNamesakes(transact),
     versions: createVersions(transact, contents, now),
     runs: createRuns({ backend, transact, contents, now }),
     operations: createOperations({

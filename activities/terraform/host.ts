@@ -53,7 +53,11 @@ export interface Host {
    *
    * @param prepare asks the server for it, once there is room
    */
-  start(operation: string, prepare: () => Promise<Start | undefined>, patience: Patience): Promise<'started' | 'full' | 'none'>;
+  start(
+    operation: string,
+    prepare: () => Promise<Start | undefined>,
+    patience: Patience,
+  ): Promise<'started' | 'full' | 'none'>;
   /** Starts a runner where there is none yet, and brings home in the background what a dead one has left. */
   lookAfter(operation: string): Promise<void>;
   /** Operations that have a folder here. */

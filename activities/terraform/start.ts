@@ -44,7 +44,11 @@ export async function startOnHost(
     return asked.start;
   };
   const { since = Date.now(), waitMs = 0 } = task;
-  const outcome = await host.start(task.operation, prepare, { since, waitMs, ...(signal !== undefined && { signal }) });
+  const outcome = await host.start(task.operation, prepare, {
+    since,
+    waitMs,
+    ...(signal !== undefined && { signal }),
+  });
   if (outcome !== 'full') return answer;
   return { kind: 'full', message: `${host.name} has as many engines as it may have` };
 }

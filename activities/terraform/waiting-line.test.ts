@@ -19,6 +19,8 @@ it('gives room to those that have waited longest, and none to a newcomer before 
 it('is not held up by one that was cancelled [T2.5]', async () => {
   const wait = createWaitingLine();
   const signal = AbortSignal.abort(new Error('cancelled'));
-  await expect(wait({ since: 1, waitMs: Infinity, signal }, () => Promise.resolve('full'))).rejects.toThrow('cancelled');
+  await expect(wait({ since: 1, waitMs: Infinity, signal }, () => Promise.resolve('full'))).rejects.toThrow(
+    'cancelled',
+  );
   expect(await wait({ since: 2, waitMs: 0 }, () => Promise.resolve('started'))).toBe('started');
 });

@@ -39,3 +39,16 @@ it('of a lost apply all is in doubt that its last state does not show to be done
     ['t.kept', 'stillInState'],
   ]);
 });
+
+it('a replacement is in doubt while the state has the object that it replaced [T8.9]', () => {
+  const after = gatherInstances();
+  after.add({ key: instanceKey({ type: 't', name: 'lost' }), isDeposed: false, id: 'old' });
+  after.add({ key: instanceKey({ type: 't', name: 'saved' }), isDeposed: false, id: 'new' });
+  const moves = ['t.lost', 't.saved'].flatMap((address) => [
+    { ...move(address, 'delete', 'completed'), id: 'old' },
+    { ...move(address, 'create', 'completed'), id: 'new' },
+  ]);
+  expect(doubtsAfterLoss(moves, after)).toEqual([
+    { address: 't.lost', action: 'create', id: 'new', why: 'notInState' },
+  ]);
+});

@@ -7,18 +7,19 @@ import { readStreamLine } from './stream.js';
 
 /** What a state knows, by the keys of resources. */
 export interface KnownInstances {
-  current: ReadonlySet<string>;
+  /** Each with its id, where it has one. */
+  current: ReadonlyMap<string, string | undefined>;
   deposed: ReadonlySet<string>;
 }
 
 /** Gathers what a reader of a state tells. */
 export function gatherInstances(): KnownInstances & { add: (instance: StateInstance) => void } {
-  const current = new Set<string>();
+  const current = new Map<string, string | undefined>();
   const deposed = new Set<string>();
   return {
     current,
     deposed,
-    add: ({ key, isDeposed }) => void (isDeposed ? deposed : current).add(key),
+    add: ({ key, isDeposed, id }) => void (isDeposed ? deposed.add(key) : current.set(key, id)),
   };
 }
 
@@ -35,8 +36,9 @@ export interface EngineProgress {
    * still in it.
    *
    * @param after the last whole state
+   * @param end.hasExited the engine was seen to exit, so it had the chance to write all that it knew
    */
-  inDoubt(before: KnownInstances, after: KnownInstances): InDoubt[];
+  inDoubt(before: KnownInstances, after: KnownInstances, end: { hasExited: boolean }): InDoubt[];
 }
 
 /** Follows one run of an engine. */
@@ -62,14 +64,13 @@ export function followEngine(): EngineProgress {
     },
     moves: () => [...moves.values()].map(({ move }) => move),
     diagnostics: () => [...errors, ...warnings].slice(0, MAX_DIAGNOSTICS),
-    inDoubt: (before, after) => doubts([...moves.values()], before, after),
+    inDoubt: (before, after, end) => doubts([...moves.values()], { before, after, ...end }),
   };
 }
 
 function doubts(
   moves: readonly { move: ResourceMove; key: string }[],
-  before: KnownInstances,
-  after: KnownInstances,
+  { before, after, hasExited }: { before: KnownInstances; after: KnownInstances; hasExited: boolean },
 ): InDoubt[] {
   const created = new Set(
     moves.filter(({ move }) => move.action === 'create' && move.status !== 'failed').map(({ key }) => key),
@@ -77,7 +78,10 @@ function doubts(
   const doubtOf = ({ move, key }: { move: ResourceMove; key: string }): InDoubt['why'] | undefined => {
     if (move.status === 'applying') return 'noEnd';
     if (move.status === 'failed') return undefined;
-    if (move.action === 'create') return after.current.has(key) ? undefined : 'notInState';
+    if (move.action === 'create') {
+      const isThere = after.current.has(key) && (hasExited || !isOther(after.current.get(key), move.id));
+      return isThere ? undefined : 'notInState';
+    }
     // A replacement stands in the state after its deletion; and what was deposed has the key of what took its place.
     const mayBeThere = created.has(key) || before.deposed.has(key);
     return move.action === 'delete' && after.current.has(key) && !mayBeThere ? 'stillInState' : undefined;
@@ -94,13 +98,14 @@ function doubts(
  * was stored. An address that is not found in the state as the engine writes it is in doubt.
  */
 export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInstances): InDoubt[] {
-  const there = new Set([...after.current].map(addressOf));
+  const there = new Map([...after.current].map(([key, id]) => [addressOf(key), id]));
   const created = new Set(moves.flatMap(({ action, address }) => (action === 'create' ? [address] : [])));
-  const doubtOf = ({ address, action, status }: ResourceMove): InDoubt['why'] | undefined => {
+  const doubtOf = ({ address, action, status, id }: ResourceMove): InDoubt['why'] | undefined => {
     if (status === 'applying') return 'noEnd';
     if (action === 'update' || (status === 'failed' && action === 'delete')) return undefined;
     // One that has failed may be there all the same: the state that would say so was lost.
-    if (action === 'create') return there.has(address) ? undefined : 'notInState';
+    if (action === 'create')
+      return there.has(address) && !isOther(there.get(address), id) ? undefined : 'notInState';
     return there.has(address) && !created.has(address) ? 'stillInState' : undefined;
   };
   return moves.flatMap((move) => {
@@ -109,6 +114,10 @@ export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInst
     return why === undefined ? [] : [{ address, action, ...(id !== undefined && { id }), why }];
   });
 }
+
+/** A state that was cut short may still have the object that was replaced, under the address of the new one. */
+const isOther = (stored: string | undefined, created: string | undefined): boolean =>
+  stored !== undefined && created !== undefined && stored !== created;
 
 /** The address of what a state knows by a key. */
 function addressOf(key: string): string {

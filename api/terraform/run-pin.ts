@@ -18,8 +18,8 @@
  * | `POST release`        | worker         | {@link ReleaseRequest} -> {@link SlotView}: the run has it no more           |
  * | `POST finish`         | bridge         | {} -> {}: it is over, and what is kept of it goes in seven days              |
  *
- * And about one workspace, under `/state/v1/<uid of the workspace>/`: `PUT workspace` ({@link WorkspaceFacts}) and
- * `POST free` (`{turn}`; a run's slot goes where its release would let it, a recovery is
+ * And about one workspace, under `/state/v1/<uid of the workspace>/`: `PUT workspace` ({@link WorkspaceFacts}),
+ * `POST start-empty` (T9.6) and `POST free` (`{turn}`; a run's slot goes where its release would let it, a recovery is
  * over) by the bridge, `GET slot` by bridge and worker. Refusals are those of `operation.ts`.
  */
 import type { EngineName } from './engine.js';
@@ -163,6 +163,10 @@ export interface SlotView {
   locked?: { reason: string; since: string };
   /** Of the newest final state. */
   state?: { version: number; lineage: string; serial: number; turn: number; resourceCount: number };
+  /** The server has not been told the name of the workspace yet. */
+  isUnnamed?: true;
+  /** It has no state, and a former workspace of its name has left resources (T9.6). */
+  former?: { uid: string; resourceCount: number };
 }
 
 /** Where a workspace is, and whether a person has locked it. */

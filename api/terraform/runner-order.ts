@@ -41,7 +41,7 @@ export const POD_VARIABLES = {
 export interface RunnerOrder {
   operation: Operation;
   server: {
-    /** Such as `https://drover-server:8443`. `http` only on loopback. */
+    /** Such as `https://drover-server:8444`. `http` only on loopback. */
     url: string;
     /** File of certificates to trust; default those of the system. */
     caFile?: string;

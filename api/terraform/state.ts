@@ -39,6 +39,8 @@ export interface StateInstance {
   key: string;
   /** It was replaced, and is still to be deleted. */
   isDeposed: boolean;
+  /** Its attribute `id`, which tells it from an object that replaces it. */
+  id?: string;
 }
 
 /** Which resource is meant, whatever its keys look like: addresses are written with quotes and escapes. */
@@ -73,6 +75,7 @@ const INSTANCE_PLACES = {
   instance: ['resources', '[]', 'instances', '[]'],
   index: ['resources', '[]', 'instances', '[]', 'index_key'],
   deposed: ['resources', '[]', 'instances', '[]', 'deposed'],
+  id: ['resources', '[]', 'instances', '[]', 'attributes', 'id'],
 } as const;
 
 /**
@@ -137,10 +140,11 @@ function collectInstances(
   onInstance: (instance: StateInstance) => void,
 ): (value: FoundValue<string>) => void {
   let resource: Record<string, unknown> = {};
-  let instances: { index?: string | number; isDeposed: boolean }[] = [];
+  let instances: { index?: string | number; isDeposed: boolean; id?: string }[] = [];
   let instance: Record<string, unknown> = {};
   return (value) => {
     switch (value.name) {
+      case 'id':
       case 'index':
       case 'deposed':
         instance[value.name] = valueOf(value);
@@ -148,6 +152,7 @@ function collectInstances(
       case 'instance':
         instances.push({
           ...(isIndex(instance.index) && { index: instance.index }),
+          ...(typeof instance.id === 'string' && { id: instance.id }),
           isDeposed: typeof instance.deposed === 'string' && instance.deposed !== '',
         });
         instance = {};
@@ -155,9 +160,9 @@ function collectInstances(
       case 'resource':
         if (resource.mode === 'managed') {
           const { module, type, name } = resource;
-          for (const { index, isDeposed } of instances) {
+          for (const { index, ...facts } of instances) {
             const key = instanceKey({ module: text(module), type: text(type), name: text(name), index });
-            onInstance({ key, isDeposed });
+            onInstance({ key, ...facts });
           }
         }
         resource = {};

@@ -97,7 +97,7 @@ describe('what is in doubt after an apply [T8.9]', () => {
     const was = known(...before);
     for (const key of deposed) was.add({ key: instanceKey({ type: 't', name: key }), isDeposed: true });
     return progress
-      .inDoubt(was, known(...state))
+      .inDoubt(was, known(...state), { hasExited: true })
       .map(({ address, action, why }) => `${action} ${address} ${why}`);
   };
   const done = (addr: string, action: string): string[] => [
@@ -148,7 +148,7 @@ describe('what is in doubt after an apply [T8.9]', () => {
   it('names the id that the engine told', () => {
     const progress = followEngine();
     progress.line(hook('apply_start', 't.a', 'delete', { id_value: 'i-1' }));
-    expect(progress.inDoubt(known('a'), known('a'))).toEqual([
+    expect(progress.inDoubt(known('a'), known('a'), { hasExited: true })).toEqual([
       { address: 't.a', action: 'delete', id: 'i-1', why: 'noEnd' },
     ]);
   });

@@ -1,5 +1,6 @@
 /** What the end of an operation means for its run: a pure function of what was found (T6.1, T8.7). */
 import type { Diagnostic, OperationResult } from './operation-result.js';
+import type { OperationRecord } from './operation.js';
 
 /** How a plan ended. */
 export type PlanVerdict =
@@ -170,4 +171,20 @@ function firstError(diagnostics: readonly Diagnostic[]): string | undefined {
   const place = file === undefined ? address : line === undefined ? file : `${file}:${line}`;
   const text = detail === undefined ? summary : `${summary}: ${detail.split('\n')[0]}`;
   return place === undefined ? text : `${place}: ${text}`;
+}
+
+/** What an apply has come to by its record; undefined where it goes on or never began. */
+export function judgeApplyRecord(record: OperationRecord): ApplyVerdict | undefined {
+  switch (record.state) {
+    case 'ended':
+      return judgeApply(record.result);
+    case 'lost':
+      return record.found === undefined
+        ? { phase: 'apply_unknown', reason: 'RunnerLost', message: 'nobody has seen how the apply ended' }
+        : judgeApply(record.found);
+    case 'prepared':
+    case 'started':
+    case 'revoked':
+      return undefined;
+  }
 }

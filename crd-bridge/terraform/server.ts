@@ -34,6 +34,8 @@ export interface IacServer {
   slot(workspace: string): Promise<SlotView>;
   /** Frees the slot from whoever has it in this turn. */
   free(workspace: string, turn: number): Promise<SlotView>;
+  /** The workspace does without the state of a former one of its name. */
+  startEmpty(workspace: string): Promise<SlotView>;
   /** How the apply of a run stands; undefined where there is none. */
   applyOf(run: string): Promise<OperationRecord | undefined>;
   /** Undefined where the server knows no such operation. */
@@ -100,6 +102,7 @@ export function serverOver(ask: <T>(method: string, path: string, body?: unknown
     describe: (uid, facts) => ask('PUT', state(uid, 'workspace'), facts),
     slot: (uid) => ask('GET', state(uid, 'slot')),
     free: (uid, turn) => ask('POST', state(uid, 'free'), { turn }),
+    startEmpty: (uid) => ask('POST', state(uid, 'start-empty'), {}),
     applyOf: async (uid) => {
       const id = operationId(uid, { kind: 'apply' });
       return (await orNone(ask<OperationView>('GET', operation(id))))?.record;

@@ -35,7 +35,7 @@ export const IAC_SERVER = group('Terraform runs', {
   'iac-server-url': optional(
     { ...text, placeholder: 'url' },
     {
-      means: 'address of drover-server, such as https://drover-server:8443; http only on loopback',
+      means: 'address of drover-server, such as https://drover-server:8444; http only on loopback',
       otherwise: 'Terraform runs wait, and say so',
       see: 'server.md',
     },

@@ -68,7 +68,7 @@ export const pinBody: z.ZodType<RunPin> = z.object({
   executionMode: z.enum(['local', 'agent', 'k8s']),
   agentPool: name.optional(),
   planTimeoutMs: duration,
-  killAfterMs: z.number().nonnegative().exactOptional(),
+  killAfterMs: z.number().nonnegative().optional(),
   applyTimeoutMs: duration,
   about: z.object({ requester: text, createdAt: z.iso.datetime(), description: text.optional() }).optional(),
   tasks: z.array(runTask).max(MAX_TASKS).optional(),

@@ -95,7 +95,15 @@ export async function operationOf(
   };
   const { engine, workdir, targets, replace } = pin;
   const common = {
-...(pin.killAfterMs !== undefined && { killAfterMs: pin.killAfterMs }), id, run, workspace, kind, workdir, lineage, serial };
+    ...(pin.killAfterMs !== undefined && { killAfterMs: pin.killAfterMs }),
+    id,
+    run,
+    workspace,
+    kind,
+    workdir,
+    lineage,
+    serial,
+  };
   const plan: Operation['plan'] = { mode: modeOf(pin), targets, replace };
   if (kind === 'plan') return { ...common, engine, inputs, plan, timeoutMs: pin.planTimeoutMs };
 

@@ -12,6 +12,7 @@ import { remoteOutputs } from './remote-outputs.js';
 import { slotEnd } from './slot-end.js';
 import { gatesOf } from '../tasks/pinned-tasks.js';
 import { artefactOf, madePlan, pinnedRun, snapshotOf, type PinnedRun } from './plans.js';
+import { formerOf } from '../state/former.js';
 
 const MAX_PIN_BYTES = 4 * 1024 ** 2;
 const MAX_SMALL_BYTES = 256 * 1024;
@@ -186,10 +187,14 @@ export async function slotView(
   workspace: string,
   known?: WorkspaceRow,
 ): Promise<SlotView> {
-  const { turn, held, locked } = known ?? (await store.slots.slot(workspace));
+  const row = known ?? (await store.slots.slot(workspace));
+  const { turn, held, locked } = row;
   const newest = await store.versions.newest(workspace);
+  const former = newest === undefined ? await formerOf(store, workspace, row) : undefined;
   return {
     turn,
+    ...(row.object === undefined && { isUnnamed: true }),
+    ...(former !== undefined && { former }),
     ...(held !== undefined && { held: heldView(held) }),
     ...(locked !== undefined && { locked }),
     ...(newest !== undefined && {

@@ -4,7 +4,7 @@
  */
 import type { OperationRecord } from '../../api/terraform/operation.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
-import { judgeApply, judgePlan, type ApplyVerdict } from '../../api/terraform/verdict.js';
+import { judgeApplyRecord, judgePlan } from '../../api/terraform/verdict.js';
 import type { OperationRow, RecoveryHolding } from '../../store/rows.js';
 import type { SlotEnd } from '../../store/slots.js';
 
@@ -23,28 +23,13 @@ export function slotEnd(operations: readonly OperationRow[], over: RecoveryHoldi
       message: `apply ${apply?.id} has begun and is not over: interrupt it, or have its end recorded first`,
     };
   }
-  const verdict = record === undefined ? undefined : verdictOf(record);
+  const verdict = record === undefined ? undefined : judgeApplyRecord(record);
   if (verdict?.phase === 'apply_unknown')
     return { kind: 'recovery', reason: `${verdict.reason}: ${verdict.message}` };
   // A run that was to find out and did not leaves the recovery as it was.
   if (over !== undefined && verdict?.phase !== 'applied' && !hasNothingToDo(operations))
     return { kind: 'back', to: over };
   return { kind: 'free' };
-}
-
-function verdictOf(record: OperationRecord): ApplyVerdict | undefined {
-  switch (record.state) {
-    case 'ended':
-      return judgeApply(record.result);
-    case 'lost':
-      return record.found === undefined
-        ? { phase: 'apply_unknown', reason: 'RunnerLost', message: 'nobody has seen how the apply ended' }
-        : judgeApply(record.found);
-    case 'prepared':
-    case 'started':
-    case 'revoked':
-      return undefined;
-  }
 }
 
 function hasNothingToDo(operations: readonly OperationRow[]): boolean {

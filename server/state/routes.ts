@@ -69,11 +69,16 @@ export function stateRoutes(context: ServerContext): Route[] {
         schema: workspaceBody,
         maxBytes: MAX_SMALL_BYTES,
       });
+      await store.namesakes.note(workspace, { namespace, name });
       const row = await slots.describe(workspace, {
         object: { namespace, name },
         ...(locked !== undefined && { locked }),
       });
       return json(await slotView(context, workspace, row));
+    }),
+    route('POST', 'start-empty', async ({ workspace, caller }) => {
+      allow(caller, 'bridge');
+      return json(await slotView(context, workspace, await slots.startEmpty(workspace)));
     }),
     route('POST', 'free', async ({ workspace, caller, request }) => {
       allow(caller, 'bridge');

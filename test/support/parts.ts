@@ -2,6 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Endpoints } from '../../local/endpoints.js';
+import { dataPaths } from '../../local/paths.js';
+import { stopProcess } from '../../local/processes.js';
+import { readState } from '../../local/state.js';
 import { bringUp, makeWhole } from './bring-up.js';
 import { servers } from './servers.js';
 
@@ -30,4 +33,9 @@ export async function kill(...names: ('apiserver' | 'bridge' | 'worker')[]): Pro
     if (pid === null || pid === undefined) throw new Error(`${name} does not run`);
     process.kill(pid, 'SIGKILL');
   }
+}
+
+/** Ends a program of the stack, and waits until it is gone. */
+export async function stop(name: 'bridge' | 'worker' | 'server'): Promise<void> {
+  await stopProcess((await readState(dataPaths(servers.dataDir).state))?.processes[name], 0);
 }

@@ -70,7 +70,7 @@ function judge({ closed, former }: TfSettleInput, apply: OperationEndNews | unde
   const isReplaced = former !== undefined && isBegun;
   const reason = isReplaced ? 'WorkspaceReplaced' : closed.how === 'lost' ? 'RunLost' : 'RunTerminated';
   const what = isReplaced
-    ? `the workspace was deleted and made anew while the run worked on it: what was done is in the state of the former one, uid ${former.uid}, which drover-server keeps; take it over before another run; the workflow of the run was ${wordOf(closed)}`
+    ? `the workspace was deleted and made anew while the run worked on it: what was done is in the state of the former one, uid ${former.uid}, which drover-server keeps; take it over with "drover tf adopt"; the workflow of the run was ${wordOf(closed)}`
     : `the workflow of the run was ${wordOf(closed)}`;
   if (apply === undefined || apply.verdict.kind !== 'apply')
     return { phase: 'failed', reason, message: `${what}; nothing was applied` };

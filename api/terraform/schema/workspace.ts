@@ -218,7 +218,7 @@ const surroundingFields = {
     .enum(['Refuse', 'Orphan'])
     .optional()
     .describe(
-      'Whether a workspace whose state has resources can be deleted: Refuse (default), or Orphan: they stay, and the state is kept for 30 days.',
+      'Whether a workspace whose state has resources can be deleted: Refuse (default), or Orphan: they stay, and the state is kept for a workspace that adopts it.',
     ),
   historyLimit: z.int().min(1).max(1000).optional().describe('Ended runs that are kept (default 50).'),
 } as const;

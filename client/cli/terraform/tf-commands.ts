@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { addExamples, type Perform } from '../core/commands/shared.js';
+import { addTfAdopt } from './commands/adopt.js';
 import { addTfAnswer } from './commands/answer.js';
 import { addTfAround } from './commands/around.js';
 import { addTfDescribe } from './commands/describe.js';
@@ -28,7 +29,7 @@ export function addTf(program: Command, perform: Perform): void {
   tf.commandsGroup('Looking:');
   for (const add of [addTfGet, addTfDescribe, addTfLogs, addTfAround]) add(tf, perform);
   tf.commandsGroup('Workspaces:');
-  for (const add of [addTfLock, addTfState, addTfEnv, addTfTest, addTfImport]) add(tf, perform);
+  for (const add of [addTfLock, addTfState, addTfAdopt, addTfEnv, addTfTest, addTfImport]) add(tf, perform);
   addExamples(tf, [
     ['tf run network', 'plan a workspace, and wait for the approval'],
     ['tf approve network-x7k2p --watch', 'approve the plan of a run, and follow the apply'],

@@ -12,7 +12,7 @@ import type { Refused } from '../../../workflows/terraform/contract-activities.j
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
 import { ServerRefused } from '../../../runtime/server-requests.js';
 import { accountOf, checkAccount } from '../kinds/account.js';
-import { wentBack } from '../kinds/workspace-look.js';
+import { checkState, slotOf } from '../kinds/workspace-look.js';
 import { msOf } from '../kinds/workspace.js';
 import { liveRun, liveWorkspace } from '../start/find-workspace.js';
 import { noWorkspace } from '../start/prepare.js';
@@ -50,7 +50,7 @@ export async function pinRun(
   const unfit =
     checkWorkspace(deps, workspace, run) ??
     // Nothing is granted then; who sends a grant by hand gets nothing either (T9.5).
-    wentBack(workspace.status, await server.slot(workspace.metadata.uid ?? ''));
+    checkState(workspace, await slotOf(server, workspace));
   if (unfit !== undefined) return refused(unfit);
   const pin = await makePin(deps, run, workspace);
   if ('reason' in pin) return refused(pin);

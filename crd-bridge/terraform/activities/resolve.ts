@@ -10,7 +10,7 @@ import type { IacServer } from '../server.js';
 import { keepUnverified } from './run-requests.js';
 import type { IacDeps } from '../types.js';
 
-/** Frees a slot that is kept for a recovery, and takes a store that went back for what there is. */
+/** Frees a slot that is kept for a recovery, accepts a store that went back, and declines the state of a former workspace. */
 export async function resolveWorkspace(
   deps: IacDeps,
   server: IacServer,
@@ -45,9 +45,11 @@ export async function resolveWorkspace(
   const isOld = held?.kind === 'recovery' && record.at !== '' && record.at < held.since;
   const isFreed = held?.kind === 'recovery' && !isOld;
   const now = isFreed ? await server.free(uid, turn) : slot;
+  if (slot.former !== undefined && isAbout('FormerState', workspace.status, record.at))
+    await server.startEmpty(uid);
   if (!isOld) {
     await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) => {
-      const isBack = wentBack(status, now) !== undefined && !isAbout(status, record.at);
+      const isBack = wentBack(status, now) !== undefined && !isAbout('StateWentBack', status, record.at);
       const { inDoubt: _, ...rest } = withSlot(status, now, { isBack });
       return rest;
     });
@@ -62,8 +64,8 @@ export async function resolveWorkspace(
   return { kind: 'done', message, request: 'resolve' };
 }
 
-/** Whether somebody who spoke then had seen that the store went back. */
-function isAbout(status: WorkspaceStatus | undefined, at: string): boolean {
+/** Whether somebody who spoke then had seen this reason. */
+function isAbout(reason: string, status: WorkspaceStatus | undefined, at: string): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
-  return ready?.reason === 'StateWentBack' && (at === '' || at >= ready.lastTransitionTime);
+  return ready?.reason === reason && (at === '' || at >= ready.lastTransitionTime);
 }

@@ -3,9 +3,10 @@ import { ApplicationFailure } from '@temporalio/common';
 import { parseOperationId } from '../../../api/terraform/operation-terms.js';
 import type { TfRunBridgeActivities } from '../../../workflows/terraform/contract-bridge.js';
 import type { IacAuthority } from '../review/authority.js';
+import { queuedRun, runsAhead } from '../start/order.js';
 import { tellWorkspace } from '../status/tell-workspace.js';
 import type { RunVouching } from '../status/vouching.js';
-import type { IacDeps } from '../types.js';
+import type { CachedRun, IacDeps } from '../types.js';
 import { autoPermit, confirmRequest } from './confirm.js';
 import { followUp } from './follow-up.js';
 import { pinRun } from './pin.js';
@@ -17,12 +18,11 @@ export function createRunActivities(
 ): TfRunBridgeActivities {
   return {
     tfPin: async ({ object }) => pinRun(deps, await vouching.vouch(object)),
-    async tfTellWorkspace({ object, signal, run }) {
+    async tfTellWorkspace({ object, signal }) {
       const found = await vouching.vouch(object);
       if (found === undefined) return { kind: 'gone' };
-      // A run speaks for itself alone.
-      const own = { ...run, run: object.uid, name: object.name };
-      return { kind: await tellWorkspace(deps, found, signal, own) };
+      if (signal === 'enqueue') await enqueueAhead(deps, found);
+      return { kind: await tellWorkspace(deps, found, signal, queuedRun(deps, found)) };
     },
     tfConfirmRequest: async ({ object, id, context }) =>
       confirmRequest(deps, await vouching.vouch(object), { id, context }),
@@ -46,4 +46,13 @@ export function createRunActivities(
     tfCreateRun: async ({ object, create }) =>
       followUp(deps, authority, await vouching.vouch(object), create),
   };
+}
+
+/**
+ * Workflows ask for their turns in any order, above all after workers were away. So the oldest run that waits is put into the
+ * queue first: it takes a free slot, and the queue sorts those that come while it has it.
+ */
+async function enqueueAhead(deps: IacDeps, run: CachedRun): Promise<void> {
+  const oldest = runsAhead(deps, run).find(({ status }) => status?.temporal !== undefined);
+  if (oldest !== undefined) await tellWorkspace(deps, oldest, 'enqueue', queuedRun(deps, oldest));
 }

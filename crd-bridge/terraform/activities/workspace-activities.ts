@@ -16,11 +16,10 @@ import type {
   ClosedRun,
   ExecutionPlace,
   FormerWorkspace,
-  QueuedRun,
   RequestOutcome,
   RunType,
 } from '../../../workflows/terraform/contract.js';
-import { wentBack } from '../kinds/workspace-look.js';
+import { checkState, slotOf } from '../kinds/workspace-look.js';
 import { afterGone, afterRun } from '../status/after-run.js';
 import { liveRun, liveWorkspace } from '../start/find-workspace.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
@@ -32,6 +31,7 @@ import type { IacServer } from '../server.js';
 import { createDriftRun } from './drift-run.js';
 import { reconcile } from './follow-up.js';
 import { resolveWorkspace } from './resolve.js';
+import { queuedRun } from '../start/order.js';
 
 /** Activities for workspaces. @param vouch verifies who asks, as the mirror of workspaces does */
 export function createWorkspaceActivities(
@@ -169,21 +169,21 @@ async function ownRun(
 
 /** What a new epoch goes on from: a live list, and the row of the store (T3.5). */
 async function lookAt(deps: IacDeps, server: IacServer, workspace: Workspace): Promise<WorkspaceFound> {
-  const { namespace = '', name, uid = '' } = workspace.metadata;
-  const slot = await server.slot(uid);
+  const { namespace = '', name } = workspace.metadata;
+  const slot = await slotOf(server, workspace);
   const { items } = await deps.kube.list<CachedRun>(
     { apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
     { namespace, fieldSelector: `spec.workspaceRef.name=${name}` },
   );
   const runs = items
     .filter(({ status }) => !isEnd(status?.phase) && status?.temporal !== undefined)
-    .map((run) => ({ ...queued(deps, run), isGranted: isGranted(run, slot.held) }))
+    .map((run) => ({ ...queuedRun(deps, run), isGranted: isGranted(run, slot.held) }))
     .toSorted(
       (one, other) => one.createdAt.localeCompare(other.createdAt) || one.run.localeCompare(other.run),
     );
   const { state, held, turn } = slot;
   const lost = await lostHolder(deps, server, held);
-  const blocked = wentBack(workspace.status, slot);
+  const blocked = checkState(workspace, slot);
   const { lastCheckAt } = workspace.status?.drift ?? {};
   return {
     runs,
@@ -230,11 +230,3 @@ const isGranted = (
   typeOf(spec) === 'plan_and_apply'
     ? held?.kind === 'run' && held.holder === metadata.uid
     : !isWaiting(status);
-
-function queued(deps: IacDeps, run: CachedRun): QueuedRun {
-  const { uid = '', name, creationTimestamp = '' } = run.metadata;
-  return {
-    ...{ run: uid, name, workflowId: workflowIdOf(deps, run), type: typeOf(run.spec) },
-    ...{ isReconcile: run.spec.reconcile === true, createdAt: creationTimestamp },
-  };
-}

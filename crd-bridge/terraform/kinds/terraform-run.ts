@@ -14,6 +14,7 @@ import type { QueueRank } from '../../core/queue.js';
 import { requestDeliveries, requestIds } from '../../core/requests.js';
 import { prepareStart } from '../start/prepare.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
+import { settleAlone } from '../status/settle-alone.js';
 import { tellWorkspace } from '../status/tell-workspace.js';
 import { endRun, holdRun } from '../status/write-run.js';
 import { confirmRequest } from '../activities/confirm.js';
@@ -37,14 +38,7 @@ export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
     const { uid = '', name } = run.metadata;
     const gone: ClosedRun = { run: uid, name, workflowId: workflowId(run), how };
     const told = await tellWorkspace(deps, run, 'runClosed', gone);
-    if (told !== 'gone') return CLOSED_LOOK_MS;
-    // Nobody looks after the workspace any more; its state stays where it is.
-    await endRun(deps, refOf(run), {
-      phase: 'failed',
-      reason: how === 'lost' ? 'RunLost' : 'RunTerminated',
-      message: `workflow "${gone.workflowId}" has ended without a word, and its workspace is gone`,
-    });
-    return undefined;
+    return told === 'gone' && (await settleAlone(deps, run, gone)) ? undefined : CLOSED_LOOK_MS;
   }
 
   return {

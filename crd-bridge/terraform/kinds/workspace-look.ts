@@ -7,6 +7,7 @@ import { workspaceProblems } from '../../../api/terraform/validate/spec-problems
 import { keyOf, refOf } from '../../core/object-ref.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
 import { workspaceState } from '../status/workspace-state.js';
+import type { IacServer } from '../server.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps, RunIndex } from '../types.js';
 import { checkAccount } from './account.js';
@@ -60,7 +61,7 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
     const facts = factsOf(workspace);
     const text = JSON.stringify(facts);
     try {
-      const slot = await (memory.told === text ? server.slot(uid) : server.describe(uid, facts));
+      const slot = await (memory.told === text ? slotOf(server, workspace) : server.describe(uid, facts));
       memory.told = text;
       return { slot };
     } catch (error) {
@@ -82,7 +83,9 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
       if (blocked !== undefined) memory.blocked = blocked;
       else if (workspace.metadata.deletionTimestamp !== undefined) memory.mayGo = true;
       await show(deps, workspace, { ...found, blocked });
-      return found.slot === undefined && deps.server !== undefined ? RETRY_MS : undefined;
+      if (found.slot === undefined) return deps.server === undefined ? undefined : RETRY_MS;
+      // What a person does about it happens at the server, which wakes nobody.
+      return checkState(workspace, found.slot) === undefined ? undefined : RETRY_MS;
     },
     isBlocked: (workspace) => memories.get(workspace.metadata.uid ?? '')?.mayGo !== true,
     forget: (uid) => {
@@ -120,7 +123,7 @@ export function mayNotGo(
     ? undefined
     : {
         reason: 'DeletionBlocked',
-        message: `its state has ${resources} resources; take them down by a run with isDestroy: true, or set spec.deletionPolicy: Orphan, which leaves them and keeps the state for 30 days`,
+        message: `its state has ${resources} resources; take them down by a run with isDestroy: true, or set spec.deletionPolicy: Orphan, which leaves them and keeps the state`,
       };
 }
 
@@ -137,7 +140,13 @@ async function show(
   const written = await deps.writer.status(deps.caches.workspaces, refOf(workspace), (current) => {
     const before = current.status;
     const back = slot === undefined ? undefined : wentBack(before, slot);
-    const why = blocked ?? checkSpec(deps, current) ?? unready ?? back ?? lastFound(deps, current);
+    const why =
+      blocked ??
+      checkSpec(deps, current) ??
+      unready ??
+      back ??
+      formerState(current, slot) ??
+      lastFound(deps, current);
     const { namespace, name } = current.metadata;
     const state = workspaceState(deps.runIndex.of(namespace, name), slot?.held);
     const seen =
@@ -152,7 +161,7 @@ async function show(
   });
   if (written.kind !== 'written') return;
   const ready = written.object.status?.conditions?.find(({ type }) => type === 'Ready');
-  if (ready?.reason === 'StateWentBack' || ready?.reason === 'DeletionBlocked') {
+  if (ready !== undefined && ['StateWentBack', 'FormerState', 'DeletionBlocked'].includes(ready.reason)) {
     const { reason, message } = ready;
     deps.events.record(written.object, { type: 'Warning', reason, action: 'Look', message, key: message });
     deps.log.warn({ workspace: keyOf(workspace), reason }, message);
@@ -181,6 +190,28 @@ export function wentBack(status: WorkspaceStatus | undefined, slot: SlotView): R
         message: `the store has serial ${serial} in turn ${turn}, and had serial ${seen.serial} in turn ${seen.turn}: it was restored from an older copy; compare the state with what exists, mend it, then annotate the workspace iac.drover.dev/resolve with what was found`,
       }
     : undefined;
+}
+
+/** A workspace that was created anew would create all that its predecessor has left a second time (T9.6). */
+function formerState({ metadata: { name } }: Workspace, slot: SlotView | undefined): Refusal | undefined {
+  if (slot?.former === undefined) return undefined;
+  const { uid, resourceCount } = slot.former;
+  const left = resourceCount === 0 ? 'an apply whose outcome is not known' : `${resourceCount} resources`;
+  return {
+    reason: 'FormerState',
+    message: `it has no state, but a former workspace of this name (uid ${uid}) has left ${left}; take that state over with "drover tf adopt ${name}", or start without it with "drover tf resolve ${name} --reason ..."`,
+  };
+}
+
+/** Why no run may work from the state that the store has; undefined where runs may. */
+export const checkState = (workspace: Workspace, slot: SlotView): Refusal | undefined =>
+  wentBack(workspace.status, slot) ?? formerState(workspace, slot);
+
+/** The slot of a workspace. A server that has not heard of it is told its name, by which a former one is found. */
+export async function slotOf(server: IacServer, workspace: Workspace): Promise<SlotView> {
+  const { uid = '' } = workspace.metadata;
+  const slot = await server.slot(uid);
+  return slot.isUnnamed === true ? server.describe(uid, factsOf(workspace)) : slot;
 }
 
 /** What a store says; a version that went back stays as it was seen. */

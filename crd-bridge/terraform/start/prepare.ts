@@ -6,6 +6,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
 import { runWorkflowId, TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
 import type { TfRunInput } from '../../../workflows/terraform/contract.js';
+import { findCondition } from '../../core/conditions.js';
 import type { PreparedRun, StartDecision } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import { endRun, holdRun } from '../status/write-run.js';
@@ -15,12 +16,14 @@ import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { checkStart } from './checks.js';
 import { findWorkspace } from './find-workspace.js';
+import { runsAhead } from './order.js';
 import { requesterOf } from './requester.js';
 import { runStamps } from './run-stamps.js';
 
 /** Time between two looks at what a start waits for. */
 const LOOK_MS = 5_000;
 const ADMISSION_LOOK_MS = 1_000;
+const ORDER_LOOK_MS = 250;
 
 /** Does everything that comes before the start. May be repeated. */
 export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
@@ -39,9 +42,17 @@ export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<Start
       message: `not started: workspace "${namespace}/${name}" is being deleted; only a run with isDestroy may begin there`,
     });
   }
+  if (runsAhead(deps, run).some((other) => isAboutToStart(deps, other)))
+    return { kind: 'wait', ms: ORDER_LOOK_MS };
   if (!(await hold(deps, run))) return { kind: 'refused' };
   return { kind: 'start', prepared: prepared(deps, run, workspace) };
 }
+
+/** Whether a run has no workflow yet, and no reason of its own to stay without one. */
+const isAboutToStart = ({ kube }: IacDeps, run: CachedRun): boolean =>
+  run.status?.temporal === undefined &&
+  findCondition(run.status?.conditions, 'Progressing')?.reason !== 'NotSealed' &&
+  checkStart(run, new Date(kube.now())) === undefined;
 
 /** There is no such workspace. */
 export const noWorkspace = (namespace: string, name: string): Refusal => ({

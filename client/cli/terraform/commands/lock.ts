@@ -50,7 +50,7 @@ export function addTfLock(tf: Command, perform: Perform): void {
   addExamples(resolve, [
     [
       'tf resolve network --reason "imported both addresses by hand"',
-      'after needs_reconcile or StateWentBack',
+      'after needs_reconcile, StateWentBack or FormerState',
     ],
   ]);
 }

@@ -110,13 +110,17 @@ function driftOf({ status }: Workspace, now: number): string | undefined {
 function nextLines(workspace: Workspace, runs: readonly TerraformRun[], { say }: DescribeHow): string[] {
   const { metadata, spec, status } = workspace;
   if (spec.locked === true) return [say(`tf unlock ${metadata.name}`)];
+  const resolve = say(`tf resolve ${metadata.name} --reason "what was found"`);
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.reason;
+  if (ready === 'FormerState') return [say(`tf adopt ${metadata.name}`), resolve];
+  if (ready === 'StateWentBack') return [say(`tf state versions ${metadata.name}`), resolve];
   if (status?.state === 'needs_reconcile') {
     const live = runs.find((run) => run.spec.reconcile === true && !hasEnded(run));
     const wait = live === undefined ? undefined : personWaitOf(live);
     return [
       ...(wait?.next ?? []).map(say),
       ...(live === undefined ? [say(`tf run ${metadata.name} --reconcile`)] : []),
-      say(`tf resolve ${metadata.name} --reason "what was found"`),
+      resolve,
     ];
   }
   const waiting = runs.map(personWaitOf).find((wait) => wait !== undefined);

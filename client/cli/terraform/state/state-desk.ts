@@ -1,7 +1,7 @@
 /** States of one workspace, as the server keeps them, for a person. */
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
-import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
+import { STATES_PATH, type SlotView } from '../../../../api/terraform/run-pin.js';
 import { CliError } from '../../core/cli-error.js';
 import { good, messageOf, type ServerDesk } from '../server/ask.js';
 
@@ -22,6 +22,7 @@ export interface StateVersion {
 
 /** What is done with the states of a workspace. */
 export interface StateDesk {
+  slot(): Promise<SlotView>;
   /** The newest first. */
   versions(): Promise<StateVersion[]>;
   /** Bytes of the newest state, or of a version; none where there is no state. */
@@ -41,6 +42,7 @@ export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): Sta
     good(await desk.ask('UNLOCK', path, id === undefined ? undefined : { json: { ID: id } }));
   };
   return {
+    slot: async () => good(await desk.ask('GET', `${path}/slot`)).body as unknown as SlotView,
     async versions() {
       const { body } = good(await desk.ask('GET', `${path}/versions`));
       const { versions } = body as { versions?: StateVersion[] };

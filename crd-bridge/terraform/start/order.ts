@@ -1,0 +1,47 @@
+/** Runs of a workspace get their turns in the order of their creation, however their workflows race (T3.2). */
+import { isObject, parseJson } from '../../../api/core/json.js';
+import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
+import { runWorkflowId, type QueuedRun } from '../../../workflows/terraform/contract.js';
+import { isWaiting, typeOf } from '../status/terms.js';
+import type { CachedRun, IacDeps } from '../types.js';
+
+/**
+ * When a run was created, in milliseconds. Kubernetes keeps whole seconds, so the time of admission orders runs within their
+ * second, such as those of one file. It never moves a run out of that second, whoever wrote it.
+ */
+function createdMs({ metadata: { creationTimestamp = '', annotations = {} } }: CachedRun): number {
+  const second = Date.parse(creationTimestamp);
+  const stamp = parseJson(annotations[IAC_ANNOTATIONS.admission] ?? '');
+  const admitted = isObject(stamp) && typeof stamp.time === 'string' ? Date.parse(stamp.time) : NaN;
+  return admitted > second ? Math.min(admitted, second + 999) : second;
+}
+
+const byCreation = (one: CachedRun, other: CachedRun): number =>
+  createdMs(one) - createdMs(other) || (one.metadata.uid ?? '').localeCompare(other.metadata.uid ?? '');
+
+/** The runs that wait for the slot ahead of this one, the oldest first. Plans and reconcile runs wait for nobody. */
+export function runsAhead({ runIndex }: Pick<IacDeps, 'runIndex'>, run: CachedRun): CachedRun[] {
+  const needsSlot = ({ spec }: CachedRun): boolean => typeOf(spec) === 'plan_and_apply';
+  if (!needsSlot(run) || run.spec.reconcile === true) return [];
+  return runIndex
+    .of(run.metadata.namespace, run.spec.workspaceRef.name)
+    .filter(
+      (other) =>
+        needsSlot(other) && isWaiting(other.status) && other.metadata.deletionTimestamp === undefined,
+    )
+    .filter((other) => byCreation(other, run) < 0)
+    .toSorted(byCreation);
+}
+
+/** A run as the queue of its workspace has it. */
+export function queuedRun({ cluster }: Pick<IacDeps, 'cluster'>, run: CachedRun): QueuedRun {
+  const { uid = '', namespace = '', name } = run.metadata;
+  return {
+    run: uid,
+    name,
+    workflowId: runWorkflowId(cluster, { namespace, name, uid }),
+    type: typeOf(run.spec),
+    isReconcile: run.spec.reconcile === true,
+    createdAt: new Date(createdMs(run)).toISOString(),
+  };
+}

@@ -1,0 +1,66 @@
+/** Settles a run that has lost both its workflow and its workspace, so that no workflow is left to do it (T16.3). */
+import type { OperationRecord } from '../../../api/terraform/operation.js';
+import { operationId } from '../../../api/terraform/operation-terms.js';
+import { judgeApplyRecord } from '../../../api/terraform/verdict.js';
+import { ServerRefused } from '../../../runtime/server-requests.js';
+import type { ClosedRun } from '../../../workflows/terraform/contract.js';
+import { refOf } from '../../core/object-ref.js';
+import type { IacServer } from '../server.js';
+import type { CachedRun, IacDeps } from '../types.js';
+import { endRun, holdRun, type RunEnd } from './write-run.js';
+
+const WHY = 'the workflow of the run has ended, and its workspace is gone';
+
+/**
+ * Stops plans, waits for an apply that has begun, gives the slot back, and ends the run. The end is written last, so after a
+ * crash the next look repeats all of it.
+ *
+ * @returns false while an apply goes on
+ */
+export async function settleAlone(deps: IacDeps, run: CachedRun, closed: ClosedRun): Promise<boolean> {
+  const { server } = deps;
+  const reason = closed.how === 'lost' ? 'RunLost' : 'RunTerminated';
+  const pin = await server?.pinOf(closed.run);
+  if (server === undefined || pin === undefined) {
+    await endRun(deps, refOf(run), { phase: 'failed', reason, message: WHY });
+    return true;
+  }
+  await stopOperations(server, closed.run);
+  const apply = await server.applyOf(closed.run);
+  if (apply?.state === 'started') {
+    await holdRun(deps, run, {
+      reason: 'WorkspaceGone',
+      message: `${WHY}; its apply goes on and is waited for; if its host is gone for good: drover tf release ${closed.name} --reason ...`,
+    });
+    return false;
+  }
+  const { held, turn } = await server.slot(pin.workspace);
+  if (held?.kind === 'run' && held.holder === closed.run) await server.free(pin.workspace, turn);
+  await server.finish(closed.run);
+  await endRun(deps, refOf(run), endOf(apply, { reason, workspace: pin.workspaceName }));
+  return true;
+}
+
+async function stopOperations(server: IacServer, run: string): Promise<void> {
+  const interrupt = { kind: 'interrupt', order: { by: 'request', reason: WHY } } as const;
+  let n = 1;
+  while ((await server.control(operationId(run, { kind: 'plan', n }), interrupt)) !== undefined) n += 1;
+  try {
+    await server.revoke(operationId(run, { kind: 'apply' }), { kind: 'revoke', reason: WHY });
+  } catch (error) {
+    if (!(error instanceof ServerRefused) || !['Begun', 'Ended'].includes(error.reason)) throw error;
+  }
+}
+
+function endOf(
+  apply: OperationRecord | undefined,
+  { reason, workspace }: { reason: string; workspace: string },
+): RunEnd {
+  const verdict = apply && judgeApplyRecord(apply);
+  if (verdict === undefined) return { phase: 'failed', reason, message: `${WHY}; nothing was applied` };
+  const message = `${WHY}; its apply has ended ${verdict.phase}; for its state, create the workspace again and run "drover tf adopt ${workspace}"`;
+  if (verdict.phase !== 'apply_unknown') return { phase: 'failed', reason, message };
+  const result = apply?.state === 'ended' ? apply.result : apply?.state === 'lost' ? apply.found : undefined;
+  const inDoubt = (result?.inDoubt ?? []).map(({ why: _, ...doubt }) => doubt);
+  return { phase: 'apply_unknown', reason: verdict.reason, message, inDoubt };
+}

@@ -1,0 +1,232 @@
+/** What holds a workspace or a run up, and the way out that the manual names, on the whole stack. */
+import { cp, rename, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { dataPaths } from '../../local/paths.js';
+import { grant } from '../support/accounts.js';
+import { drover } from '../support/drover.js';
+import { heal, mend, stop } from '../support/parts.js';
+import { startRecorder } from '../support/recorder.js';
+import { servers } from '../support/servers.js';
+import { openStack, poll, unique, type Stack } from '../support/stack.js';
+import { iacObjects, refusalOf } from './support/iac-objects.js';
+import { workspacesOf, type Workspaces } from './support/workspaces.js';
+
+const THING = `
+variable "revision" { default = "0" }
+resource "terraform_data" "thing" { input = var.revision }
+`;
+const NIGHTLY = { tags: ['nightly'] };
+
+let stack: Stack;
+let iac: Workspaces;
+beforeAll(async () => {
+  stack = await openStack('tf-ways-out');
+  iac = workspacesOf(stack);
+});
+afterEach(mend);
+afterAll(async () => {
+  await iac.removeAll();
+  await stack.close();
+});
+
+const tf = (...args: string[]) => drover('tf', ...args, '-n', stack.namespace, '--yes');
+const revision = (n: number) => ({ variables: [{ key: 'revision', value: String(n) }] });
+
+/** A run in the middle of its apply, where it stays until `finish` is called. */
+async function heldApply() {
+  const gate = join(tmpdir(), unique('gate'));
+  await writeFile(gate, '');
+  const finish = () => rm(gate, { force: true });
+  onTestFinished(finish);
+  const text = `resource "terraform_data" "thing" {
+    provisioner "local-exec" { command = "while [ -e '${gate}' ]; do sleep 0.2; done" }
+  }`;
+  const workspace = await iac.workspace(text);
+  const run = await iac.start(workspace);
+  const { temporal } = await iac.until(run, ({ resources }) => resources?.[0]?.applyStatus === 'applying');
+  const terminate = () =>
+    stack.temporal.workflow.getHandle(temporal?.workflowId ?? '').terminate('by a test');
+  return { workspace, text, run, finish, terminate };
+}
+
+describe('a workspace that is created again', () => {
+  async function createdAgain(): Promise<{ name: string; run: string }> {
+    const name = await iac.workspace(THING);
+    expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
+    await iac.remove(name);
+    const run = await iac.start(await iac.workspace(THING, {}, name));
+    await iac.says(name, 'FormerState');
+    await iac.waitsFor(run, 'FormerState');
+    return { name, run };
+  }
+
+  it('creates nothing twice: its runs wait until the former state is adopted [T9.6]', async () => {
+    const { name, run } = await createdAgain();
+    expect(await tf('adopt', name)).toMatchObject({ code: 0 });
+    expect(await iac.ended(run)).toMatchObject({ phase: 'planned_and_finished' });
+    await iac.says(name, 'Valid');
+    expect((await tf('adopt', name)).err).toContain('has a state already');
+  });
+
+  it('starts without that state where a person says so [T9.6]', NIGHTLY, async () => {
+    const { name, run } = await createdAgain();
+    expect(await tf('resolve', name, '--reason', 'all was removed by hand')).toMatchObject({ code: 0 });
+    expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 1 });
+  });
+
+  it('under an apply adopts its state only once that has ended [T9.6] [T16.3]', NIGHTLY, async () => {
+    const { workspace, text, run, finish, terminate } = await heldApply();
+    await iac.remove(workspace);
+    await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
+    expect((await tf('adopt', workspace)).err).toContain('the former state may still change');
+    await terminate();
+    await finish();
+    expect(await iac.ended(run)).toMatchObject({ reason: 'WorkspaceReplaced' });
+    expect(await tf('adopt', workspace)).toMatchObject({ code: 0 });
+    expect(await iac.ended(await iac.start(workspace))).toMatchObject({ phase: 'planned_and_finished' });
+  });
+});
+
+it(
+  'a run without workflow and workspace ends only after its apply, and frees the slot [T16.3] [T4.3]',
+  NIGHTLY,
+  async () => {
+    const { workspace, text, run, finish, terminate } = await heldApply();
+    await iac.remove(workspace);
+    await terminate();
+    expect(await iac.waitsFor(run, 'WorkspaceGone')).toMatchObject({ phase: 'running' });
+    await finish();
+    expect((await iac.ended(run)).message).toContain('its apply has ended applied');
+    await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
+    expect(await tf('adopt', workspace)).toMatchObject({ code: 0 });
+  },
+);
+
+it('runs keep their order, and each is applied once, when worker and bridge were away [T3.2] [T16.5]', async () => {
+  const name = await iac.workspace(THING);
+  await stop('worker');
+  const runs: string[] = [];
+  for (const n of [1, 2, 3]) runs.push(await iac.start(name, revision(n)));
+  await stop('bridge');
+  await heal();
+  const ends = [];
+  for (const run of runs) ends.push(await iac.ended(run));
+  expect(ends).toMatchObject([1, 0, 0].map((changesAdd) => ({ phase: 'applied', changesAdd })));
+  const times = ends.map(({ completionTime = '' }) => completionTime);
+  expect(times).toEqual(times.toSorted());
+});
+
+it(
+  'without a server runs wait and say so, a hundred at most, and go on when there is one [T1.1] [T1.6]',
+  NIGHTLY,
+  async () => {
+    await stop('bridge');
+    await heal({ DROVER_IAC_SERVER_URL: '', DROVER_IAC_SERVER_TOKEN: '' });
+    const name = await iac.workspace(THING);
+    await iac.says(name, 'NoServer');
+    const first = await iac.start(name);
+    const others = await Promise.all(Array.from({ length: 99 }, () => iac.start(name)));
+    for (const run of [first, ...others]) await iac.waitsFor(run, 'NoServer');
+    expect(await refusalOf(iac.start(name))).toContain('wait for their turn; allowed are 100');
+    for (const run of others) await iac.delete('TerraformRun', run);
+    await mend();
+    expect(await iac.ended(first)).toMatchObject({ phase: 'applied' });
+  },
+);
+
+it(
+  'a store that was restored from an older copy applies nothing until a person resolves it [T9.5]',
+  NIGHTLY,
+  async () => {
+    const store = dataPaths(servers.dataDir).server.storeEphemeral;
+    const name = await iac.workspace(THING);
+    await iac.ended(await iac.start(name, revision(1)));
+    await stop('server');
+    await cp(store, `${store}-backup`, { recursive: true });
+    await heal();
+    await iac.ended(await iac.start(name, revision(2)));
+    await iac.untilWorkspace(
+      name,
+      ({ status }) => status?.stateVersion?.turn === 2 && status.state === 'completed',
+    );
+    await stop('server');
+    await rm(store, { recursive: true });
+    await rename(`${store}-backup`, store);
+    await heal();
+    expect(await iac.ended(await iac.start(name, revision(2)))).toMatchObject({
+      phase: 'failed',
+      reason: 'StateWentBack',
+    });
+    await iac.says(name, 'StateWentBack');
+    expect(await tf('resolve', name, '--reason', 'compared with what exists')).toMatchObject({ code: 0 });
+    await iac.says(name, 'Valid');
+    expect(await iac.ended(await iac.start(name, revision(2)))).toMatchObject({
+      phase: 'applied',
+      changesChange: 1,
+    });
+  },
+);
+
+it('after an apply of unknown end other runs wait until a person resolves it [T8.8]', NIGHTLY, async () => {
+  const { workspace, run, finish } = await heldApply();
+  process.kill(await iac.pidOf(run, 'engine.json'), 'SIGKILL');
+  expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
+  await finish();
+  await iac.until(`${run}-reconcile`, ({ phase }) => phase === 'apply_pending');
+  await iac.annotate('TerraformRun', `${run}-reconcile`, { 'iac.drover.dev/cancel': 'true' });
+  await iac.ended(`${run}-reconcile`);
+  const next = await iac.start(workspace);
+  await iac.waitsFor(next, 'NeedsReconcile');
+  expect(await tf('resolve', workspace, '--reason', 'nothing was made')).toMatchObject({ code: 0 });
+  expect(await iac.ended(next)).toMatchObject({ phase: 'applied' });
+});
+
+it(
+  'a mandatory task that has failed is overridden by somebody other than the requester [T10.6]',
+  NIGHTLY,
+  async () => {
+    const { kube, namespace } = stack;
+    const service = await startRecorder();
+    onTestFinished(() => service.close());
+    await iac.create('RunTask', 'gate', { endpointUrl: `${service.url}/gate`, overridable: true });
+    const rule = {
+      apiGroups: ['iac.drover.dev'],
+      resources: ['workspaces', 'terraformruns'],
+      verbs: ['patch', 'override'],
+    };
+    await grant(kube, { namespace, name: 'olga' }, [rule], { kind: 'User', name: 'olga' });
+    const run = await iac.start(
+      await iac.workspace(THING, {
+        runTasks: [{ name: 'gate', stages: ['post_plan'], enforcementLevel: 'mandatory' }],
+      }),
+    );
+    const call = await poll(
+      () =>
+        Promise.resolve(
+          service
+            .of('/gate')
+            .map(({ body }) => JSON.parse(body) as Record<string, string>)
+            .find(({ stage }) => stage === 'post_plan'),
+        ),
+      (found) => found !== undefined,
+    );
+    await fetch(call?.task_result_callback_url ?? '', {
+      method: 'PATCH',
+      headers: { authorization: `Bearer ${call?.access_token}`, 'content-type': 'application/vnd.api+json' },
+      body: JSON.stringify({ data: { type: 'task-results', attributes: { status: 'failed' } } }),
+    });
+    await iac.waitsFor(run, 'RunTaskFailed');
+    const override = { 'iac.drover.dev/override': 'gate agreed with security' };
+    await iac.annotate('TerraformRun', run, override);
+    await poll(
+      () => kube.list<{ reason: string }>({ apiVersion: 'v1', kind: 'Event' }, { namespace }),
+      ({ items }) => items.some(({ reason }) => reason === 'RequesterMayNotOverride'),
+    );
+    await iacObjects(kube.as({ user: 'olga' }), namespace).annotate('TerraformRun', run, override);
+    const ended = await iac.ended(run);
+    expect(ended.phase).toBe('applied');
+    expect(JSON.stringify(ended)).toContain('olga');
+  },
+);
