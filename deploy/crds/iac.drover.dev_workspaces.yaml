@@ -504,7 +504,7 @@ spec:
                   maxLength: 64
                   type: string
                 deletionPolicy:
-                  description: "Whether a workspace whose state has resources can be deleted: Refuse (default), or Orphan: they stay, and the state is kept for 30 days."
+                  description: "Whether a workspace whose state has resources can be deleted: Refuse (default), or Orphan: they stay, and the state is kept for a workspace that adopts it."
                   enum:
                     - Refuse
                     - Orphan

@@ -57,7 +57,6 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
-
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -70,7 +69,6 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -150,7 +148,6 @@ rules:
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
-
 ---
 # What people may do with plans. The first two add to the ClusterRoles view, edit and admin of Kubernetes, so that whoever
 # has those in a namespace has these too. Verbs beside those of the API are explained in docs/authority.md.
@@ -177,7 +174,6 @@ rules:
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]
   # end of kinds
-
 ---
 # Everything but status, which is the bridge's alone. Those who have edit may impersonate the service accounts of their
 # namespace already, so they may also use them.
@@ -218,7 +214,6 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [agentpools]
     verbs: [use]
-
 ---
 # For the people on duty, by a RoleBinding in a namespace: they run plans and write none. They also need the verb "use" on
 # the service accounts that the plans act as, by name: see plan-namespace.yaml.
@@ -257,7 +252,6 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-
 ---
 # For those who rehearse only: drills, and cleaning up after them.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -282,7 +276,6 @@ rules:
     resources: [drplanexecutions]
     verbs: [create, patch]
   # end of kinds
-
 ---
 # For those who only look ahead: plans of workspaces that others apply. They also need the verb "use" on the accounts.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -310,7 +303,6 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-
 ---
 # For those who answer for what others apply: they approve, reject and override, and start nothing.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -365,7 +357,6 @@ rules:
     resources: [runtasks]
     verbs: [get]
   # end of kinds
-
 ---
 # Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -412,7 +403,6 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -431,7 +421,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -450,7 +439,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -502,7 +490,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
-
 ---
 # The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
 # installation claims its cluster id.
@@ -525,7 +512,6 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get]
-
 ---
 # What the bridge may do beyond deploy/rbac/bridge.yaml when it serves admission: keep its certificates and tell the API
 # server about them.
@@ -547,7 +533,6 @@ rules:
     resources: [secrets]
     resourceNames: [drover-webhook-tls]
     verbs: [get, update]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -587,7 +572,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -607,7 +591,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 apiVersion: v1
 kind: Service
@@ -713,7 +696,6 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -797,7 +779,12 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-
+          volumeMounts:
+            - mountPath: /tmp
+              name: tmp
+      volumes:
+        - emptyDir: {}
+          name: tmp
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -1125,8 +1112,6 @@ webhooks:
     matchConditions:
       - name: not-the-bridge
         expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
       - name: spec-is-new
         expression: request.operation != "UPDATE" || object.metadata.generation != oldObject.metadata.generation
     namespaceSelector:

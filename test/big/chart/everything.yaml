@@ -34,7 +34,6 @@ spec:
     - ports:
         - port: 443
         - port: 6443
-
 ---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
@@ -60,7 +59,6 @@ spec:
     - ports:
         - port: 9443
         - port: 8082
-
 ---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
@@ -117,6 +115,61 @@ spec:
       ports: *ports
 
 ---
+# Source: drover/templates/server.yaml
+# Jobs of any namespace, agents and people reach it, each with a token.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: server
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{ port: 8444 }, { port: 8445 }]
+  egress:
+    - ports: [{ port: 5432 }]
+---
+# Source: drover/templates/server.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-to-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: drover }
+  policyTypes: [Egress]
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: drover
+              app.kubernetes.io/component: server
+      ports: [{ port: 8444 }]
+
+---
 # Source: drover/templates/bridge.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -140,7 +193,30 @@ spec:
     matchLabels:
       app.kubernetes.io/name: drover
       app.kubernetes.io/component: bridge
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+spec:
+  maxUnavailable: 1
+  # Pods that are not ready do not keep a node from being drained.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: server
 ---
 # Source: drover/templates/worker.yaml
 apiVersion: policy/v1
@@ -184,7 +260,22 @@ metadata:
     team: resilience
   annotations:
     example.com/role: bridge
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
 ---
 # Source: drover/templates/worker.yaml
 apiVersion: v1
@@ -201,7 +292,25 @@ metadata:
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
     team: resilience
-
+---
+# Source: drover/templates/server.yaml
+# Where the command line finds it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+data:
+  url: "https://drover.example.com"
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -285,7 +394,6 @@ rules:
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
-
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 # Only for the codec endpoint (--codec-port): who asks, and may they decode?
@@ -332,7 +440,6 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-
 ---
 # Source: drover/templates/generated/rbac-profiles.yaml
 # For whoever looks for what takes time or memory; bind it by a ClusterRoleBinding. A heap snapshot is left out on purpose:
@@ -383,7 +490,6 @@ rules:
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]
   # end of kinds
-
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # Everything but status, which is the bridge's alone. Those who have edit may impersonate the service accounts of their
@@ -428,7 +534,6 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [agentpools]
     verbs: [use]
-
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # For the people on duty, by a RoleBinding in a namespace: they run plans and write none. They also need the verb "use" on
@@ -471,7 +576,6 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # For those who rehearse only: drills, and cleaning up after them.
@@ -500,7 +604,6 @@ rules:
     resources: [drplanexecutions]
     verbs: [create, patch]
   # end of kinds
-
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # For those who only look ahead: plans of workspaces that others apply. They also need the verb "use" on the accounts.
@@ -532,7 +635,6 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # For those who answer for what others apply: they approve, reject and override, and start nothing.
@@ -595,7 +697,6 @@ rules:
     resources: [runtasks]
     verbs: [get]
   # end of kinds
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 # How Clusternet's proxy is called, to see in member clusters what waitReady waits for. Leave these two out where
@@ -620,7 +721,6 @@ rules:
   - apiGroups: [authentication.k8s.io]
     resources: [userextras/clusternet-token]
     verbs: [impersonate]
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 # Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
@@ -675,7 +775,25 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-
+---
+# Source: drover/templates/server.yaml
+# It asks who somebody is and what they may do, and nothing else.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-server
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+rules:
+  - { apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create] }
+  - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
 ---
 # Source: drover/templates/bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -721,7 +839,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/rbac-profiles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -747,7 +864,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -770,7 +886,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -793,7 +908,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -817,6 +931,24 @@ subjects:
     name: drover-bridge
     namespace: drover-system
 
+---
+# Source: drover/templates/server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-server
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-server }
+subjects:
+  - { kind: ServiceAccount, name: drover-server, namespace: drover-system }
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 # The keys by which bridge and worker vouch for what passes through Temporal: the first bridge makes them. And the words by
@@ -853,7 +985,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 # The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
@@ -880,7 +1011,6 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get]
-
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
 # What the bridge may do beyond deploy/rbac/bridge.yaml when it serves admission: keep its certificates and tell the API
@@ -906,7 +1036,6 @@ rules:
     resources: [secrets]
     resourceNames: [drover-webhook-tls]
     verbs: [get, update]
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 # It acts as these accounts and no others.
@@ -930,7 +1059,6 @@ rules:
       - shop-dr
       - shop-db
     verbs: [impersonate]
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -953,7 +1081,6 @@ rules:
       - shop-dr
       - shop-db
     verbs: [use]
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 # It acts as these accounts and no others.
@@ -976,7 +1103,24 @@ rules:
     resourceNames:
       - bank-dr
     verbs: [impersonate]
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-server-address
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+rules:
+  - { apiGroups: [''], resources: [configmaps], resourceNames: [drover-server], verbs: [get] }
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1000,7 +1144,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1024,7 +1167,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1048,7 +1190,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 # The worker reads the runs' snapshots here and keeps the state before actions.
@@ -1073,7 +1214,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1101,7 +1241,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 # Who may run plans here, as these accounts.
@@ -1130,7 +1269,6 @@ subjects:
   - kind: ServiceAccount
     name: pipeline
     namespace: ci
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1158,7 +1296,6 @@ subjects:
   - kind: ServiceAccount
     name: pipeline
     namespace: ci
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 # The worker reads the runs' snapshots here and keeps the state before actions.
@@ -1183,7 +1320,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/plan-namespaces.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1209,6 +1345,25 @@ subjects:
     namespace: drover-system
 
 ---
+# Source: drover/templates/server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-server-address
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-server-address }
+subjects:
+  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:authenticated' }
+---
 # Source: drover/templates/bridge.yaml
 # How people's browsers reach the codec endpoint. Put TLS before it: an Ingress or a Gateway.
 apiVersion: v1
@@ -1231,7 +1386,29 @@ spec:
     app.kubernetes.io/component: bridge
   ports:
     - { name: http, port: 80, targetPort: codec }
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+spec:
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: server
+  ports:
+    - { name: https, port: 8444, targetPort: https, appProtocol: https }
+    - { name: tasks, port: 8445, targetPort: tasks, appProtocol: https }
 ---
 # Source: drover/templates/webhook.yaml
 apiVersion: v1
@@ -1254,7 +1431,6 @@ spec:
     app.kubernetes.io/component: bridge
   ports:
     - { name: https, port: 443, targetPort: webhook }
-
 ---
 # Source: drover/templates/bridge.yaml
 apiVersion: apps/v1
@@ -1350,6 +1526,9 @@ spec:
               valueFrom: { secretKeyRef: { name: temporal-key, key: api-key } }
             - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
             - { name: DROVER_ACCEPT_UNSEALED_UNTIL, value: "2027-01-31T12:00:00Z" }
+            - { name: DROVER_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
+            - { name: DROVER_IAC_SERVER_TOKEN, value: /etc/drover/server/token }
+            - { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
             - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "https://collector.example.com:4318" }
             - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/protobuf }
             - name: OTEL_EXPORTER_OTLP_HEADERS
@@ -1404,6 +1583,9 @@ spec:
             - mountPath: /etc/drover/temporal-client
               name: temporal-client
               readOnly: true
+            - mountPath: /etc/drover/server
+              name: server
+              readOnly: true
             - mountPath: /etc/drover/encryption
               name: encryption
               readOnly: true
@@ -1421,6 +1603,18 @@ spec:
           secret:
             defaultMode: 288
             secretName: temporal-client
+        - name: server
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: drover-server
+                expirationSeconds: 3600
+                path: token
+            - secret:
+                items:
+                - key: ca.crt
+                  path: ca.crt
+                name: drover-server-tls
         - name: encryption
           secret:
             defaultMode: 288
@@ -1429,7 +1623,134 @@ spec:
           secret:
             defaultMode: 288
             secretName: drover-webhook-cert
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: server
+  template:
+    metadata:
+      labels:
+        helm.sh/chart: drover-0.1.0
+        app.kubernetes.io/name: drover
+        app.kubernetes.io/instance: drover
+        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/part-of: drover
+        app.kubernetes.io/component: server
+        team: resilience
+    spec:
+      serviceAccountName: drover-server
+      terminationGracePeriodSeconds: 30
+      imagePullSecrets:
+        - name: registry
+      priorityClassName: dr-critical
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        # Reads what is mounted from Secrets.
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: server
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: server
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: server
+          image: "registry.example.com/drover@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+          imagePullPolicy: IfNotPresent
+          args: [dist/programs/drover-server.js]
+          env:
+            - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "https://collector.example.com:4318" }
+            - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/protobuf }
+            - name: OTEL_EXPORTER_OTLP_HEADERS
+              valueFrom: { secretKeyRef: { name: collector, key: headers } }
+            - { name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio }
+            - { name: OTEL_TRACES_SAMPLER_ARG, value: "0.1" }
+            - { name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.namespace.name=drover-system" }
+            - { name: DROVER_METRICS_EXEMPLARS, value: 'true' }
+            - { name: DROVER_PROFILE_PORT, value: '6060' }
+            - { name: DROVER_LOG_LEVEL, value: debug }
+            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_PORT, value: '8081' }
+            - name: DROVER_STORE_URL
+              valueFrom: { secretKeyRef: { name: drover-server-store, key: url } }
+            - { name: DROVER_STORE_KEYS, value: /etc/drover/keys }
+            - { name: DROVER_HOST, value: 0.0.0.0 }
+            - { name: DROVER_TLS_CERT, value: /etc/drover/tls/tls.crt }
+            - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
+            - { name: DROVER_BRIDGE_ACCOUNT, value: drover-system/drover-bridge }
+            - { name: DROVER_WORKER_ACCOUNT, value: drover-system/drover-worker }
+            - { name: DROVER_PUBLIC_URL, value: "https://tasks.example.com" }
+            - { name: DROVER_PUBLIC_HOST, value: 0.0.0.0 }
+            - { name: DROVER_PUBLIC_TLS_CERT, value: /etc/drover/tls/tls.crt }
+            - { name: DROVER_PUBLIC_TLS_KEY, value: /etc/drover/tls/tls.key }
+            - { name: DROVER_STORE_CONNECTIONS, value: "20" }
+          ports:
+            - { name: health, containerPort: 8081 }
+            - { name: https, containerPort: 8444 }
+            - { name: tasks, containerPort: 8445 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 10
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 5
+          resources:
+            limits:
+              memory: 256Mi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - mountPath: /etc/drover/keys
+              name: keys
+              readOnly: true
+            - mountPath: /etc/drover/tls
+              name: tls
+              readOnly: true
+      volumes:
+        - name: keys
+          secret:
+            defaultMode: 288
+            secretName: drover-server-keys
+        - name: tls
+          secret:
+            defaultMode: 288
+            secretName: drover-server-tls
 ---
 # Source: drover/templates/worker.yaml
 apiVersion: apps/v1
@@ -1493,6 +1814,9 @@ spec:
               valueFrom: { secretKeyRef: { name: temporal-key, key: api-key } }
             - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
             - { name: DROVER_ACCEPT_UNSEALED_UNTIL, value: "2027-01-31T12:00:00Z" }
+            - { name: DROVER_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
+            - { name: DROVER_IAC_SERVER_TOKEN, value: /etc/drover/server/token }
+            - { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
             - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "https://collector.example.com:4318" }
             - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/protobuf }
             - name: OTEL_EXPORTER_OTLP_HEADERS
@@ -1540,9 +1864,14 @@ spec:
             - mountPath: /etc/drover/temporal-client
               name: temporal-client
               readOnly: true
+            - mountPath: /etc/drover/server
+              name: server
+              readOnly: true
             - mountPath: /etc/drover/encryption
               name: encryption
               readOnly: true
+            - mountPath: /tmp
+              name: tmp
             - mountPath: /etc/trust
               name: trust
               readOnly: true
@@ -1557,14 +1886,27 @@ spec:
           secret:
             defaultMode: 288
             secretName: temporal-client
+        - name: server
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: drover-server
+                expirationSeconds: 3600
+                path: token
+            - secret:
+                items:
+                - key: ca.crt
+                  path: ca.crt
+                name: drover-server-tls
         - name: encryption
           secret:
             defaultMode: 288
             secretName: drover-encryption
+        - emptyDir: {}
+          name: tmp
         - configMap:
             name: trust
           name: trust
-
 ---
 # Source: drover/templates/generated/webhook-configurations.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1900,8 +2242,6 @@ webhooks:
     matchConditions:
       - name: not-the-bridge
         expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
       - name: spec-is-new
         expression: request.operation != "UPDATE" || object.metadata.generation != oldObject.metadata.generation
     namespaceSelector:
@@ -1950,7 +2290,31 @@ webhooks:
     sideEffects: None
     admissionReviewVersions:
       - v1
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    team: resilience
+spec:
+  secretName: drover-server-tls
+  # localhost is for kubectl port-forward.
+  dnsNames: [drover-server.drover-system.svc, localhost]
+  privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Always }
+  usages: [server auth]
+  issuerRef:
+    kind: ClusterIssuer
+    name: internal
 ---
 # Source: drover/templates/webhook.yaml
 apiVersion: cert-manager.io/v1
@@ -1973,7 +2337,6 @@ spec:
   duration: 87600h
   privateKey: { algorithm: ECDSA, size: 256 }
   issuerRef: { kind: Issuer, name: drover-self-signed }
-
 ---
 # Source: drover/templates/webhook.yaml
 apiVersion: cert-manager.io/v1
@@ -2019,7 +2382,6 @@ metadata:
     team: resilience
 spec:
   selfSigned: {}
-
 ---
 # Source: drover/templates/webhook.yaml
 apiVersion: cert-manager.io/v1
@@ -2037,7 +2399,6 @@ metadata:
     team: resilience
 spec:
   ca: { secretName: drover-webhook-authority }
-
 ---
 # Source: drover/templates/monitors.yaml
 apiVersion: monitoring.coreos.com/v1

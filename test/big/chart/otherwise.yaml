@@ -39,7 +39,6 @@ spec:
       to:
         - ipBlock:
             cidr: 192.0.2.10/32
-
 ---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
@@ -63,7 +62,6 @@ spec:
   ingress:
     - ports:
         - port: 9443
-
 ---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
@@ -117,6 +115,80 @@ spec:
       ports: *ports
 
 ---
+# Source: drover/templates/server.yaml
+# Jobs of any namespace, agents and people reach it, each with a token.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: server
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{ port: 8444 }]
+---
+# Source: drover/templates/server.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-to-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: drover }
+  policyTypes: [Egress]
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: drover
+              app.kubernetes.io/component: server
+      ports: [{ port: 8444 }]
+
+---
+# Source: drover/templates/server.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+spec:
+  maxUnavailable: 1
+  # Pods that are not ready do not keep a node from being drained.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: server
+---
 # Source: drover/templates/worker.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -155,7 +227,21 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
 ---
 # Source: drover/templates/worker.yaml
 apiVersion: v1
@@ -171,7 +257,24 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
-
+---
+# Source: drover/templates/server.yaml
+# Where the command line finds it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+data:
+  url: "https://drover-server.drover-system.svc:8444"
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -254,7 +357,6 @@ rules:
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -284,7 +386,6 @@ rules:
     resources: [runtasks]
     verbs: [get]
   # end of kinds
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 # Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
@@ -337,7 +438,24 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-
+---
+# Source: drover/templates/server.yaml
+# It asks who somebody is and what they may do, and nothing else.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-server
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+rules:
+  - { apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create] }
+  - { apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create] }
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -359,7 +477,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -381,7 +498,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -404,6 +520,23 @@ subjects:
     name: drover-bridge
     namespace: drover-system
 
+---
+# Source: drover/templates/server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-server
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-server }
+subjects:
+  - { kind: ServiceAccount, name: drover-server, namespace: drover-system }
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 # The keys by which bridge and worker vouch for what passes through Temporal: the first bridge makes them. And the words by
@@ -439,7 +572,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
-
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 # The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
@@ -465,7 +597,6 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get]
-
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
 # What the bridge may do beyond deploy/rbac/bridge.yaml when it serves admission: keep its certificates and tell the API
@@ -490,7 +621,23 @@ rules:
     resources: [secrets]
     resourceNames: [drover-webhook-tls]
     verbs: [get, update]
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-server-address
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+rules:
+  - { apiGroups: [''], resources: [configmaps], resourceNames: [drover-server], verbs: [get] }
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -536,7 +683,6 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -559,7 +705,24 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
-
+---
+# Source: drover/templates/server.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-server-address
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-server-address }
+subjects:
+  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:authenticated' }
 ---
 # Source: drover/templates/monitors.yaml
 apiVersion: v1
@@ -583,7 +746,6 @@ spec:
     app.kubernetes.io/component: bridge
   ports:
     - { name: metrics, port: 8081, targetPort: health }
-
 ---
 # Source: drover/templates/monitors.yaml
 apiVersion: v1
@@ -607,7 +769,50 @@ spec:
     app.kubernetes.io/component: worker
   ports:
     - { name: metrics, port: 8081, targetPort: health }
-
+---
+# Source: drover/templates/monitors.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-server-metrics
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+    drover.dev/metrics: 'true'
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: server
+  ports:
+    - { name: metrics, port: 8081, targetPort: health }
+---
+# Source: drover/templates/server.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+spec:
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: server
+  ports:
+    - { name: https, port: 8444, targetPort: https, appProtocol: https }
 ---
 # Source: drover/templates/webhook.yaml
 apiVersion: v1
@@ -695,6 +900,9 @@ spec:
             - { name: TEMPORAL_ADDRESS, value: "temporal-frontend.temporal:7233" }
             - { name: TEMPORAL_NAMESPACE, value: "default" }
             - { name: TEMPORAL_TLS, value: 'true' }
+            - { name: DROVER_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
+            - { name: DROVER_IAC_SERVER_TOKEN, value: /etc/drover/server/token }
+            - { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
             - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector.observability" }
             - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/json }
             - { name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio }
@@ -730,15 +938,148 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           volumeMounts:
+            - mountPath: /etc/drover/server
+              name: server
+              readOnly: true
             - mountPath: /etc/drover/webhook
               name: webhook
               readOnly: true
       volumes:
+        - name: server
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: drover-server
+                expirationSeconds: 3600
+                path: token
+            - secret:
+                items:
+                - key: ca.crt
+                  path: ca.crt
+                name: drover-server-tls
         - name: webhook
           secret:
             defaultMode: 288
             secretName: drover-certificate
 
+---
+# Source: drover/templates/server.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-server
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.1.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: server
+spec:
+  replicas: 1
+  strategy: { type: Recreate }
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: server
+  template:
+    metadata:
+      labels:
+        helm.sh/chart: drover-0.1.0
+        app.kubernetes.io/name: drover
+        app.kubernetes.io/instance: drover
+        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/part-of: drover
+        app.kubernetes.io/component: server
+    spec:
+      serviceAccountName: drover-server
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        # Reads what is mounted from Secrets.
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: server
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: server
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: server
+          image: "drover:0.1.0-rc.1"
+          imagePullPolicy: IfNotPresent
+          args: [dist/programs/drover-server.js]
+          env:
+            - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector.observability" }
+            - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/json }
+            - { name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio }
+            - { name: OTEL_TRACES_SAMPLER_ARG, value: "1" }
+            - { name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.namespace.name=drover-system" }
+            - { name: DROVER_LOG_LEVEL, value: info }
+            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_PORT, value: '8081' }
+            - { name: DROVER_STORE_DIR, value: /var/lib/drover/store }
+            - { name: DROVER_STORE_KEYS, value: /etc/drover/keys }
+            - { name: DROVER_HOST, value: 0.0.0.0 }
+            - { name: DROVER_TLS_CERT, value: /etc/drover/tls/tls.crt }
+            - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
+            - { name: DROVER_BRIDGE_ACCOUNT, value: drover-system/drover-bridge }
+            - { name: DROVER_WORKER_ACCOUNT, value: drover-system/drover-worker }
+          ports:
+            - { name: health, containerPort: 8081 }
+            - { name: https, containerPort: 8444 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 10
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 5
+          resources:
+            limits:
+              memory: 256Mi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - mountPath: /etc/drover/keys
+              name: keys
+              readOnly: true
+            - mountPath: /etc/drover/tls
+              name: tls
+              readOnly: true
+            - mountPath: /var/lib/drover
+              name: store
+      volumes:
+        - name: keys
+          secret:
+            defaultMode: 288
+            secretName: drover-server-keys
+        - name: tls
+          secret:
+            defaultMode: 288
+            secretName: drover-server-tls
+        - name: store
+          persistentVolumeClaim:
+            claimName: states
 ---
 # Source: drover/templates/worker.yaml
 apiVersion: apps/v1
@@ -804,6 +1145,9 @@ spec:
             - { name: TEMPORAL_ADDRESS, value: "temporal-frontend.temporal:7233" }
             - { name: TEMPORAL_NAMESPACE, value: "default" }
             - { name: TEMPORAL_TLS, value: 'true' }
+            - { name: DROVER_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
+            - { name: DROVER_IAC_SERVER_TOKEN, value: /etc/drover/server/token }
+            - { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
             - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector.observability" }
             - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/json }
             - { name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio }
@@ -832,7 +1176,27 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-
+          volumeMounts:
+            - mountPath: /etc/drover/server
+              name: server
+              readOnly: true
+            - mountPath: /tmp
+              name: tmp
+      volumes:
+        - name: server
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: drover-server
+                expirationSeconds: 3600
+                path: token
+            - secret:
+                items:
+                - key: ca.crt
+                  path: ca.crt
+                name: drover-server-tls
+        - emptyDir: {}
+          name: tmp
 ---
 # Source: drover/templates/generated/webhook-configurations.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1166,8 +1530,6 @@ webhooks:
     matchConditions:
       - name: not-the-bridge
         expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
-      - name: not-being-deleted
-        expression: "!has(object.metadata.deletionTimestamp)"
       - name: spec-is-new
         expression: request.operation != "UPDATE" || object.metadata.generation != oldObject.metadata.generation
     namespaceSelector:
@@ -1216,7 +1578,6 @@ webhooks:
     sideEffects: None
     admissionReviewVersions:
       - v1
-
 ---
 # Source: drover/templates/monitors.yaml
 apiVersion: monitoring.coreos.com/v1
