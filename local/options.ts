@@ -8,8 +8,8 @@ import type { Progress } from './progress.js';
 export interface ChildCommand {
   command: string;
   args: string[];
-  /** Added to the environment `up` gives it. */
-  env?: Record<string, string>;
+  /** Added to the environment `up` gives it; undefined takes a variable away. */
+  env?: Record<string, string | undefined>;
 }
 
 /** An operator to run beside the embedded control plane. */

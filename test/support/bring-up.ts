@@ -10,7 +10,7 @@ import { isAlive, readState } from '../../local/state.js';
 
 /** Settings of the programs beside their defaults. */
 export interface Settings {
-  bridge?: Record<string, string>;
+  bridge?: Record<string, string | undefined>;
   worker?: Record<string, string>;
 }
 
@@ -64,5 +64,5 @@ export async function makeWhole(dataDir: string): Promise<void> {
   const records = Object.values(processes);
   const alive = await Promise.all(records.map((record) => isAlive(record)));
   for (const { pid } of records.filter((_, index) => alive[index])) process.kill(pid, 'SIGCONT');
-  if (records.length === 0 || !alive.every(Boolean)) await bringUp(dataDir);
+  if (PROGRAMS.some((name) => processes[name] === undefined) || !alive.every(Boolean)) await bringUp(dataDir);
 }

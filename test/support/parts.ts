@@ -15,7 +15,7 @@ import { servers } from './servers.js';
  * @param worker settings of the worker, likewise
  */
 export async function heal(
-  bridge: Record<string, string> = {},
+  bridge: Record<string, string | undefined> = {},
   worker: Record<string, string> = {},
 ): Promise<void> {
   await bringUp(servers.dataDir, { bridge, worker });

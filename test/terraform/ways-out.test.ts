@@ -26,10 +26,7 @@ beforeAll(async () => {
   iac = workspacesOf(stack);
 });
 afterEach(mend);
-afterAll(async () => {
-  await iac.removeAll();
-  await stack.close();
-});
+afterAll(() => stack.close());
 
 const tf = (...args: string[]) => drover('tf', ...args, '-n', stack.namespace, '--yes');
 const revision = (n: number) => ({ variables: [{ key: 'revision', value: String(n) }] });
@@ -51,10 +48,23 @@ async function heldApply() {
   return { workspace, text, run, finish, terminate };
 }
 
+/** Admission refuses to delete a workspace with a live run, but it fails open. */
+async function removeByForce(name: string): Promise<void> {
+  await iac.annotate('Workspace', name, { 'iac.drover.dev/force-delete': 'true' });
+  await stop('bridge');
+  await iac.delete('Workspace', name);
+  await heal({ DROVER_SILENCE: '5s' });
+  await poll(
+    () => iac.get('Workspace', name),
+    (found) => found === undefined,
+  );
+}
+
 describe('a workspace that is created again', () => {
   async function createdAgain(): Promise<{ name: string; run: string }> {
     const name = await iac.workspace(THING);
     expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
+    await iac.untilWorkspace(name, ({ status }) => status?.state === 'completed');
     await iac.remove(name);
     const run = await iac.start(await iac.workspace(THING, {}, name));
     await iac.says(name, 'FormerState');
@@ -78,7 +88,7 @@ describe('a workspace that is created again', () => {
 
   it('under an apply adopts its state only once that has ended [T9.6] [T16.3]', NIGHTLY, async () => {
     const { workspace, text, run, finish, terminate } = await heldApply();
-    await iac.remove(workspace);
+    await removeByForce(workspace);
     await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
     expect((await tf('adopt', workspace)).err).toContain('the former state may still change');
     await terminate();
@@ -94,7 +104,7 @@ it(
   NIGHTLY,
   async () => {
     const { workspace, text, run, finish, terminate } = await heldApply();
-    await iac.remove(workspace);
+    await removeByForce(workspace);
     await terminate();
     expect(await iac.waitsFor(run, 'WorkspaceGone')).toMatchObject({ phase: 'running' });
     await finish();
@@ -123,7 +133,7 @@ it(
   NIGHTLY,
   async () => {
     await stop('bridge');
-    await heal({ DROVER_IAC_SERVER_URL: '', DROVER_IAC_SERVER_TOKEN: '' });
+    await heal({ DROVER_IAC_SERVER_URL: undefined, DROVER_IAC_SERVER_TOKEN: undefined });
     const name = await iac.workspace(THING);
     await iac.says(name, 'NoServer');
     const first = await iac.start(name);

@@ -19,10 +19,7 @@ beforeEach(async () => {
   cloud = await startCounter();
 });
 afterEach(() => cloud.close());
-afterAll(async () => {
-  await iac.removeAll();
-  await stack.close();
-});
+afterAll(() => stack.close());
 
 const tf = async (...args: string[]): Promise<string> =>
   (await drover('tf', ...args, '-n', stack.namespace)).out;

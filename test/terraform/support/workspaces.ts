@@ -1,7 +1,6 @@
 /** Workspaces and their runs on a whole stack, as somebody with kubectl drives them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { IAC_ANNOTATIONS, TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import type { Workspace, WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
@@ -12,7 +11,7 @@ import { iacObjects, type IacObjects } from './iac-objects.js';
 
 /** Workspaces of one namespace. */
 export interface Workspaces extends IacObjects {
-  /** Creates a workspace that applies by itself. @returns its name */
+  /** Creates a workspace that applies by itself, and that does not hold its namespace. @returns its name */
   workspace: (text: string, spec?: Partial<WorkspaceSpec>, name?: string) => Promise<string>;
   /** Creates a run. @returns its name */
   start: (workspace: string, spec?: object) => Promise<string>;
@@ -27,10 +26,8 @@ export interface Workspaces extends IacObjects {
   pidOf: (run: string, file: 'runner.lock' | 'engine.json') => Promise<number>;
   /** Waits until the engine of a run's apply says that it stops. */
   interrupted: (run: string) => Promise<unknown>;
-  /** Deletes a workspace whatever it has, and waits until it is gone. */
+  /** Deletes a workspace, and waits until it is gone. */
   remove: (name: string) => Promise<void>;
-  /** Removes all of them: one with resources would hold its namespace. */
-  removeAll: () => Promise<void>;
 }
 
 export function workspacesOf({ kube, namespace }: Pick<Stack, 'kube' | 'namespace'>): Workspaces {
@@ -73,16 +70,11 @@ export function workspacesOf({ kube, namespace }: Pick<Stack, 'kube' | 'namespac
     pidOf: async (run, file) => (JSON.parse(await written(run, file, 'pid')) as { pid: number }).pid,
     interrupted: (run) => written(run, 'out.jsonl', 'Stopping operation'),
     async remove(name) {
-      await objects.annotate('Workspace', name, { [IAC_ANNOTATIONS.forceDelete]: 'true' });
       await objects.delete('Workspace', name);
       await poll(
         () => objects.get('Workspace', name),
         (found) => found === undefined,
       );
-    },
-    async removeAll() {
-      const { items } = await kube.list({ apiVersion: TERRAFORM_API, kind: 'Workspace' }, { namespace });
-      await Promise.all(items.map(({ metadata }) => self.remove(metadata.name)));
     },
   };
   return self;
