@@ -14,7 +14,8 @@ import type { Hold, Queue } from './queue.js';
 
 /** What has come to a workspace. Anybody may send it: it changes an order, and grants nothing. */
 export type Mail =
-  | { kind: 'enqueue'; run: QueuedRun }
+  /** `ahead`: older runs that wait, and may not have asked yet. */
+  | { kind: 'enqueue'; run: QueuedRun; ahead?: QueuedRun[] }
   /** It waits no longer, or has given back what it had. */
   | { kind: 'gone'; run: string }
   | { kind: 'closed'; closed: ClosedRun }
@@ -51,7 +52,10 @@ export function openInbox(): Inbox {
   let of: InboxOf | undefined;
   const put = (mail: Mail): void => void mails.push(mail);
   setHandler(defineSignal<[unknown]>(TF_SIGNALS.enqueue), (said) => {
-    if (isQueued(said)) put({ kind: 'enqueue', run: said });
+    if (!isObject(said)) return;
+    const { ahead, ...run } = said;
+    if (isQueued(run))
+      put({ kind: 'enqueue', run, ahead: Array.isArray(ahead) ? ahead.filter(isQueued) : [] });
   });
   for (const name of [TF_SIGNALS.leave, TF_SIGNALS.released]) {
     setHandler(defineSignal<[unknown]>(name), (said) => {

@@ -105,6 +105,7 @@ async function goOn(workspace: Workspace): Promise<void> {
   for (const mail of inbox.take()) {
     switch (mail.kind) {
       case 'enqueue':
+        for (const run of mail.ahead ?? []) workspace.queue = enqueued(workspace.queue, run);
         enqueue(workspace, mail.run);
         break;
       case 'gone':

@@ -39,13 +39,15 @@ export function describeFailure(error: unknown, options: { program: string; verb
   return { message, hints: trace, exitCode: EXIT.error };
 }
 
+const isOurs = (webhook: string): boolean => webhook.endsWith(`.${GROUP}`) || webhook.endsWith('.drover.dev');
+
 /** How the API server reports that a webhook has refused, and why. */
 const DENIAL = /^admission webhook "([^"]*)" denied the request: (.*)$/s;
 
 /** Why Drover's own admission has refused, without the API server's words around it. */
 function ownRefusal({ message }: KubeError): string | undefined {
   const [, webhook = '', why = ''] = DENIAL.exec(message) ?? [];
-  return webhook.endsWith(`.${GROUP}`) ? `refused: ${why}` : undefined;
+  return isOurs(webhook) ? `refused: ${why}` : undefined;
 }
 
 /** How the API server reports that it cannot call a webhook. */
@@ -54,7 +56,7 @@ const CALL_FAILED = /failed calling webhook "([^"]*)": (.*)$/s;
 /** Why the API server cannot call Drover's own admission, which the bridge serves; undefined for all other errors. */
 export function whyNotCalled({ message }: KubeError): string | undefined {
   const [, webhook = '', why = ''] = CALL_FAILED.exec(message) ?? [];
-  return webhook.endsWith(`.${GROUP}`) ? why.replace(/^failed to call webhook: /, '') : undefined;
+  return isOurs(webhook) ? why.replace(/^failed to call webhook: /, '') : undefined;
 }
 
 /** A refusal by admission has the code of a missing right, and nothing to do with rights. */

@@ -2,11 +2,13 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { parseOperationId } from '../../../api/terraform/operation-terms.js';
 import type { TfRunBridgeActivities } from '../../../workflows/terraform/contract-bridge.js';
+import type { TerraformRunStatus } from '../../../api/terraform/schema/run.js';
+import { findCondition } from '../../core/conditions.js';
 import type { IacAuthority } from '../review/authority.js';
 import { queuedRun, runsAhead } from '../start/order.js';
 import { tellWorkspace } from '../status/tell-workspace.js';
 import type { RunVouching } from '../status/vouching.js';
-import type { CachedRun, IacDeps } from '../types.js';
+import type { IacDeps } from '../types.js';
 import { autoPermit, confirmRequest } from './confirm.js';
 import { followUp } from './follow-up.js';
 import { pinRun } from './pin.js';
@@ -21,8 +23,11 @@ export function createRunActivities(
     async tfTellWorkspace({ object, signal }) {
       const found = await vouching.vouch(object);
       if (found === undefined) return { kind: 'gone' };
-      if (signal === 'enqueue') await enqueueAhead(deps, found);
-      return { kind: await tellWorkspace(deps, found, signal, queuedRun(deps, found)) };
+      // Workflows ask for their turns in any order, above all after a worker has died: each brings those ahead of it along.
+      const ahead = (signal === 'enqueue' ? runsAhead(deps, found) : [])
+        .filter(({ status }) => status?.temporal !== undefined && !isQueued(status))
+        .map((other) => queuedRun(deps, other));
+      return { kind: await tellWorkspace(deps, found, signal, { ...queuedRun(deps, found), ahead }) };
     },
     tfConfirmRequest: async ({ object, id, context }) =>
       confirmRequest(deps, await vouching.vouch(object), { id, context }),
@@ -48,11 +53,6 @@ export function createRunActivities(
   };
 }
 
-/**
- * Workflows ask for their turns in any order, above all after workers were away. So the oldest run that waits is put into the
- * queue first: it takes a free slot, and the queue sorts those that come while it has it.
- */
-async function enqueueAhead(deps: IacDeps, run: CachedRun): Promise<void> {
-  const oldest = runsAhead(deps, run).find(({ status }) => status?.temporal !== undefined);
-  if (oldest !== undefined) await tellWorkspace(deps, oldest, 'enqueue', queuedRun(deps, oldest));
-}
+/** The workspace has answered it, so it is in the queue. */
+const isQueued = ({ conditions }: TerraformRunStatus): boolean =>
+  ['Queued', 'Locked', 'NeedsReconcile'].includes(findCondition(conditions, 'Progressing')?.reason ?? '');
