@@ -53,6 +53,7 @@ export async function assemble(
   const account = config['placement-service-account'];
   const workers = await createWorkers({
     cluster,
+    site: config.site,
     activities: createActivities(
       {
         ...{ kube, egress, log, sealer, controllerIdentity },

@@ -1,6 +1,7 @@
 /** What can be set on the worker. */
 import { readPlace } from '../activities/core/places.js';
 import { editDistance } from '../api/core/near.js';
+import { SITE_NAME } from '../api/plan/schema/actions/site.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, Program } from '../runtime/options/option.js';
 import {
@@ -32,6 +33,10 @@ const label = matching(
 );
 
 const EGRESS = group('What actions may reach', {
+  site: optional(matching('name', 'at most 63 small letters, digits and "-"', SITE_NAME), {
+    means: 'be a worker of this site: carry out the actions that name it, and nothing else',
+    see: 'actions.md#workers-near-a-site-site',
+  }),
   'egress-allow': setting(hosts, '', {
     means: 'host names, *.domain, addresses or CIDRs; when set, HTTP actions reach nothing else',
     see: 'operating.md#what-actions-reach',
@@ -148,7 +153,7 @@ export const WORKER: Program<typeof OPTIONS> = {
   name: 'worker',
   summary: 'Carries runs out. Temporal itself is configured by the standard TEMPORAL_* variables.',
   options: OPTIONS,
-  check: (values) => [...iacProblems(values), ...portClashes(portsOf(values))],
+  check: (values) => [...iacProblems(values), ...siteProblems(values), ...portClashes(portsOf(values))],
   editDistance,
 };
 
@@ -170,4 +175,13 @@ function iacProblems(values: WorkerConfig): string[] {
       ? []
       : ['--iac-pool and --iac-cluster are given together or not at all']),
   ];
+}
+
+function siteProblems(values: WorkerConfig): string[] {
+  if (values.site === undefined) return [];
+  return (['pin-runs', 'deployment-name', 'iac-local-execution', 'iac-pool'] as const)
+    .filter((name) => (values[name] ?? false) !== false)
+    .map(
+      (name) => `--site and --${name} exclude each other: a worker of a site carries out its actions only`,
+    );
 }

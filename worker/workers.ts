@@ -2,11 +2,13 @@ import { Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
 import { WAIT_ACTIVITIES } from '../api/plan/actions/activities.js';
 import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
-import { taskQueues } from '../workflows/core/contract.js';
+import { siteQueues, taskQueues } from '../workflows/core/contract.js';
 
 /** What the workers of a process are made with. */
 export interface WorkersOptions {
   cluster: string;
+  /** They take the actions of this site only, and run no workflows. */
+  site?: string;
   activities: WorkerActivities;
   /** What all of them share: connection, namespace, converter, times of a shutdown. */
   common: Omit<WorkerOptions, 'taskQueue' | 'activities' | 'workflowBundle' | 'workflowsPath'>;
@@ -31,12 +33,12 @@ const URGENT_SLOTS = 100;
  * urgent.
  */
 export async function createWorkers(options: WorkersOptions): Promise<Worker[]> {
-  const { common, activities, slots } = options;
-  const queues = taskQueues(options.cluster);
+  const { common, activities, slots, cluster, site } = options;
+  const queues = site === undefined ? taskQueues(cluster) : siteQueues(cluster, site);
   return Promise.all([
     Worker.create({
       ...common,
-      ...options.workflows,
+      ...(site === undefined && options.workflows),
       taskQueue: queues.worker,
       // This queue also gets the waits of runs that an earlier release has begun.
       activities: { ...activities },

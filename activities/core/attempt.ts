@@ -265,7 +265,7 @@ export const pulseOf = (series: Series, timeoutMs: number, { heartbeats }: Attem
 /** What earlier attempts of the series leave to this one. */
 export const inherited = (series: Series): Inherited => ({
   round: series.progress.round,
-  attempt: activityInfo().attempt,
+  attempt: series.attempt,
   failures: series.progress.failures,
   ...(series.progress.memo !== undefined && { memo: series.progress.memo }),
   remember: (memo) => series.remember(memo),

@@ -40,6 +40,8 @@ const MAX_MESSAGE = 1500;
  * the outcome of the action or into a failure that Temporal retries.
  */
 export interface Series {
+  /** Number of this attempt, from 1. */
+  readonly attempt: number;
   readonly progress: Readonly<Progress>;
   /** Milliseconds that are left of `totalTimeout`; Infinity without one. */
   timeLeft(): number;
@@ -61,18 +63,23 @@ export interface Series {
  */
 export function resumeSeries(task: ActionTask, notes: Notes): Series {
   const info = activityInfo();
-  const kept = info.heartbeatDetails as Progress | undefined;
+  const handed = task.takenOver?.progress as Progress | undefined;
+  const kept = (info.heartbeatDetails as Progress | undefined) ?? handed;
+  // Temporal counts from 1 again after a fallback. The last attempt at the site is taken for lost: it may have had its effect.
+  const atSite = task.takenOver === undefined ? 0 : Math.max(handed?.failures ?? 0, handed?.clearTo ?? 0) + 1;
+  const attempt = atSite + info.attempt;
   const progress: Progress = kept === undefined ? { failures: 0, round: task.round } : { ...kept };
   const state: State = {
     task,
     retry: task.retry ?? DEFAULT_RETRY,
     notes,
-    attempt: info.attempt,
+    attempt,
     progress,
-    lost: info.attempt - 1 > progress.failures,
+    lost: attempt - 1 > progress.failures,
     until: task.totalTimeoutMs === undefined ? Infinity : info.scheduledTimestampMs + task.totalTimeoutMs,
   };
   return {
+    attempt,
     progress,
     timeLeft: () => state.until - Date.now(),
     remember(memo) {

@@ -2,6 +2,7 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { decodeOptionalFailureToOptionalError } from '@temporalio/common/lib/internal-non-workflow/index.js';
 import { WAIT_ACTIVITIES } from '../../api/plan/actions/activities.js';
+import { siteOfQueue } from '../../workflows/core/contract.js';
 
 /** A task that was due and that no worker has taken. */
 export interface WaitingTask {
@@ -9,6 +10,8 @@ export interface WaitingTask {
   since: Date;
   /** `workflow`, `wait` (a slot of those for waits) or `activity`. */
   what: 'workflow' | 'wait' | 'activity';
+  /** It waits for a worker of this site. */
+  site?: string;
 }
 
 /** A workflow task that fails wherever it is tried. */
@@ -47,9 +50,11 @@ export function waitingTask(raw: Raw): WaitingTask | undefined {
     ...(isWaiting ? waiting('workflow', task.originalScheduledTime ?? task.scheduledTime) : []),
     ...(raw.pendingActivities ?? [])
       .filter(({ state }) => Number(state) === ACTIVITY_SCHEDULED)
-      .flatMap(({ activityType, scheduledTime }) =>
-        waiting(WAITS.has(activityType?.name ?? '') ? 'wait' : 'activity', scheduledTime),
-      ),
+      .flatMap(({ activityType, scheduledTime, activityOptions }) => {
+        const site = siteOfQueue(activityOptions?.taskQueue?.name ?? '');
+        const what = WAITS.has(activityType?.name ?? '') ? 'wait' : 'activity';
+        return waiting(what, scheduledTime).map((each) => ({ ...each, ...(site !== undefined && { site }) }));
+      }),
   ];
   return oldest(found);
 }

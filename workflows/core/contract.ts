@@ -36,6 +36,16 @@ export function taskQueues(cluster: string): TaskQueues {
   return { worker, waits: `${worker}-waits`, urgent: `${worker}-urgent`, bridge: `drover-bridge-${cluster}` };
 }
 
+/** The task queues of the workers of a site. They have activities only. */
+export function siteQueues(cluster: string, site: string): Omit<TaskQueues, 'bridge'> {
+  const worker = `drover-${cluster}/site/${site}`;
+  return { worker, waits: `${worker}/waits`, urgent: `${worker}/urgent` };
+}
+
+/** The site that a task queue is of; undefined for any other queue. */
+export const siteOfQueue = (queue: string): string | undefined =>
+  /^drover-[^/]+\/site\/([^/]+)/.exec(queue)?.[1];
+
 /** The object that a run or an entity belongs to. */
 export interface ObjectRef {
   namespace: string;

@@ -17,6 +17,7 @@ import type { ActionOutcome, ActionTask, CleanupOutcome, PriorRef } from './cont
 import { actionActivities, helperActivities, settleTask, withStop } from './options.js';
 import { prepareEffect } from './preparation.js';
 import type { SeriesSetup } from './series.js';
+import { withFallback, withLastResort } from './site.js';
 import { carryOutStep } from './step.js';
 
 /** A cancel no longer waits for the end of a wait; in runs begun before 0.2 it does. */
@@ -31,15 +32,17 @@ export const taskPart = ({
   retry,
   body,
   bodySeal,
+  site,
 }: ActionInput): Pick<
   ActionTask,
-  'name' | 'type' | 'timeoutMs' | 'totalTimeoutMs' | 'retry' | 'body' | 'seals'
+  'name' | 'type' | 'timeoutMs' | 'totalTimeoutMs' | 'retry' | 'body' | 'seals' | 'site'
 > => ({
   name,
   type,
   timeoutMs,
   ...(totalTimeoutMs !== undefined && { totalTimeoutMs }),
   ...(isDefaultRetry(retry) ? {} : { retry }),
+  ...(site !== undefined && { site }),
   ...(body !== undefined && { body }),
   ...(bodySeal !== undefined && { seals: { body: bodySeal } }),
 });
@@ -81,10 +84,12 @@ function makeRoom({ task, bounds }: SeriesSetup): ReturnType<typeof prepareEffec
   return prepareEffect(
     task,
     () =>
-      helperActivities(`make room: ${task.name}`, { run: task.run, bounds }).cleanUp({
-        ...withStop(task, bounds),
-        moment: 'before',
-      }),
+      withFallback(withStop(task, bounds), (sent) =>
+        helperActivities(`make room: ${task.name}`, { task: sent, bounds }).cleanUp({
+          ...sent,
+          moment: 'before',
+        }),
+      ),
     {
       cancelled: 'cancelled before the hook was created',
       reason: 'HookCleanupFailed',
@@ -110,12 +115,14 @@ async function removeMade(
   });
   try {
     const cleaned = await CancellationScope.nonCancellable(() =>
-      helperActivities(`remove: ${task.name}`, { run: task.run, bounds }).cleanUp({
-        ...task,
-        moment: 'after',
-        made: outputs,
-        ...(outcome.seal !== undefined && { madeSeal: outcome.seal }),
-      }),
+      withFallback(withLastResort(task), (sent) =>
+        helperActivities(`remove: ${task.name}`, { task: sent, bounds }).cleanUp({
+          ...sent,
+          moment: 'after',
+          made: outputs,
+          ...(outcome.seal !== undefined && { madeSeal: outcome.seal }),
+        }),
+      ),
     );
     return cleaned.message === undefined ? outcome : told(cleaned.message);
   } catch (error) {
@@ -142,7 +149,9 @@ async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
   const options = { scheduleToCloseMs: series.totalMs ?? serverTotal(input), letsGo };
   try {
     return whole(
-      await shielded(() => actionActivities(input, withPrior, options)[activityOf(type)](withPrior)),
+      await shielded(() =>
+        withFallback(withPrior, (sent) => actionActivities(input, sent, options)[activityOf(type)](sent)),
+      ),
     );
   } catch (error) {
     if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
@@ -173,7 +182,10 @@ async function recordPrior({
 }: SeriesSetup): Promise<{ ended: ActionOutcome } | { prior: PriorRef | undefined }> {
   const recorded = await prepareEffect(
     task,
-    () => helperActivities(`record prior state: ${task.name}`, { run: task.run, bounds }).capture(task),
+    () =>
+      withFallback(task, (sent) =>
+        helperActivities(`record prior state: ${task.name}`, { task: sent, bounds }).capture(sent),
+      ),
     {
       cancelled: 'cancelled before anything was changed',
       reason: 'CaptureFailed',

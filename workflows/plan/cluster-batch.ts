@@ -137,7 +137,7 @@ async function resolve(
   }
   const found = await prepareEffect(
     task,
-    () => helperActivities(`find clusters: ${task.name}`, { run: task.run, bounds }).targets(task),
+    () => helperActivities(`find clusters: ${task.name}`, { task: { run: task.run }, bounds }).targets(task),
     {
       cancelled: 'cancelled before anything was changed',
       reason: 'ClustersUnknown',

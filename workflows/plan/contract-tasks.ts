@@ -1,7 +1,7 @@
 /** What activities of a worker are given by runs of plans, and what they answer. Part of the contract of plans. */
 import type { ActivityName } from '../../api/plan/actions/traits.js';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
-import type { ActionAddress, ActionBody, OutputViews, Retry } from '../../api/plan/snapshot/run.js';
+import type { ActionAddress, ActionBody, OutputViews, Retry, Site } from '../../api/plan/snapshot/run.js';
 import type {
   ActionOutputs,
   ActionStatus,
@@ -48,6 +48,9 @@ export interface ActionTask {
   clusterId?: string;
   /** How a Job is stopped. Absent in runs that an earlier release began. */
   stop?: StopBounds;
+  site?: Site;
+  /** Workers of its site have made attempts before an ordinary one got it; `progress` is their last heartbeat. */
+  takenOver?: { progress?: unknown };
   seals?: TaskSeals;
 }
 

@@ -1,10 +1,10 @@
 import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import { traitsOf } from '../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
-import { taskQueues } from '../core/contract.js';
 import { cutSummary } from '../core/text.js';
-import type { RunBounds, RunIdentity } from './contract.js';
+import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, SettleCause, WorkerActivities } from './contract-tasks.js';
+import { routeOf, withFallback, withLastResort } from './site.js';
 
 /** Time that the server grants an attempt beyond its own timeout: the attempt ends itself, so that outputs survive. */
 export const SERVER_GRACE_MS = 30_000;
@@ -34,7 +34,7 @@ export function actionActivities(
   const { scheduleToCloseMs, letsGo } = options;
   const { isWait } = traitsOf(task.type);
   return proxyActivities<WorkerActivities>({
-    taskQueue: queueOf(task),
+    ...routeOf(task, queueOf(task)),
     startToCloseTimeout: action.timeoutMs + SERVER_GRACE_MS,
     ...(scheduleToCloseMs !== undefined && { scheduleToCloseTimeout: scheduleToCloseMs }),
     heartbeatTimeout: isWait === true ? WAIT_HEARTBEAT_TIMEOUT_MS : HEARTBEAT_TIMEOUT_MS,
@@ -52,10 +52,9 @@ export function actionActivities(
 }
 
 /** Waits never hold up an action, and actions never hold up an undo. */
-function queueOf({ run, type, direction }: ActionTask): string {
-  const queues = taskQueues(run.cluster);
-  if (traitsOf(type).isWait === true) return queues.waits;
-  return direction === 'undo' ? queues.urgent : queues.worker;
+function queueOf({ type, direction }: ActionTask): 'worker' | 'waits' | 'urgent' {
+  if (traitsOf(type).isWait === true) return 'waits';
+  return direction === 'undo' ? 'urgent' : 'worker';
 }
 
 /**
@@ -66,10 +65,10 @@ function queueOf({ run, type, direction }: ActionTask): string {
  */
 export function helperActivities(
   label: string,
-  { run, bounds, endless }: { run: RunIdentity; bounds: RunBounds; endless?: boolean },
+  { task, bounds, endless }: { task: Pick<ActionTask, 'run' | 'site'>; bounds: RunBounds; endless?: boolean },
 ): WorkerActivities {
   return proxyActivities<WorkerActivities>({
-    taskQueue: taskQueues(run.cluster).urgent,
+    ...routeOf(task, 'urgent'),
     startToCloseTimeout: '1m',
     heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
@@ -104,10 +103,10 @@ export function settleTask(
   bounds: RunBounds,
   because: SettleCause,
 ): Promise<ActionOutcome> {
-  const { stop, ...whole } = withStop(task, bounds);
-  return helperActivities(`settle: ${task.name}`, {
-    run: task.run,
-    bounds,
-    endless: traitsOf(task.type).lingers === true,
-  }).settle({ ...whole, ...(stop !== undefined && { stop: { ...stop, because } }) });
+  // What an action has taken over is its own series, not that of its settling.
+  const { stop, takenOver: _, ...whole } = withLastResort(withStop(task, bounds));
+  const endless = traitsOf(task.type).lingers === true;
+  return withFallback({ ...whole, ...(stop !== undefined && { stop: { ...stop, because } }) }, (sent) =>
+    helperActivities(`settle: ${task.name}`, { task: sent, bounds, endless }).settle(sent),
+  );
 }

@@ -66,5 +66,5 @@ export async function carryOutStep(series: SeriesSetup, step: StepInput): Promis
 
 function decide({ task, bounds }: SeriesSetup, step: StepInput): Promise<Decision> | Decision {
   if (step.kind === 'timer' && step.ms !== undefined) return { kind: 'timer', ms: step.ms };
-  return helperActivities(`decide: ${task.name}`, { run: task.run, bounds }).decide(task);
+  return helperActivities(`decide: ${task.name}`, { task: { run: task.run }, bounds }).decide(task);
 }

@@ -49,6 +49,7 @@ export function undoStep(
     name: step.input.name,
     type: rule.type,
     timeoutMs: rule.timeoutMs,
+    ...(rule.site !== undefined && { site: rule.site }),
     ...(rule.totalTimeoutMs !== undefined && { totalTimeoutMs: rule.totalTimeoutMs }),
     ...(isDefaultRetry(rule.retry) ? {} : { retry: rule.retry }),
     ...(step.input.body !== undefined && { body: step.input.body }),

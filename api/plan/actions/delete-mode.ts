@@ -70,7 +70,7 @@ function deletionOf(action: Action, names: Set<string>): Action | undefined {
   const found = derivable(action);
   if (found === undefined || found.block.operation === 'Patch') return undefined;
   const { field, block } = found;
-  const { type, timeout, totalTimeout, retryPolicy, interruptible, target, waitReady } = action;
+  const { type, timeout, totalTimeout, retryPolicy, interruptible, target, site, waitReady } = action;
   const { clusterExecutionMode, maxConcurrentClusters } = action;
   const name = uniqueName(`delete-${action.name}`, names);
   names.add(name);
@@ -88,6 +88,7 @@ function deletionOf(action: Action, names: Set<string>): Action | undefined {
     ...(retryPolicy !== undefined && { retryPolicy }),
     ...(interruptible !== undefined && { interruptible }),
     ...(target !== undefined && { target }),
+    ...(site !== undefined && { site }),
     // What was written for each cluster by itself is found and deleted in the same way.
     ...(perClusterOf(action) !== undefined && { waitReady, clusterExecutionMode, maxConcurrentClusters }),
   };

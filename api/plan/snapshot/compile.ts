@@ -296,6 +296,7 @@ function compileAction(
     retry: retryOf(action, type),
     capture: needsCapture(action),
     interruptible: action.interruptible ?? true,
+    ...compileSite(action),
     ...used,
     body,
     ...compileStep(action, type, body.params),
@@ -303,6 +304,12 @@ function compileAction(
     ...compileRollback(action, body.params),
     ...(isHarmless(action, type) && { harmless: true }),
   };
+}
+
+function compileSite({ site }: Action): Pick<ActionInput, 'site'> {
+  if (site === undefined) return {};
+  const fallbackMs = parseDuration(site.fallbackAfter ?? '');
+  return { site: { name: site.name, ...(fallbackMs !== undefined && { fallbackMs }) } };
 }
 
 function compileRollback(action: Action, params: Record<string, Scalar>): Pick<ActionInput, 'rollback'> {
@@ -316,6 +323,7 @@ function compileRollback(action: Action, params: Record<string, Scalar>): Pick<A
       timeoutMs: timeoutOf(rollback),
       ...(totalTimeoutMs !== undefined && { totalTimeoutMs }),
       retry: retryOf(rollback, type),
+      ...compileSite(rollback),
       ...compileStep(rollback, type, params),
     },
   };

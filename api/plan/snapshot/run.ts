@@ -55,6 +55,8 @@ export interface ActionBody {
 /** A custom rollback as workflow code sees it. */
 export interface RollbackInput {
   type: ActionType;
+  /** Absent: that of its action. */
+  site?: Site;
   timeoutMs: number;
   totalTimeoutMs?: number;
   retry: Retry;
@@ -76,6 +78,13 @@ export interface Reads {
   every?: string[];
 }
 
+/** The workers that carry an action out (S3.60). */
+export interface Site {
+  name: string;
+  /** Absent: it waits for them without end. */
+  fallbackMs?: number;
+}
+
 /** An action as workflow code sees it: what decides order, time and retries. */
 export interface ActionInput {
   name: string;
@@ -87,6 +96,7 @@ export interface ActionInput {
   /** Whether prior state is recorded before the effect (Apply, Patch, Replace, Delete, or a templated operation). */
   capture: boolean;
   interruptible: boolean;
+  site?: Site;
   /**
    * Other actions of the same workflow that are read, by the action, its `when` or its custom rollback. Runs begun by
    * earlier releases carry all outputs of these; others use `reads` and `undoReads`, and leave this out where it would

@@ -17,7 +17,7 @@ import {
   isActionType,
   typesWhere,
 } from '../actions/table.js';
-import { traitsOf } from '../actions/traits.js';
+import { isStepType, traitsOf } from '../actions/traits.js';
 import { formatDuration, parseDuration } from '../../core/duration.js';
 import { HOOK_TYPES, hookOf } from '../order/hooks.js';
 import { isObject } from '../../core/json.js';
@@ -76,11 +76,31 @@ function checkStep(action: Action, path: string): Problem[] {
   const common = [
     ...checkPerCluster(action, path),
     ...checkTarget(action, `${path}.target`),
+    ...checkSite(action, `${path}.site`),
     ...checkTimes(action, path),
     ...checkRetry(action.retryPolicy, `${path}.retryPolicy`),
   ];
   if (!isActionType(type)) return [...common, ...checkUnknownType(type, path)];
   return [...common, ...checkBlocks(action, type, path), ...checkOperation(action, type, path)];
+}
+
+function checkSite({ site, type }: Action, path: string): Problem[] {
+  if (site === undefined) return [];
+  const { fallbackAfter } = site;
+  const ms = parseDuration(fallbackAfter ?? '') ?? 0;
+  if (fallbackAfter !== undefined && (ms < 1000 || ms > MAX_TIMEOUT_MS)) {
+    const message = `is ${show(fallbackAfter)}; must be a duration from 1s to 720h, such as 30s`;
+    return [error(`${path}.fallbackAfter`, 'InvalidField', message)];
+  }
+  return isActionType(type) && isStepType(type)
+    ? [
+        warning(
+          path,
+          'IgnoredField',
+          `has no effect on an action of type ${type}, which reaches nothing itself`,
+        ),
+      ]
+    : [];
 }
 
 function checkUnknownType(type: string, path: string): Problem[] {

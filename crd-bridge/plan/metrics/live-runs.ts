@@ -24,6 +24,7 @@ export type Standing = (typeof STANDINGS)[number];
 export const STALLS: ReadonlySet<string> = new Set([
   ...TROUBLES,
   'NoWorker',
+  'NoSiteWorker',
   'WorkersBusy',
   'WorkflowTaskFailing',
   'SealKeyUnknown',

@@ -7,14 +7,14 @@ const ROUNDING_MS = 1_000;
 
 /** What condition Progressing shows for a run that stands still. */
 export interface Standstill {
-  reason: 'NoWorker' | 'WorkersBusy' | 'WorkflowTaskFailing';
+  reason: 'NoWorker' | 'NoSiteWorker' | 'WorkersBusy' | 'WorkflowTaskFailing';
   message: string;
 }
 
 /** What is known, and when to look again where that is sooner than usual. */
 export type Look = { kind: 'moves'; againMs?: number } | { kind: 'stands'; standstill: Standstill };
 
-const ENDS_WITH_BOTH = ['NoWorker', 'WorkersBusy', 'TemporalMismatch', ...TROUBLES];
+const ENDS_WITH_BOTH = ['NoWorker', 'NoSiteWorker', 'WorkersBusy', 'TemporalMismatch', ...TROUBLES];
 
 /** Reasons of condition Progressing that end with any update of the run: then somebody has taken its task. */
 export const ENDS_WITH_NEWS: ReadonlySet<string> = new Set([...ENDS_WITH_BOTH, 'SealKeyUnknown']);
@@ -53,6 +53,10 @@ export async function lookAtRun(
   const since = waiting.since.toISOString();
   if (!(await answers())) {
     return { kind: 'stands', standstill: { reason: 'NoWorker', message: noWorker(run, since) } };
+  }
+  if (waiting.site !== undefined) {
+    const message = `no worker of site "${waiting.site}" has taken a task of run "${workflowId}" since ${since}; run one with --site ${waiting.site}, or one more if they are busy; or cancel the run`;
+    return { kind: 'stands', standstill: { reason: 'NoSiteWorker', message } };
   }
   const what =
     waiting.what === 'wait'

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { HOOK_TYPES } from '../../order/hooks.js';
 import { duration } from '../../../core/schema.js';
 import { retryPolicySchema } from './retry-policy.js';
+import { siteSchema } from './site.js';
 import { targetSchema } from './target.js';
 
 const hookCleanupSchema = z
@@ -49,6 +50,7 @@ export const stepFields = {
       'Subscription: wait until every cluster has applied this very spec. HelmChart: wait until Clusternet has found the chart. Default false.',
     ),
   target: targetSchema.optional(),
+  site: siteSchema.optional(),
   clusterExecutionMode: z
     .string()
     .optional()

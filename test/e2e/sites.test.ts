@@ -1,0 +1,151 @@
+/** Actions that name a site. Its worker may reach `localhost` by that name and the ordinary one may not, which tells them apart. */
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
+import type { Action } from '../../api/plan/types.js';
+import { answersOk } from '../../local/answers-ok.js';
+import { dataPaths } from '../../local/paths.js';
+import { startDetached, stopProcess, waitReady, type ProcessSpec } from '../../local/processes.js';
+import { freePort } from '../../runtime/free-port.js';
+import { heal, stop } from '../support/parts.js';
+import { startRecorder, type Recorder } from '../support/recorder.js';
+import { servers } from '../support/servers.js';
+import { actionAt, condition, http, openStack, poll, unique, type Stack } from '../support/stack.js';
+
+const NIGHTLY = { tags: ['nightly'] };
+
+let stack: Stack;
+let recorder: Recorder;
+beforeAll(async () => {
+  await stop('worker');
+  await heal({}, { DROVER_EGRESS_DENY: 'localhost' });
+  [stack, recorder] = await Promise.all([openStack('sites'), startRecorder()]);
+});
+afterAll(async () => {
+  await recorder.close();
+  await stack.close();
+});
+
+/** @returns kills it */
+async function startSiteWorker(site: string): Promise<() => void> {
+  const paths = dataPaths(servers.dataDir);
+  const port = await freePort();
+  const spec: ProcessSpec = {
+    name: 'worker',
+    command: process.execPath,
+    args: ['dist/programs/worker.js', '--site', site],
+    env: {
+      DROVER_KUBECONFIG: join(paths.pki, 'worker.kubeconfig'),
+      TEMPORAL_ADDRESS: servers.temporal,
+      TEMPORAL_NAMESPACE: servers.temporalNamespace,
+      DROVER_HEALTH_PORT: String(port),
+      DROVER_SEAL_RING: paths.sealRing,
+      DROVER_CONTROLLER_IDENTITY: 'true',
+      DROVER_EGRESS_ALLOW_LOOPBACK: 'true',
+    },
+    log: join(paths.logs, `${site}.log`),
+    ready: () => answersOk(`http://127.0.0.1:${port}/readyz`),
+    readyTimeoutMs: 120_000,
+  };
+  const record = await startDetached(spec);
+  onTestFinished(async () => {
+    await stopProcess(record, 0);
+  });
+  await waitReady(spec, record);
+  return () => process.kill(record.pid, 'SIGKILL');
+}
+
+async function execute(...actions: Action[]) {
+  return stack.execute((await stack.simplePlan(unique('plan'), actions)).metadata.name);
+}
+
+const requests = (path: string, count: number) =>
+  poll(
+    () => Promise.resolve(recorder.of(path)),
+    (all) => all.length >= count,
+  );
+
+it('the workers of a site carry its actions out and undo them, and no others [S3.60]', async () => {
+  const name = unique('site');
+  await startSiteWorker(name);
+  const inside = recorder.url.replace('127.0.0.1', 'localhost');
+  const ended = await stack.ended(
+    await execute(
+      http('near', `${inside}/near`, { site: { name }, rollback: http('undo', `${inside}/undo`) }),
+      http('far', `${inside}/far`),
+    ),
+  );
+  expect([0, 1].map((n) => actionAt(ended, 0, 0, n)?.phase)).toEqual(['Succeeded', 'Failed']);
+  await stack.ended(await stack.revert(ended));
+  expect(['/near', '/far', '/undo'].map((path) => recorder.effects(path))).toEqual([1, 0, 1]);
+});
+
+it('an ordinary worker takes what nobody at the site has taken in time [S3.60]', async () => {
+  const site = { name: 'nowhere', fallbackAfter: '1s' };
+  const manifest = 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: fallen-back }';
+  const ended = await stack.ended(
+    await execute({
+      name: 'write',
+      type: 'KubernetesResource',
+      site,
+      resource: { operation: 'Apply', manifest },
+    }),
+  );
+  expect(ended.status?.phase).toBe('Succeeded');
+});
+
+it.each([0, 1])(
+  'a site that is lost in an attempt, after %i refusals, hands on its key and its doubt [S3.60]',
+  NIGHTLY,
+  async (refusals) => {
+    const name = unique('site');
+    const kill = await startSiteWorker(name);
+    const path = `/${name}`;
+    const execution = await execute(
+      http('call', `${recorder.url}${path}?status=503&delay=3000`, {
+        site: { name, fallbackAfter: '5s' },
+        retryPolicy: { limit: refusals + 1, interval: '100ms' },
+      }),
+    );
+    await requests(path, refusals + 1);
+    kill();
+    expect(actionAt(await stack.ended(execution), 0, 0, 0)).toMatchObject({
+      phase: 'Failed',
+      retryCount: refusals + 1,
+    });
+    // The lost attempt is not counted, and no refusal after it gives a new key.
+    const keys = recorder.of(path).map(({ key }) => key);
+    expect(keys.slice(refusals)).toEqual(Array(3).fill(keys[refusals]));
+    expect(recorder.effects(path)).toBe(refusals + 1);
+  },
+);
+
+it(
+  'without a fallback a run says which site it waits for, and can be cancelled [S3.60]',
+  NIGHTLY,
+  async () => {
+    const execution = await execute(http('call', `${recorder.url}/never`, { site: { name: 'nowhere' } }));
+    const waiting = await stack.until(
+      execution,
+      (now) => condition(now, 'Progressing')?.reason === 'NoSiteWorker',
+    );
+    expect(condition(waiting, 'Progressing')?.message).toContain('--site nowhere');
+    await stack.kube.patch(
+      {
+        apiVersion: API_VERSION,
+        kind: 'DRPlanExecution',
+        namespace: stack.namespace,
+        name: execution.metadata.name,
+      },
+      { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
+      { kind: 'merge' },
+    );
+    expect((await stack.ended(execution)).status?.phase).toBe('Cancelled');
+    expect(recorder.of('/never')).toEqual([]);
+  },
+);
+
+it('a fallback that is no duration is refused [S3.60]', async () => {
+  const action = http('call', recorder.url, { site: { name: 'north', fallbackAfter: '0s' } });
+  await expect(execute(action)).rejects.toThrow('site.fallbackAfter: is "0s"; must be a duration from 1s');
+});
