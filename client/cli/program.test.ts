@@ -23,6 +23,18 @@ describe('the command line', () => {
     }
   });
 
+  it.each([
+    ['tf ap', ['approve']],
+    ['-n run tf state pu', ['pull', 'push']],
+    ['tf adopt network --f', ['--from', '--force']],
+    ['get --namespace=shop -o ', ['json', 'yaml']],
+    ['_', []],
+  ])('completes "%s"', async (line, words) => {
+    const { run, out } = setUp();
+    await run('__complete', '--', ...line.split(' '));
+    expect(out).toEqual(words);
+  });
+
   it('documents its exit codes', async () => {
     const { run, written } = setUp();
     await expect(run('--help')).rejects.toMatchObject({ exitCode: 0 });

@@ -1,10 +1,13 @@
 import { Command, Option } from 'commander';
+import { API_VERSION } from '../../api/core/group.js';
+import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { DEFAULT_DATA_DIR, type ClusterEnvironment } from './core/cluster.js';
 import { addAnswer } from './plan/commands/answer.js';
 import { addBackup } from './plan/commands/backup.js';
 import { addCancel } from './plan/commands/cancel.js';
 import { addCheck } from './plan/commands/check.js';
 import { addCodec } from './core/commands/codec.js';
+import { addCompletion } from './core/commands/completion.js';
 import { addDescribe } from './plan/commands/describe.js';
 import { addDoctor } from './core/commands/doctor.js';
 import { addDown } from './core/commands/down.js';
@@ -46,6 +49,15 @@ export interface ProgramParts {
   /** Does what a command is for (default: with a context of its options); a check of command lines does nothing. */
   perform?: Perform;
 }
+
+/** Arguments of these names are completed with the names of objects. */
+const NAMED_KINDS = {
+  plan: { apiVersion: API_VERSION, kind: 'DRPlan' },
+  execution: { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
+  workspace: { apiVersion: TERRAFORM_API, kind: 'Workspace' },
+  run: { apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
+  task: { apiVersion: TERRAFORM_API, kind: 'RunTask' },
+};
 
 /** The whole command line. */
 export function buildProgram(parts: ProgramParts): Command {
@@ -104,6 +116,8 @@ export function buildProgram(parts: ProgramParts): Command {
   addPlacement(program, perform);
   program.commandsGroup('Files:');
   for (const add of [addValidate, addPreflight, addImport]) add(program, perform);
+  program.commandsGroup('The shell:');
+  addCompletion(program, perform, NAMED_KINDS);
   for (const command of program.commands) command.copyInheritedSettings(program);
 
   return program.addHelpText('after', () => rootHelp(name, environment.asKubectlPlugin));

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { drover, type Ended } from '../support/drover.js';
+import { servers } from '../support/servers.js';
 import { openStack, type Stack } from '../support/stack.js';
 import { terraformHere } from './support/rig.js';
 
@@ -171,6 +172,14 @@ describe('drover tf', () => {
     } finally {
       service.close();
     }
+  });
+
+  it('completes the name of a workspace in bash', { tags: ['nightly'] }, async () => {
+    const script = `drover() { '${process.execPath}' bin/drover.js "$@"; }
+      eval "$(drover completion bash)"
+      COMP_LINE='drover --data-dir=${servers.dataDir} -n ${stack.namespace} tf run '; COMP_POINT=999
+      _drover; echo "\${COMPREPLY[@]}"`;
+    expect((await run('bash', ['-c', script])).stdout).toBe('network\n');
   });
 
   it('says what is wrong, and what to do', async () => {

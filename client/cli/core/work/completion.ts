@@ -1,0 +1,96 @@
+import type { Command, Option } from 'commander';
+import { openCluster } from '../cluster.js';
+import type { CommandContext } from '../context.js';
+import { EXIT } from '../exit-codes.js';
+
+/** The kinds whose objects arguments name, by the name of the argument. */
+export type NamedKinds = Readonly<Record<string, { apiVersion: string; kind: string }>>;
+
+const SCRIPTS = {
+  // COMP_WORDS is split at ":" and "=" too, which would tear names of contexts apart.
+  bash: `_drover() {
+  local line=\${COMP_LINE:0:COMP_POINT} words
+  read -ra words <<<"$line"
+  [[ $line == *' ' ]] && words+=('')
+  COMPREPLY=($(drover __complete -- "\${words[@]:1}" 2>/dev/null))
+}
+complete -o default -F _drover drover`,
+  zsh: `_drover() {
+  compadd -- $(drover __complete -- "\${(@)words[2,CURRENT]}" 2>/dev/null) || _files
+}
+compdef _drover drover`,
+};
+/** A shell that there is a script for. */
+export type Shell = keyof typeof SCRIPTS;
+
+/** A shell stands still while it completes. */
+const LIST_MS = 3000;
+const MAX_NAMES = 500;
+
+/** Writes the script of a shell. */
+export function printScript({ terminal }: CommandContext, shell: Shell): number {
+  terminal.out(SCRIPTS[shell]);
+  return EXIT.ok;
+}
+
+/** What the words before the cursor say. */
+interface Typed {
+  command: Command;
+  /** How many arguments of the command are there. */
+  position: number;
+  values: Record<string, string | true>;
+  /** An option whose value comes next. */
+  open: Option | undefined;
+}
+
+const optionsOf = (command: Command | null): Option[] =>
+  command === null ? [] : [...command.options, ...optionsOf(command.parent)];
+
+function read(program: Command, words: readonly string[]): Typed {
+  const typed: Typed = { command: program, position: 0, values: {}, open: undefined };
+  for (const word of words.flatMap((each) => /^(--[^=]+)=(.*)$/.exec(each)?.slice(1) ?? each)) {
+    const option = optionsOf(typed.command).find(({ long, short }) => word === long || word === short);
+    const below = typed.command.commands.find((each) => each.name() === word);
+    if (typed.open !== undefined) {
+      typed.values[typed.open.attributeName()] = word;
+      typed.open = undefined;
+    } else if (option?.required === true) typed.open = option;
+    else if (option !== undefined) typed.values[option.attributeName()] = true;
+    else if (below !== undefined) typed.command = below;
+    else typed.position += 1;
+  }
+  return typed;
+}
+
+/** Writes what the last word may become, one a line. */
+export async function complete(
+  { terminal, environment }: CommandContext,
+  { program, words, kinds }: { program: Command; words: readonly string[]; kinds: NamedKinds },
+): Promise<number> {
+  const last = words.at(-1) ?? '';
+  const { command, position, values, open } = read(program, words.slice(0, -1));
+
+  async function candidates(): Promise<string[]> {
+    if (open !== undefined) return open.argChoices ?? [];
+    if (last.startsWith('-'))
+      return optionsOf(command).flatMap(({ long, hidden }) => (hidden ? [] : (long ?? [])));
+    if (command.commands.length > 0)
+      return command
+        .createHelp()
+        .visibleCommands(command)
+        .map((each) => each.name());
+    const argument = command.registeredArguments[position];
+    const type = kinds[argument?.name() ?? ''];
+    if (type === undefined) return argument?.argChoices ?? [];
+    const { kube, namespace } = await openCluster(values, environment);
+    const { items } = await kube.list(type, {
+      namespace,
+      limit: MAX_NAMES,
+      signal: AbortSignal.timeout(LIST_MS),
+    });
+    return items.map(({ metadata }) => metadata.name);
+  }
+
+  for (const word of await candidates()) if (word.startsWith(last)) terminal.out(word);
+  return EXIT.ok;
+}
