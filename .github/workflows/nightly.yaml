@@ -40,4 +40,6 @@ jobs:
         with: { node-version: '24' }
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: { go-version: '1.26' }
+      - uses: hashicorp/setup-terraform@b9cd54a3c349d3f38e8881555d616ced269862dd # v3.1.2
+        with: { terraform_version: 1.11.4, terraform_wrapper: false }
       - run: npm ci && npm run ${{ matrix.command }}

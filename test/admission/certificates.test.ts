@@ -1,10 +1,14 @@
 /** Certificates change under load and nobody notices. */
-import { readFile } from 'node:fs/promises';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ownCertificates, TLS_SECRET } from '../../crd-bridge/webhook/certificate-source.js';
 import type { Endpoints } from '../../local/endpoints.js';
+import { dataPaths } from '../../local/paths.js';
+import { readState } from '../../local/state.js';
+import { issueCertificate, makeAuthority } from '../../runtime/x509.js';
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
@@ -115,3 +119,41 @@ it('and configurations that somebody takes away come back', async () => {
   );
   expect(back).toMatchObject({ webhooks: expect.arrayContaining([expect.anything()]) });
 });
+
+it(
+  'from files that expire make the bridge say so, and a new one mends it without a restart',
+  { tags: ['nightly'] },
+  async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'drover-webhook-'));
+    const files = {
+      DROVER_WEBHOOK_CERT: join(folder, 'tls.crt'),
+      DROVER_WEBHOOK_KEY: join(folder, 'tls.key'),
+      DROVER_WEBHOOK_CA: join(folder, 'ca.crt'),
+    };
+    const validFor = (ms: number) => ({
+      notBefore: new Date(Date.now() - 60_000),
+      notAfter: new Date(Date.now() + ms),
+    });
+    const authority = await makeAuthority('of a test', validFor(3_600_000));
+    const provide = async (ms: number): Promise<void> => {
+      const { cert, key } = await issueCertificate(authority, {
+        commonName: 'webhook',
+        hosts: ['127.0.0.1'],
+        usage: ['server'],
+        validity: validFor(ms),
+      });
+      await writeFile(files.DROVER_WEBHOOK_CERT, cert);
+      await writeFile(files.DROVER_WEBHOOK_KEY, key);
+    };
+    await writeFile(files.DROVER_WEBHOOK_CA, authority.cert);
+    await provide(30_000);
+    await restart(files);
+    const port = (await readState(dataPaths(servers.dataDir).state))?.ports.bridgeHealth;
+    const readiness = () => fetch(`http://127.0.0.1:${port}/readyz`);
+    const unready = await poll(readiness, ({ ok }) => !ok);
+    expect(await unready.text()).toMatch(/tls\.crt.* has expired on .*: put a new one there/);
+    await provide(3_000_000);
+    await poll(readiness, ({ ok }) => ok);
+    await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] });
+  },
+);

@@ -116,6 +116,12 @@ describe('pictures', () => {
     expect(tree).toMatch(/warm-up/);
   });
 
+  it("of that run in Temporal's Web UI, at the address that describe prints", async () => {
+    const { stdout } = await run(join(root, 'bin', 'drover'), ['describe', 'move-web-1']);
+    const [address = ''] = /http:\S+\/workflows\/\S+/.exec(stdout) ?? [];
+    await picture('web-ui-run.png', address, { width: 1280, height: 900 });
+  });
+
   it('of the front page of the manual', async () => {
     const site = join(root, 'site');
     await run(process.execPath, ['dist/scripts/site.js', '--to', site]);
