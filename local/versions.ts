@@ -23,8 +23,8 @@ export const versions = {
 
 /** The oldest program accepted from the PATH; anything newer is accepted too. */
 export const oldestAccepted = {
-  /** Older apiservers lack the selectable fields and the CRD validation the custom resources use. */
-  kubernetes: '1.34.0',
+  /** The oldest that Drover supports: older ones lack the selectable fields that the custom resources use. */
+  kubernetes: '1.31.0',
   etcd: '3.5.0',
   kwok: '0.7.0',
   /** Older ones tell what is wrong with a value in other words. */

@@ -43,3 +43,25 @@ jobs:
       - uses: hashicorp/setup-terraform@b9cd54a3c349d3f38e8881555d616ced269862dd # v3.1.2
         with: { terraform_version: 1.11.4, terraform_wrapper: false }
       - run: npm ci && npm run ${{ matrix.command }}
+  # The jobs above run the newest Kubernetes that is supported. Programs on the PATH come before those.
+  oldest-kubernetes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with: { node-version: '24' }
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with: { go-version: '1.26' }
+      - uses: hashicorp/setup-terraform@b9cd54a3c349d3f38e8881555d616ced269862dd # v3.1.2
+        with: { terraform_version: 1.11.4, terraform_wrapper: false }
+      - working-directory: /usr/local/bin
+        run: |
+          for name in kube-apiserver kube-controller-manager kube-scheduler; do
+            url="https://dl.k8s.io/v1.31.4/bin/linux/amd64/$name"
+            sudo curl -fsSLO "$url"
+            echo "$(curl -fsSL "$url.sha256")  $name" | sha256sum --check
+            sudo chmod +x "$name"
+          done
+      - run: npm ci && npm test -- build integration

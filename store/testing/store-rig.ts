@@ -47,7 +47,14 @@ export const reasonOf = (work: Promise<unknown>): Promise<string> =>
     (error: StoreRefused) => error.reason ?? error.name,
   );
 
-export const runner = (pid = 1) => ({ hostId: 'h', bootId: 'b', pid, startTime: '1' });
+type Begin = Parameters<StateStore['operations']['begin']>[1];
+interface Apply {
+  run: string;
+  apply: string;
+  turn: number;
+}
+
+export const runner = (pid = 1): Begin['runner'] => ({ hostId: 'h', bootId: 'b', pid, startTime: '1' });
 export const PLAN_DIGEST = 'd'.repeat(64);
 
 /** A store with one workspace, and a clock that tests move. */
@@ -94,7 +101,7 @@ export class StoreRig {
   }
 
   /** A run that has the slot, with an apply that may begin. */
-  async preparedApply(): Promise<{ run: string; apply: string; turn: number }> {
+  async preparedApply(): Promise<Apply> {
     const run = randomUUID();
     await this.store.runs.pin(run, this.workspace, {});
     const { turn } = await this.store.slots.slot(this.workspace);
@@ -106,13 +113,13 @@ export class StoreRig {
     return { run, apply, turn: granted.turn };
   }
 
-  async beginOf(nonce = 'n') {
+  async beginOf(nonce = 'n'): Promise<Begin> {
     const newest = await this.store.versions.newest(this.workspace);
     const { lineage = '', serial = 0 } = newest?.facts ?? {};
     return { nonce, runner: runner(), lineage, serial, planDigest: PLAN_DIGEST };
   }
 
-  async startedApply() {
+  async startedApply(): Promise<Apply> {
     const prepared = await this.preparedApply();
     await this.store.operations.begin(prepared.apply, await this.beginOf());
     return prepared;

@@ -13,7 +13,7 @@ import { heal, stop } from '../support/parts.js';
 export async function prepareEngines(): Promise<void> {
   const { engines } = await findEngines(process.env);
   if (!engines.some(({ name }) => name === 'opentofu'))
-    await buildOpenTofu({ progress: ({ message }) => console.log(message) });
+    await buildOpenTofu({ progress: ({ message }) => void process.stderr.write(`${message}\n`) });
   const cliConfig = await buildMirror();
   await stop('worker');
   await heal({}, { DROVER_IAC_CLI_CONFIG: cliConfig });

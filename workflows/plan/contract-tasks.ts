@@ -49,7 +49,7 @@ export interface ActionTask {
   /** How a Job is stopped. Absent in runs that an earlier release began. */
   stop?: StopBounds;
   site?: Site;
-  /** Workers of its site have made attempts before an ordinary one got it; `progress` is their last heartbeat. */
+  /** Workers of its site may have made attempts before an ordinary one got it; `progress` is their last heartbeat. */
   takenOver?: { progress?: unknown };
   seals?: TaskSeals;
 }

@@ -38,11 +38,11 @@ export function withFallback<T>(task: ActionTask, call: (task: ActionTask) => Pr
     const timeout = error instanceof ActivityFailure ? error.cause : undefined;
     if (!(timeout instanceof TimeoutFailure) || timeout.timeoutType !== 'SCHEDULE_TO_START') throw error;
     const progress = timeout.lastHeartbeatDetails ?? undefined;
-    const wasAttempted = progress !== undefined || timeout.cause !== undefined;
     const { totalTimeoutMs } = task;
     return call({
       ...ordinary,
-      ...(wasAttempted && { takenOver: { progress } }),
+      // Also without a heartbeat: Temporal does not tell a task that nobody took from one whose worker died before its first.
+      takenOver: { progress },
       ...(totalTimeoutMs !== undefined && {
         totalTimeoutMs: Math.max(0, totalTimeoutMs - (Date.now() - began)),
       }),

@@ -1132,6 +1132,21 @@ spec:
                               - name
                         required:
                           - kubeconfigSecretRef
+                      site:
+                        description: The site whose workers carry the action out, and undo it. A rollback without a site has the one of its action.
+                        type: object
+                        properties:
+                          name:
+                            description: As in --site of its workers.
+                            pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
+                            type: string
+                          fallbackAfter:
+                            description: "When no worker of the site has taken a task for this long, an ordinary worker does (default: never)."
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            maxLength: 32
+                            type: string
+                        required:
+                          - name
                       clusterExecutionMode:
                         description: "Subscription with waitReady: Global (default) writes one Subscription for all clusters, PerCluster one for each of them, so that every cluster goes on by itself."
                         type: string
