@@ -61,7 +61,8 @@ export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
     name: 'opentofu',
     version: versions.opentofu,
     target: 'github.com/opentofu/opentofu/cmd/tofu',
-    ldflags: '-s -w',
+    // Otherwise its version ends in -dev, and `latest` passes over what is no release.
+    ldflags: '-s -w -X github.com/opentofu/opentofu/version.dev=no',
     aliases: ['tofu'],
     expectation: 'a first build takes 3 to 10 minutes',
   },

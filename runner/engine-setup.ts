@@ -88,10 +88,16 @@ export async function initialize(
     ...(options.isLocked ? ['-lockfile=readonly'] : []),
   ]);
   if (end.kind === 'exited' && end.code === 0) return;
+  await context.pulse.readOutput();
   const [error] = context.progress.diagnostics();
   const how = end.kind === 'exited' ? `exit code ${end.code}` : `it was ended by ${end.signal}`;
   const told = error ?? (await plainError(context));
-  throw new Refused({ reason: 'InitFailed', message: `init: ${told === undefined ? how : told.summary}` });
+  // The summary does not say which provider or module is meant.
+  const [detail = ''] = (error?.detail ?? '').split('\n');
+  throw new Refused({
+    reason: 'InitFailed',
+    message: `init: ${told?.summary ?? how}${detail === '' ? '' : `: ${detail}`}`,
+  });
 }
 
 /** The first error in the text of an engine that writes no JSON at its init. */

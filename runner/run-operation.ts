@@ -17,16 +17,18 @@ import type { EngineEnd, OperationEnd, OperationResult } from '../api/terraform/
 import { endSession, isSessionLeader } from '../runtime/session.js';
 import type { Context, ReadyEngine } from './context.js';
 import { deliver } from './deliver.js';
-import { checkStateVersion, findEngine, initialize } from './engine-setup.js';
+import { checkStateVersion, findEngine } from './engine-setup.js';
 import { engineEnvironment, makeEngineHome } from './environment.js';
 import { begin, refuseInterrupted } from './fence.js';
-import { exists, writeDurably } from '../runtime/durable-files.js';
+import { writeDurably } from '../runtime/durable-files.js';
 import { fetchArtefact, fetchState, fetchVariables } from './inputs.js';
 import { makeApply, STATE_FILE, type MadeApply, type StateBefore } from './make-apply.js';
 import { makePlan, type MadePlan } from './make-plan.js';
+import { installProviders } from './providers.js';
 import { Refused } from './refused.js';
+import { withShortTemp } from './short-temp.js';
 import { readStateInstances } from './state-file.js';
-import { LOCK_FILE, makeWorkFolder, noteSource, takeOverFolder, writeVariables } from './work-folder.js';
+import { makeWorkFolder, noteSource, takeOverFolder, writeVariables } from './work-folder.js';
 
 /** What is known of an operation so far. */
 interface Found {
@@ -52,7 +54,7 @@ export async function runOperation(context: Context): Promise<OperationResult> {
   if (await isSessionLeader(runner.pid)) found.leader = runner.pid;
   let end: OperationEnd;
   try {
-    end = { kind: 'engine', end: await carryOut(context, found) };
+    end = { kind: 'engine', end: await withShortTemp(paths.temp, (temp) => carryOut(context, found, temp)) };
   } catch (error) {
     end = endOfError(error, found);
     log.error({ err: error }, 'the operation has ended early');
@@ -79,7 +81,7 @@ function endOfError(error: unknown, { isSpawning }: Found): OperationEnd {
   };
 }
 
-async function carryOut(context: Context, found: Found): Promise<EngineEnd> {
+async function carryOut(context: Context, found: Found, temp: string): Promise<EngineEnd> {
   const { order, paths } = context;
   const isApply = order.operation.kind === 'apply';
   const variables = await fetchVariables(context);
@@ -89,17 +91,19 @@ async function carryOut(context: Context, found: Found): Promise<EngineEnd> {
   refuseInterrupted(context);
   const reused = isApply ? await takeOverFolder(context, identity.digest) : undefined;
   const folder = reused ?? (await makeWorkFolder(context));
-  const env = engineEnvironment({ paths, passed: order.passEnvironment, variables, own: context.env });
+  const env = engineEnvironment({
+    paths: { ...paths, temp },
+    passed: order.passEnvironment,
+    variables,
+    own: context.env,
+  });
   const engine: ReadyEngine = { identity, program, env, folder };
   const before = await bringState(context, folder);
   found.before = before;
   const facts = before.file.kind === 'whole' ? before.file.facts : { lineage: '', serial: 0 };
   checkStateVersion(identity, before.file.kind === 'whole' ? before.file.facts : undefined);
   if (isApply) refuseStale(context, facts);
-  if (reused === undefined) {
-    await bringLockFile(context, folder);
-    await initialize(context, engine, { isLocked: isApply });
-  }
+  if (reused === undefined) await installProviders(context, engine);
   refuseInterrupted(context);
   if (isApply) await restorePlan(context);
   found.begunAt = await begin(context, { engine: identity, lineage: facts.lineage, serial: facts.serial });
@@ -140,17 +144,6 @@ function refuseStale({ order }: Context, found: { lineage: string; serial: numbe
     reason: 'StaleState',
     message: `the plan was made from ${name({ lineage, serial })}; now there is ${name(found)}`,
   });
-}
-
-/** The providers of the plan, or those of the last apply where the configuration does not choose any. */
-async function bringLockFile(context: Context, folder: string): Promise<void> {
-  const path = join(folder, LOCK_FILE);
-  if (context.order.operation.kind === 'apply') {
-    // What the plan had none of, the apply has none of.
-    if (!(await fetchArtefact(context, 'planLockFile', path))) await rm(path, { force: true });
-    return;
-  }
-  if (!(await exists(path))) await fetchArtefact(context, 'lockFile', path);
 }
 
 /** Brings the plan file. @throws Refused `FetchFailed` */

@@ -31,6 +31,8 @@ export interface EngineProgress {
   moves(): ResourceMove[];
   /** Errors first. */
   diagnostics(): Diagnostic[];
+  /** For a step that is tried again. */
+  forgetDiagnostics(): void;
   /**
    * What may have been done, by the end of an apply: begun without an end; created, but not in the state; deleted, but
    * still in it.
@@ -64,6 +66,10 @@ export function followEngine(): EngineProgress {
     },
     moves: () => [...moves.values()].map(({ move }) => move),
     diagnostics: () => [...errors, ...warnings].slice(0, MAX_DIAGNOSTICS),
+    forgetDiagnostics() {
+      errors.length = 0;
+      warnings.length = 0;
+    },
     inDoubt: (before, after, end) => doubts([...moves.values()], { before, after, ...end }),
   };
 }

@@ -2,6 +2,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { openKeyRing, type KeyRing } from '../../runtime/encryption/key-ring.js';
 import type { Backend } from '../backend.js';
+import type { Begin } from '../operations.js';
 import type { StoreRefused } from '../refused.js';
 import { openStateStore, type StateStore } from '../state-store.js';
 import type { SlotEnd } from '../slots.js';
@@ -47,7 +48,6 @@ export const reasonOf = (work: Promise<unknown>): Promise<string> =>
     (error: StoreRefused) => error.reason ?? error.name,
   );
 
-type Begin = Parameters<StateStore['operations']['begin']>[1];
 interface Apply {
   run: string;
   apply: string;

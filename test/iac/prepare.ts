@@ -1,6 +1,6 @@
 /** Gives the worker of a stack both engines and the provider of the tests. */
 import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
+import { cp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -19,16 +19,12 @@ export async function prepareEngines(): Promise<void> {
   await heal({}, { DROVER_IAC_CLI_CONFIG: cliConfig });
 }
 
-/** Builds the provider into a filesystem mirror. @returns the CLI configuration that names it */
+/** Builds the provider into a filesystem mirror, as 1.0.0 and 2.0.0. @returns the CLI configuration that names it */
 async function buildMirror(): Promise<string> {
   const mirror = join(tmpdir(), 'providers');
   const { os, arch } = goTarget();
-  const program = join(
-    mirror,
-    'drover.test/test/counter/1.0.0',
-    `${os}_${arch}`,
-    'terraform-provider-counter',
-  );
+  const versions = join(mirror, 'drover.test/test/counter');
+  const program = join(versions, '1.0.0', `${os}_${arch}`, 'terraform-provider-counter');
   await promisify(execFile)(
     'go',
     ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', program],
@@ -39,6 +35,7 @@ async function buildMirror(): Promise<string> {
   ).catch((error: Error) => {
     throw new Error(`the provider of the tests cannot be built; it needs Go: ${error.message}`);
   });
+  await cp(join(versions, '1.0.0'), join(versions, '2.0.0'), { recursive: true });
   const file = join(mirror, 'mirror.tfrc');
   await writeFile(
     file,

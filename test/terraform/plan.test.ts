@@ -251,6 +251,16 @@ describe('what the engine sees is built [T5.4]', () => {
     );
   });
 
+  it('its temporary folder is inside that of the operation, by a name that is short enough for the sockets of providers', async () => {
+    const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" { command = "echo $TMPDIR > $TMPDIR/name" }\n}\n`;
+    const apply = await rig.planned({ files });
+    await apply.start();
+    await apply.result();
+    const name = (await readFile(join(apply.paths.temp, 'name'), 'utf8')).trim();
+    expect(name.length).toBeLessThanOrEqual(70);
+    await expect(readFile(join(name, 'name'))).rejects.toThrow('ENOENT');
+  });
+
   it('a secret leaves the host in no line of its output, and lies in private files alone [T5.5]', async () => {
     const secret = 'canary-<&>-"quoted"-ümlaut';
     const files = `variable "s" { sensitive = true }\nresource "terraform_data" "x" {\n  provisioner "local-exec" {\n    command = "printenv SECRET; printenv SECRET | base64; printf '%s' '\${nonsensitive(var.s)}'"\n  }\n}\noutput "said" { value = "it is \${nonsensitive(var.s)}" }\n`;

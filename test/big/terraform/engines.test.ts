@@ -60,6 +60,24 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
     expect(cloud.things.size).toBe(0);
   });
 
+  it('stays with the provider of the last apply until the configuration asks for another [T5.1]', async () => {
+    const asking = (version: string): string =>
+      cloud.header.replace('source =', `version = "${version}", source =`) + thing('a');
+    const name = await iac.workspace(asking('1.0.0'), { engine });
+    expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
+    const plan = async (version: string) => {
+      const run = await iac.start(name, {
+        type: 'plan_only',
+        configuration: { files: { 'main.tf': asking(version) } },
+      });
+      const { phase, message } = await iac.ended(run);
+      return { phase, message, installed: /Installed.* v([\d.]+)/.exec(await tf('logs', run))?.[1] };
+    };
+    expect(await plan('>= 1.0.0')).toMatchObject({ phase: 'success', installed: '1.0.0' });
+    expect(await plan('2.0.0')).toMatchObject({ phase: 'success', installed: '2.0.0' });
+    expect((await plan('3.0.0')).message).toMatch(/counter: no available releases/);
+  });
+
   it('keeps a huge resource when the next one fails, and shows no secret that the error has [T8.7] [T5.5]', async () => {
     const { kube, namespace } = stack;
     const canary = unique('canary');
