@@ -86,6 +86,32 @@ describe('a workspace that is created again', () => {
     expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 1 });
   });
 
+  it(
+    'from a backup, with the status of the former one, needs nothing but the adoption [T9.6] [T9.5]',
+    NIGHTLY,
+    async () => {
+      const name = await iac.workspace(THING);
+      for (const n of [1, 0]) await iac.ended(await iac.start(name, revision(n)));
+      const { status } = await iac.untilWorkspace(
+        name,
+        (now) => now.status?.state === 'completed' && now.status.stateVersion?.turn === 2,
+      );
+      await iac.remove(name);
+      await iac.workspace(THING, {}, name);
+      const key = {
+        apiVersion: 'iac.drover.dev/v1alpha1',
+        kind: 'Workspace',
+        namespace: stack.namespace,
+        name,
+      };
+      await stack.kube.patch(key, { status }, { kind: 'merge', subresource: 'status' });
+      await iac.says(name, 'FormerState');
+      expect(await tf('adopt', name)).toMatchObject({ code: 0 });
+      await iac.says(name, 'Valid');
+      expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'planned_and_finished' });
+    },
+  );
+
   it('under an apply adopts its state only once that has ended [T9.6] [T16.3]', NIGHTLY, async () => {
     const { workspace, text, run, finish, terminate } = await heldApply();
     await removeByForce(workspace);

@@ -49,7 +49,9 @@ export async function resolveWorkspace(
     await server.startEmpty(uid);
   if (!isOld) {
     await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) => {
-      const isBack = wentBack(status, now) !== undefined && !isAbout('StateWentBack', status, record.at);
+      const isBack =
+        wentBack(status, now) !== undefined &&
+        !['StateWentBack', 'FormerState'].some((reason) => isAbout(reason, status, record.at));
       const { inDoubt: _, ...rest } = withSlot(status, now, { isBack });
       return rest;
     });

@@ -144,8 +144,7 @@ async function show(
       blocked ??
       checkSpec(deps, current) ??
       unready ??
-      back ??
-      formerState(current, slot) ??
+      (slot && checkState(current, slot)) ??
       lastFound(deps, current);
     const { namespace, name } = current.metadata;
     const state = workspaceState(deps.runIndex.of(namespace, name), slot?.held);
@@ -193,8 +192,8 @@ export function wentBack(status: WorkspaceStatus | undefined, slot: SlotView): R
 }
 
 /** A workspace that was created anew would create all that its predecessor has left a second time (T9.6). */
-function formerState({ metadata: { name } }: Workspace, slot: SlotView | undefined): Refusal | undefined {
-  if (slot?.former === undefined) return undefined;
+function formerState({ metadata: { name } }: Workspace, slot: SlotView): Refusal | undefined {
+  if (slot.former === undefined) return undefined;
   const { uid, resourceCount } = slot.former;
   const left = resourceCount === 0 ? 'an apply whose outcome is not known' : `${resourceCount} resources`;
   return {
@@ -205,7 +204,8 @@ function formerState({ metadata: { name } }: Workspace, slot: SlotView | undefin
 
 /** Why no run may work from the state that the store has; undefined where runs may. */
 export const checkState = (workspace: Workspace, slot: SlotView): Refusal | undefined =>
-  wentBack(workspace.status, slot) ?? formerState(workspace, slot);
+  // A workspace that was restored with its status has both, and adopting mends both.
+  formerState(workspace, slot) ?? wentBack(workspace.status, slot);
 
 /** The slot of a workspace. A server that has not heard of it is told its name, by which a former one is found. */
 export async function slotOf(server: IacServer, workspace: Workspace): Promise<SlotView> {

@@ -1396,6 +1396,42 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.ramendr.openshift.io
+    failurePolicy: Ignore
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - ramendr.openshift.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - drplacementcontrols
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/plan" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/plan"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/plan" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/plan"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-action" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-action"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-action" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-action"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/app-namespace" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/app-namespace"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/app-namespace" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/app-namespace"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/test-failover-dryrun" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/test-failover-dryrun"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/test-failover-dryrun" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/test-failover-dryrun"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/resolve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/resolve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/resolve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/resolve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/abandon" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/abandon"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/abandon" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/abandon"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
 
 ---
 # Source: drover/templates/generated/webhook-configurations.yaml

@@ -55,6 +55,9 @@ export async function adopt(context: CommandContext, text: string, options: Adop
           ['state', `serial ${state.serial}, ${state.resourceCount} resources`],
         ],
         warnings: [
+          ...(state.serial < (workspace.status?.stateVersion?.serial ?? 0)
+            ? ['the status of the workspace has seen a newer state than this one']
+            : []),
           ...(held === undefined
             ? []
             : ['its last apply may have made things that this state lacks: read the next plan with care']),
