@@ -54,7 +54,12 @@ interface Apply {
   turn: number;
 }
 
-export const runner = (pid = 1): Begin['runner'] => ({ hostId: 'h', bootId: 'b', pid, startTime: '1' });
+export const runner = (pid = 1): { hostId: string; bootId: string; pid: number; startTime: string } => ({
+  hostId: 'h',
+  bootId: 'b',
+  pid,
+  startTime: '1',
+});
 export const PLAN_DIGEST = 'd'.repeat(64);
 
 /** A store with one workspace, and a clock that tests move. */
