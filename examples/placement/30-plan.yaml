@@ -42,11 +42,13 @@ spec:
           params: [{ name: application, value: db }]
     - name: shop
       dependsOn: [db]
+      parallel: true
       workflows:
         - workflowRef: { name: fail-over }
           params: [{ name: application, value: shop }]
     - name: mail
       dependsOn: [db]
+      parallel: true
       workflows:
         - workflowRef: { name: fail-over }
           params: [{ name: application, value: mail }]

@@ -146,6 +146,13 @@ drover cancel drill`,
   },
   firstHour('docs/first-hour.md'),
   {
+    page: 'docs/placement.md',
+    steps: [
+      { begins: 'drover up --ephemeral --placement', shows: [/shop runs on west: Relocated, Completed/] },
+      { begins: 'kubectl -n retail patch drpc shop', shows: [/FailedOver/] },
+    ],
+  },
+  {
     page: 'docs/placement-local.md',
     steps: [{ begins: 'drover up --ephemeral --placement', shows: [/shop +Active/] }],
   },
