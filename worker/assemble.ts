@@ -68,6 +68,7 @@ export async function assemble(
           confirmIdentity: createIdentityCheck(),
           firstRunOf: firstRunsIn(client),
           ramenNamespace: config['ramen-namespace'],
+          gitopsNamespaces: config['gitops-namespaces'],
           ...(account !== undefined && { account }),
         },
       },

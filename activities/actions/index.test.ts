@@ -12,7 +12,7 @@ const plain = {} as Handler;
 it('has a handler for each type that can do what its descriptor says', () => {
   expect(Object.keys(HANDLERS).sort()).toEqual([...ACTIVITY_TYPES].sort());
   for (const type of ACTIVITY_TYPES) {
-    const { preflight, operations, creates, perCluster } = descriptorOf(type);
+    const { preflight, operations, creates, perCluster, captures } = descriptorOf(type);
     const handler: Handler = HANDLERS[type]({ egress: createEgressPolicy() });
     expect({
       type,
@@ -25,7 +25,7 @@ it('has a handler for each type that can do what its descriptor says', () => {
       type,
       writes: preflight === 'writes',
       look: preflight === 'look',
-      capture: operations !== undefined,
+      capture: captures ?? operations !== undefined,
       leftovers: creates === true,
       targets: perCluster === true,
     });

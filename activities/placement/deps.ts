@@ -14,6 +14,8 @@ export interface PlacementDeps {
   confirmIdentity: ConfirmIdentity;
   /** Namespace of the original's settings and Lease. */
   ramenNamespace: string;
+  /** Namespaces whose ApplicationSets may have another namespace protected (P1.6). */
+  gitopsNamespaces: readonly string[];
   /** Verifies what comes by way of Temporal. */
   sealer: Pick<Sealer, 'verify'>;
   /** The run that a workflow's chain of runs began with, as Temporal states it. */

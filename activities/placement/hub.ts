@@ -31,6 +31,8 @@ export interface Hub {
   kube: KubeClient;
   /** Namespace of the original's settings and Lease. */
   ramenNamespace: string;
+  /** Namespaces whose ApplicationSets may have another namespace protected (P1.6). */
+  gitopsNamespaces: readonly string[];
   get<T>(key: ObjectKey): Promise<T | undefined>;
   /** Of a kind that may not be installed: then there are none. */
   list<T>(
@@ -111,7 +113,7 @@ export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
   const ofRamen = <T>(kind: string, name: string): Promise<T | undefined> =>
     get<T>({ apiVersion: RAMEN_API, kind, name });
   return {
-    ...{ kube, get, list, ramenNamespace: deps.ramenNamespace },
+    ...{ kube, get, list, ramenNamespace: deps.ramenNamespace, gitopsNamespaces: deps.gitopsNamespaces },
     drpc: (place) => get(KEYS.drpc(place)),
     policy: (name) => ofRamen('DRPolicy', name),
     drCluster: (name) => ofRamen('DRCluster', name),

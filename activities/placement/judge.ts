@@ -23,7 +23,12 @@ export interface JudgeFacts {
 }
 
 /** Refusals after which what the clusters hold under its name must not be touched. */
-const NOT_OURS: ReadonlySet<string> = new Set(['VrgConflict', 'UnsupportedField', 'LeftBehind']);
+const NOT_OURS: ReadonlySet<string> = new Set([
+  'VrgConflict',
+  'UnsupportedField',
+  'LeftBehind',
+  'ForeignNamespace',
+]);
 
 /** Judges it; undefined where it is gone. Of several reasons the first is said, in the order of P2. */
 export async function judge(
@@ -31,7 +36,7 @@ export async function judge(
   { deployed, home }: NonNullable<ObserveTask['judge']>,
   { scene, placement, decisions, works, answers }: JudgeFacts,
 ): Promise<Judgement | undefined> {
-  const { drpc, policy, drClusters, names, isMetro } = scene;
+  const { drpc, policy, drClusters, names, isMetro, untrustedDestination } = scene;
   if (drpc === undefined) return undefined;
   const [hasPlacementRule, neighbours, opsNamespace] = await Promise.all([
     placement === undefined && isPlacementRule(hub, drpc),
@@ -40,7 +45,7 @@ export async function judge(
     opsNamespaceOf(hub),
   ]);
   const findings = judgeSpec(drpc, {
-    ...{ isDeployed: deployed, vrgNamespace: names.vrgNamespace, isMetro, drClusters },
+    ...{ isDeployed: deployed, vrgNamespace: names.vrgNamespace, isMetro, drClusters, untrustedDestination },
     ...(home !== undefined && { home }),
     ...(policy !== undefined && { policy }),
     ...(placement !== undefined && { placement }),
@@ -86,13 +91,15 @@ async function opsNamespaceOf(
   return { kind: 'read', ...(opsNamespace !== undefined && { name: opsNamespace }) };
 }
 
-/** The others of the hub. A namespace that has been recorded for one of them counts, as it does for its manifests. */
+/** The others of the hub. Anybody can write a namespace into a new one: it counts where an ApplicationSet would. */
 async function readNeighbours(hub: Hub, self: DRPlacementControl): Promise<Neighbour[]> {
   const [controls, policies] = await Promise.all([
     hub.list<DRPlacementControl>({ apiVersion: RAMEN_API, kind: 'DRPlacementControl' }),
     hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   ]);
-  return neighboursOf(self, controls, policies);
+  return neighboursOf(self, controls, policies).map((other) =>
+    hub.gitopsNamespaces.includes(other.namespace) ? other : { ...other, vrgNamespace: other.namespace },
+  );
 }
 
 function unsupportedIn(answers: Record<string, ClusterAnswer>): Record<string, string> {

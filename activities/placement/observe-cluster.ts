@@ -139,11 +139,12 @@ async function holderOf(
 ): Promise<string | undefined> {
   for (const { metadata, spec } of drpcs) {
     const plan = planOf({ metadata });
-    if (plan?.action !== 'Failover' || plan.done !== undefined || plan.home !== name) continue;
+    if (plan?.action !== 'Failover' || plan.dryRun || plan.target === name || !plan.clusters.includes(name))
+      continue;
+    if (plan.done !== undefined && plan.done !== 'Abandoned') continue;
     const place = { namespace: metadata.namespace ?? '', name: spec.placementRef.name ?? '' };
-    const { current, retained } = decisionFacts(await hub.decisions(place));
-    const isStillPrimary = current !== undefined && current !== name && retained.includes(name);
-    if (isStillPrimary && !(await isFenced(hub, plan.target)))
+    const { retained } = decisionFacts(await hub.decisions(place));
+    if (retained.includes(name) && !(await isFenced(hub, plan.target)))
       return `DRPlacementControl ${metadata.namespace ?? ''}/${metadata.name}`;
   }
   return undefined;

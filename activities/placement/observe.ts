@@ -1,7 +1,7 @@
 /** `placement.observe`: what the hub holds of a DRPlacementControl, and what its clusters answer (P3). */
 import { conditionOf } from '../../api/placement/control.js';
 import { schedulingIntervalMs } from '../../api/placement/policy.js';
-import { isHeard, vrgInWork } from '../../api/placement/managed-objects.js';
+import { isHeard, otherOwnerOf, vrgInWork } from '../../api/placement/managed-objects.js';
 import {
   PLACEMENT_ANNOTATIONS,
   RAMEN_ANNOTATIONS,
@@ -73,6 +73,13 @@ async function ask(
     ...(awaited !== undefined && { awaited }),
   };
   if (managed === undefined) return answerOf(undefined, undefined, reading);
+  // Until something is placed its names may turn out to be another's, whose view is not to be touched (P2.9).
+  const other =
+    task.site.vrgNamespace === undefined
+      ? otherOwnerOf(await hub.work(cluster, scene.names.work), scene.names.drpc)
+      : undefined;
+  if (other !== undefined)
+    return { kind: 'Unknown', reason: 'NoAnswer', message: `its view is that of ${other}` };
   const view = vrgView(cluster, scene.names, task.pace);
   // A cluster that is not heard answers nobody: its old view is kept, for people to see.
   if (isNew && isHeard(managed)) {
@@ -167,12 +174,13 @@ async function clusterFacts(
   };
 }
 
-function drClusterFacts({ metadata, status }: DRCluster): NonNullable<HubClusterFacts['drCluster']> {
+function drClusterFacts(cluster: DRCluster): NonNullable<HubClusterFacts['drCluster']> {
+  const { metadata, status } = cluster;
   const isTrue = (conditions: RamenCondition[] | undefined, type: string): RamenCondition | undefined =>
     conditions?.find((condition) => condition.type === type && condition.status === 'True');
   return {
     deleting: metadata.deletionTimestamp !== undefined,
-    fenced: isFencedNow({ metadata, status }),
+    fenced: isFencedNow(cluster),
     activated: (status?.maintenanceModes ?? [])
       .filter(({ conditions }) => isTrue(conditions, 'FailoverActivated') !== undefined)
       .map(({ targetID }) => targetID),

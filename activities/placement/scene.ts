@@ -1,8 +1,9 @@
 /** What a DRPlacementControl stands among: its policy, clusters, Placement and names. Read once for each activity. */
+import { vrgNamespaceOf } from '../../api/placement/control.js';
 import { isMetro } from '../../api/placement/policy.js';
 import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { RAMEN_ANNOTATIONS, RAMEN_LABELS, workName } from '../../api/placement/names.js';
-import type { DRCluster, DRPlacementControl, DRPolicy, ManifestWork } from '../../api/placement/types.js';
+import type { DRCluster, DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
 import type { Site } from '../../workflows/placement/contract-activities.js';
 import { namesOf, type Hub, type Names } from './hub.js';
 import { planOf } from '../../api/placement/recorded-plan.js';
@@ -18,6 +19,8 @@ export interface Scene {
   clusters: string[];
   names: Names;
   isMetro: boolean;
+  /** Another namespace that its ApplicationSet deploys to, where that is not taken on trust. */
+  untrustedDestination?: string;
 }
 
 /** Reads the scene. What the caller knows of it holds (P1.6, P4.1). */
@@ -29,15 +32,16 @@ export async function readScene(
   const drpc = await hub.drpc(place);
   const policyName = drpc?.spec.drPolicyRef.name;
   const policy = policyName === undefined ? undefined : await hub.policy(policyName);
-  const plan = planOf(drpc);
-  const clusters = site.clusters ?? policy?.spec.drClusters ?? plan?.clusters ?? [];
+  const clusters = site.clusters ?? policy?.spec.drClusters ?? (await recordedClusters(hub, drpc));
   const drClusters = (await Promise.all(clusters.map((name) => hub.drCluster(name)))).filter(
     (found) => found !== undefined,
   );
-  const vrgNamespace =
-    site.vrgNamespace ?? (drpc === undefined ? place.namespace : await vrgNamespaceOf(hub, drpc, clusters));
+  const { vrgNamespace, untrustedDestination } =
+    site.vrgNamespace !== undefined || drpc === undefined
+      ? { vrgNamespace: site.vrgNamespace ?? place.namespace }
+      : await findNamespace(hub, drpc, clusters);
   return {
-    ...{ drpc, policy, drClusters, clusters: [...clusters] },
+    ...{ drpc, policy, drClusters, clusters: [...clusters], untrustedDestination },
     names: namesOf(place, vrgNamespace),
     isMetro: policy !== undefined && isMetro(policy),
   };
@@ -54,12 +58,12 @@ interface ApplicationSet {
  * Namespace of the VRG (P1.6). What an annotation says counts only where the original has already made a manifest there for
  * this very object: else who writes the annotation could demote the volumes of any namespace.
  */
-async function vrgNamespaceOf(
+async function findNamespace(
   hub: Hub,
   drpc: DRPlacementControl,
   clusters: readonly string[],
-): Promise<string> {
-  const { namespace: own = '', name, annotations = {} } = drpc.metadata;
+): Promise<{ vrgNamespace: string; untrustedDestination?: string }> {
+  const { namespace: own = '' } = drpc.metadata;
   const placement = drpc.spec.placementRef.name ?? '';
   const sets = await hub.list<ApplicationSet>(
     { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' },
@@ -71,14 +75,26 @@ async function vrgNamespaceOf(
         clusterDecisionResource?.labelSelector?.matchLabels?.[RAMEN_LABELS.placement] === placement,
     ),
   )?.spec?.template?.spec?.destination?.namespace;
-  const said = annotations[RAMEN_ANNOTATIONS.appNamespace];
-  const ordinary = destination ?? own;
-  if (said === undefined || said === ordinary) return ordinary;
-  const works: (ManifestWork | undefined)[] = await Promise.all(
-    clusters.map((cluster) => hub.work(cluster, workName(name, said))),
+  const said = vrgNamespaceOf(drpc);
+  const isTrusted = destination === undefined || destination === own || hub.gitopsNamespaces.includes(own);
+  if (isTrusted && said === (destination ?? own)) return { vrgNamespace: said };
+  if (await hasOwnWork(hub, drpc, clusters)) return { vrgNamespace: said };
+  return isTrusted
+    ? { vrgNamespace: destination ?? own }
+    : { vrgNamespace: own, untrustedDestination: destination };
+}
+
+/** The clusters of its recorded plan, which whoever creates it can invent. */
+async function recordedClusters(hub: Hub, drpc: DRPlacementControl | undefined): Promise<readonly string[]> {
+  const clusters = planOf(drpc)?.clusters ?? [];
+  return drpc !== undefined && (await hasOwnWork(hub, drpc, clusters)) ? clusters : [];
+}
+
+/** Whether one of the clusters has a manifest for this very object, in the namespace that it tells of. */
+async function hasOwnWork(hub: Hub, drpc: DRPlacementControl, clusters: readonly string[]): Promise<boolean> {
+  const { name, uid } = drpc.metadata;
+  const works = await Promise.all(
+    clusters.map((cluster) => hub.work(cluster, workName(name, vrgNamespaceOf(drpc)))),
   );
-  const isTaken = works.some(
-    (work) => vrgInWork(work)?.metadata.annotations?.[RAMEN_ANNOTATIONS.drpcUid] === drpc.metadata.uid,
-  );
-  return isTaken ? said : ordinary;
+  return works.some((work) => vrgInWork(work)?.metadata.annotations?.[RAMEN_ANNOTATIONS.drpcUid] === uid);
 }

@@ -1,5 +1,5 @@
 /** ManifestWorks: of the application's namespace, and of the VRG (P3.1, P3.2). */
-import { isHeard, isVrg, viewState, vrgInWork } from '../../api/placement/managed-objects.js';
+import { isHeard, isVrg, otherOwnerOf, viewState, vrgInWork } from '../../api/placement/managed-objects.js';
 import {
   OCM_APIS,
   PLACEMENT_ANNOTATIONS,
@@ -14,6 +14,7 @@ import { KEYS, type Hub, type Names } from './hub.js';
 import { markOf } from './marks.js';
 import { retried } from './retried.js';
 import type { Scene } from './scene.js';
+import { readSettings } from './settings.js';
 import { isSameManifest } from './vrg-current.js';
 import { buildVrg } from './vrg-manifest.js';
 
@@ -41,25 +42,39 @@ const deleting = (cluster: string, name: string): WriteResult => ({
   message: `ManifestWork ${cluster}/${name} is being deleted`,
 });
 
-/** Makes sure of the application's namespace on a cluster; it stays when the ManifestWork goes. */
-export function writeNamespace(hub: Hub, { names }: Scene, cluster: string): Promise<WriteResult> {
+/** Makes sure of the application's namespaces on a cluster; they stay when the ManifestWork goes. */
+export async function writeNamespace(hub: Hub, scene: Scene, cluster: string): Promise<WriteResult> {
+  const { names } = scene;
   const name = names.namespaceWork;
-  const manifest = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: names.vrgNamespace } };
+  const wanted = [names.vrgNamespace, ...(await protectedNamespacesOf(hub, scene))];
   return retried(async () => {
     const found = await hub.work(cluster, name);
-    if (found !== undefined) {
-      if (found.metadata.deletionTimestamp !== undefined) return deleting(cluster, name);
-      // What it holds of labels and annotations beside may be another's.
-      const has = found.spec.workload?.manifests?.some(
+    if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, name);
+    // What it holds of labels and annotations beside may be another's.
+    const kept = (found?.spec.workload?.manifests ?? []).filter(({ kind }) => kind === 'Namespace');
+    const missing = wanted
+      .filter(
         (each) =>
-          each['kind'] === 'Namespace' &&
-          (each['metadata'] as KubeObject['metadata'])?.name === names.vrgNamespace,
-      );
-      const isOrphan = found.spec.deleteOption?.propagationPolicy === 'Orphan';
-      if (has === true && isOrphan) return { kind: 'Unchanged' };
-    }
-    return put(hub, workOf({ cluster, name, names, manifests: [manifest], isOrphan: true }), found);
+          !kept.some(({ metadata }) => (metadata as KubeObject['metadata'] | undefined)?.name === each),
+      )
+      .map((each) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: each } }));
+    if (missing.length === 0 && found?.spec.deleteOption?.propagationPolicy === 'Orphan')
+      return { kind: 'Unchanged' };
+    return put(
+      hub,
+      workOf({ cluster, name, names, manifests: [...kept, ...missing], isOrphan: true }),
+      found,
+    );
   });
+}
+
+/** Those of a discovered application: its claims are restored before anything else could create them (P2.7). */
+async function protectedNamespacesOf(hub: Hub, { drpc }: Scene): Promise<string[]> {
+  if (drpc?.spec.protectedNamespaces === undefined) return [];
+  const read = await readSettings(hub);
+  return read.kind !== 'bad' && read.settings.opsNamespace === drpc.metadata.namespace
+    ? drpc.spec.protectedNamespaces
+    : [];
 }
 
 /** Writes the manifest of a VRG as a step wants it. */
@@ -115,6 +130,7 @@ export async function adoptVrg(
     view === undefined ||
     viewState(view) !== 'found' ||
     !isVrg(vrg) ||
+    vrg.metadata.name !== drpc.metadata.name ||
     !isHeard(await hub.managedCluster(cluster))
   )
     return { kind: 'Missing', message: `${cluster} shows no VolumeReplicationGroup that could be adopted` };
@@ -136,6 +152,9 @@ export async function adoptVrg(
   return retried(async () => {
     const found = await hub.work(cluster, names.work);
     if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, names.work);
+    const other = otherOwnerOf(found, names.drpc);
+    if (other !== undefined)
+      return { kind: 'Invalid', message: `ManifestWork ${cluster}/${names.work} is that of ${other}` };
     const before = vrgInWork(found);
     const there = before?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
     if (there !== undefined && compareTokens(there, token) > 0) return { kind: 'Superseded', token: there };

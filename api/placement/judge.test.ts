@@ -225,8 +225,11 @@ describe('a DRPlacementControl', () => {
     [
       'protectedNamespaces of another',
       discovered(['a', 'b']),
-      around({ ...inOps, neighbours: [neighbour({ name: 'api', protectedNamespaces: ['b'] })] }),
-      /"other\/api" protects b already/,
+      around({
+        ...inOps,
+        neighbours: [neighbour({ namespace: 'ramen-ops', name: 'api', protectedNamespaces: ['b'] })],
+      }),
+      /"ramen-ops\/api" protects b already/,
     ],
     [
       'volumes that are copied otherwise',
@@ -304,6 +307,15 @@ describe('a DRPlacementControl', () => {
     expect(said(judgeSpec(recipe, around()))).toEqual([
       expect.stringMatching(/^warning RecipeNotChecked: Recipe "db"/),
     ]);
+  });
+
+  it('is not held up by a tenant who names its namespaces [P2.7]', () => {
+    expect(
+      judgeSpec(
+        discovered(['a']),
+        around({ ...inOps, neighbours: [neighbour({ protectedNamespaces: ['a'] })] }),
+      ),
+    ).toEqual([]);
   });
 
   it('shares names with others whose clusters are others [P2.7] [P2.9]', () => {

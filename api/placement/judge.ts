@@ -1,5 +1,6 @@
 /** Whether what a DRPlacementControl asks for can be taken up at all (P2). Pure: admission may say the same as the run. */
 import { vrgNamespaceOf } from './control.js';
+import { otherOwnerOf } from './managed-objects.js';
 import { RAMEN_ANNOTATIONS, RETAINED, namespaceWorkName, viewName, workName } from './names.js';
 import type {
   DRCluster,
@@ -29,6 +30,8 @@ export interface Surroundings {
   home?: string;
   /** Namespace of the VRG on the managed clusters (P1.6). */
   vrgNamespace: string;
+  /** Another namespace that its ApplicationSet deploys to, where that is not taken on trust. */
+  untrustedDestination?: string;
   /** Undefined: missing. */
   policy?: DRPolicy;
   isMetro: boolean;
@@ -76,6 +79,7 @@ export function judgeSpec(drpc: DRPlacementControl, around: Surroundings): Findi
     ...policyRef(drpc, around),
     ...clusterOf(asked),
     ...firstDeploy(drpc, around),
+    ...foreignNamespace(drpc, around),
     ...dryRun(drpc, around),
     ...protectedNamespaces(drpc, around),
     ...unsupported(drpc, around),
@@ -262,12 +266,25 @@ function firstDeploy(drpc: DRPlacementControl, around: Surroundings): Finding[] 
         'PlacementConflict',
       ),
     ];
+  return [];
+}
+
+/** P1.6, P2.5. */
+function foreignNamespace(drpc: DRPlacementControl, around: Surroundings): Finding[] {
+  if (around.isDeployed) return [];
+  if (around.untrustedDestination !== undefined)
+    return [
+      refused(
+        `its ApplicationSet deploys to "${around.untrustedDestination}": another namespace than its own is allowed only where --gitops-namespaces of the worker names "${ownNamespace(drpc)}"`,
+        'ForeignNamespace',
+      ),
+    ];
   const said = drpc.metadata.annotations?.[RAMEN_ANNOTATIONS.appNamespace];
   return said === undefined || said === around.vrgNamespace
     ? []
     : [
         refused(
-          `annotation ${RAMEN_ANNOTATIONS.appNamespace} "${said}": only "${around.vrgNamespace}" is allowed; remove it`,
+          `annotation ${RAMEN_ANNOTATIONS.appNamespace} "${said}": only "${around.vrgNamespace}" is allowed; remove it, or on a restored hub restore its ApplicationSet`,
           'ForeignNamespace',
         ),
       ];
@@ -305,7 +322,9 @@ function protectedNamespaces(drpc: DRPlacementControl, around: Surroundings): Fi
   if (wanted.includes(own)) return [refused(`spec.protectedNamespaces "${own}" is ramenOpsNamespace itself`)];
   const shared = around.neighbours.find(
     (other) =>
-      isOnCommonCluster(other, around) && other.protectedNamespaces.some((each) => wanted.includes(each)),
+      other.namespace === ops &&
+      isOnCommonCluster(other, around) &&
+      other.protectedNamespaces.some((each) => wanted.includes(each)),
   );
   return shared === undefined
     ? []
@@ -353,13 +372,21 @@ function names(drpc: DRPlacementControl, around: Surroundings): Finding[] {
         `metadata.name: its ManifestWork would be called by ${long.length} characters, ${LONGEST_NAME} are allowed`,
       ),
     ];
-  const twin = around.neighbours.find(
-    (other) => other.name === name && other.vrgNamespace === vrgNamespace && isOnCommonCluster(other, around),
-  );
-  if (twin !== undefined)
+  // `shop/db-prod` and `prod-shop/db` have ManifestWorks of one name.
+  const [twin] = [
+    ...around.works.flatMap((work) => otherOwnerOf(work, drpc.metadata) ?? []),
+    ...around.neighbours
+      .filter(
+        (other) =>
+          workName(other.name, other.vrgNamespace) === workName(name, vrgNamespace) &&
+          isOnCommonCluster(other, around),
+      )
+      .map((other) => `${other.namespace}/${other.name}`),
+  ];
+  if (twin !== undefined && !around.isDeployed)
     return [
       refused(
-        `"${twin.namespace}/${twin.name}" has the VolumeReplicationGroup "${vrgNamespace}/${name}" already`,
+        `"${twin}" has the ManifestWork of VolumeReplicationGroup "${vrgNamespace}/${name}" already; use another name`,
         'VrgConflict',
       ),
     ];

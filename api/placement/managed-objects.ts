@@ -1,4 +1,5 @@
 /** Reads what passes between the hub and its managed clusters, whatever shape it has (P3.3). Pure. */
+import { RAMEN_ANNOTATIONS } from './names.js';
 import type {
   ManagedCluster,
   ManagedClusterView,
@@ -62,4 +63,16 @@ export function vrgInWork(work: ManifestWork | undefined): VolumeReplicationGrou
       (manifest as { kind?: unknown } | null)?.kind === 'VolumeReplicationGroup' && isVrg(manifest),
   ) as VolumeReplicationGroup[];
   return vrg;
+}
+
+/** The DRPlacementControl that a ManifestWork is marked for, as `namespace/name`, unless that is this one. */
+export function otherOwnerOf(
+  work: ManifestWork | undefined,
+  own: { namespace?: string; name: string },
+): string | undefined {
+  const {
+    [RAMEN_ANNOTATIONS.drpcNamespace]: namespace = own.namespace,
+    [RAMEN_ANNOTATIONS.drpcName]: name = own.name,
+  } = work?.metadata.annotations ?? {};
+  return namespace === own.namespace && name === own.name ? undefined : `${namespace}/${name}`;
 }

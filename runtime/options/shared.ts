@@ -2,7 +2,7 @@
 import { readUnsealedUntil } from '../unsealed-until.js';
 import { group, optional, setting } from './option.js';
 import type { Option, ValueType } from './option.js';
-import { host, oneOf, onOff, path, port, text } from './types.js';
+import { host, listOf, onOff, oneOf, path, port, text } from './types.js';
 
 /** Until when runs without seals may go on. */
 const unsealedUntil: ValueType<Date> = {
@@ -65,11 +65,14 @@ export const RAMEN = group('Placements', {
   }),
 });
 
-/** Whom the worker acts as on that hub. */
+/** Whom the worker acts as on that hub, and whom it believes there. */
 export const PLACEMENT_ACCOUNT = group('Placements', {
   'placement-service-account': optional(account, {
     means: 'service account that writes on the hub for placements',
     otherwise: 'placements fail with Forbidden, unless --controller-identity is set',
+  }),
+  'gitops-namespaces': setting(listOf({ ...text, placeholder: 'name' }), 'openshift-gitops,argocd', {
+    means: 'namespaces of the hub from which an ApplicationSet may have another namespace protected',
   }),
 });
 

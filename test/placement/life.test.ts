@@ -1,8 +1,9 @@
 /** The life of placements on a real hub with two simulated clusters. Every rest is checked against I1 to I5 and the volumes [P4.3]. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { LABELS } from '../../api/core/group.js';
 import { conditionOf } from '../../api/placement/control.js';
-import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_API } from '../../api/placement/names.js';
 import { dataPaths } from '../../local/paths.js';
 import { KINDS } from '../../local/placement/kinds.js';
 import { readState } from '../../local/state.js';
@@ -25,7 +26,11 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.restsOn('west');
     await app.relocate('east');
     await app.restsOn('east');
+    const { workflowId } = await app.workflow();
     await app.remove();
+    await stand.record('life', workflowId);
+    const west = await stand.hub.get({ apiVersion: RAMEN_API, kind: 'DRCluster', name: 'west' });
+    await stand.record('cluster', annotatedEpoch(west?.metadata ?? {})?.workflowId ?? '');
     await expect
       .poll(() => app.trace().slice(app.trace().indexOf('Deploying CreatingMW FF')), { timeout: 10_000 })
       .toEqual([
@@ -81,6 +86,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     expect(control.status?.phase).toBe('Deployed');
     for (const type of ['Available', 'PeerReady', 'Protected'])
       expect(conditionOf(control, type)).toMatchObject({ status: 'True', observedGeneration: 3 });
+    await stand.record('test', (await app.workflow()).workflowId);
     await app.remove();
   });
 

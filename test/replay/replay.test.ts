@@ -2,7 +2,7 @@
  * Workflow code must replay the histories of runs that are under way when it is deployed: those of every release, which
  * are kept for ever in a folder of its version. With DROVER_RECORD=1 those of the version in package.json are recorded
  * anew first; with DROVER_RECORD=SCENARIO only those of one scenario, which the version gained
- * later.
+ * later. Those of placements are recorded afterwards, by test/placement/life.test.ts with DROVER_RECORD=1.
  */
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';

@@ -5,7 +5,7 @@ import type { RecordedPlan } from './contract.js';
 import type { Observation, VrgFacts, VrgWant } from './contract-activities.js';
 import { adopt, highestFence, inheritedPlan, lostDecision, orphansOf, resumeAt } from './adoption.js';
 import type { Adoption, AdoptionContext } from './adoption.js';
-import { answerOf, found, isSecondaryProven, otherOf, workOf } from './facts.js';
+import { answerOf, found, hasFinalSyncFlag, isSecondaryProven, otherOf, workOf } from './facts.js';
 import {
   clearWait,
   EpochOver,
@@ -21,7 +21,7 @@ import {
 } from './life.js';
 import type { Life } from './life.js';
 import { ANNOTATIONS, atStep, awaitedOf, stepNameOf } from './plan.js';
-import { begin, enter, indexOf, keep } from './planning.js';
+import { begin, enter, indexOf, keep, stayAt } from './planning.js';
 import { gateFor, homeOf, isSameWish, wishOf } from './requests.js';
 import type { Paused, PlacementState, RunningPlan, Wish } from './state.js';
 import type { SequenceName } from './terms.js';
@@ -36,7 +36,9 @@ export async function adoptNow(life: Life): Promise<boolean> {
   );
   learn(life, obs);
   if (await yieldsToOriginal(life, obs)) return false;
-  state.clusters ??= parsePlan(obs.hub.drpc?.plan)?.clusters;
+  // Without a policy, the recorded clusters count as far as the hub bears them out.
+  const said = parsePlan(obs.hub.drpc?.plan)?.clusters;
+  if (said?.every((cluster) => cluster in obs.hub.clusters) === true) state.clusters ??= said;
   const { clusters } = state;
   const { judgement } = obs.hub;
   if (clusters === undefined || (judgement?.kind === 'Refused' && judgement.isForeign === true))
@@ -456,17 +458,13 @@ async function settle(life: Life, home: string, phase: string): Promise<void> {
   state.shown = shownOf(life, phase);
   const { current, retained } = obs.hub.decision;
   const isWhole = isSecondaryProven(answerOf(obs, peer)) && current === home && retained.length === 0;
-  const settled = state.settled;
-  if (!isWhole) {
-    const sequence =
-      phase === 'FailedOver' ? 'failoverHome' : phase === 'Relocated' ? 'relocateHome' : 'deploy';
-    const action = phase === 'FailedOver' ? 'Failover' : phase === 'Relocated' ? 'Relocate' : 'Deploy';
-    const handled = state.handled;
-    await begin(life, { sequence, wish: { generation, action, to: home, dryRun: false }, home });
-    state.handled = handled;
-    if (settled !== undefined) state.settled = settled;
-    return;
-  }
+  if (hasFinalSyncFlag(obs, home)) return stayAt(life, home, 'relocate');
+  if (!isWhole)
+    return stayAt(
+      life,
+      home,
+      phase === 'FailedOver' ? 'failoverHome' : phase === 'Relocated' ? 'relocateHome' : 'deploy',
+    );
   state.shown = {
     ...state.shown,
     peerReady: { status: 'True', reason: 'Success', message: 'Ready', observedGeneration: generation },
@@ -535,7 +533,7 @@ async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
   if (clusters?.includes(wish.to) !== true) return false;
   const obs = await effects.observe(
     {
-      ...{ clusters: 'both', fresh: [wish.to], awaited: awaitedOf(state, clusters), pace: 'fast' },
+      ...{ clusters: 'both', fresh: 'both', awaited: awaitedOf(state, clusters), pace: 'fast' },
       judge: { deployed: true },
     },
     `ask ${wish.to}`,
@@ -544,7 +542,19 @@ async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
   const context = { state, desired: effects.desired(), obs, retiring: false };
   const isAccepted = obs.hub.judgement === undefined || obs.hub.judgement.kind === 'Accepted';
   const home = homeOf(context, wish.to);
-  if (!isAccepted || !gateFor(context, wish, home).ok) return false;
+  if (
+    isAccepted &&
+    !wish.dryRun &&
+    hasFinalSyncFlag(obs, wish.to) &&
+    isSecondaryProven(answerOf(obs, home))
+  ) {
+    // The request stays open, and is carried out where the application then is.
+    delete state.paused;
+    state.home = wish.to;
+    await stayAt(life, wish.to, 'relocate');
+    return true;
+  }
+  if (!isAccepted || hasFinalSyncFlag(obs, wish.to) || !gateFor(context, wish, home).ok) return false;
   delete state.paused;
   clearWait(life);
   const sequence = wish.dryRun ? 'test' : 'failover';

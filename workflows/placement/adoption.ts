@@ -117,6 +117,13 @@ function knownPlan(context: AdoptionContext): Adoption | undefined {
     return vrg !== undefined && compareTokens(vrg.token, token) < 0;
   });
   if (hasFallen) return undefined;
+  // Whoever creates an object can write a plan into it.
+  if (
+    clusters.every(
+      (cluster) => answerOf(obs, cluster).kind === 'Absent' && workOf(obs, cluster) === undefined,
+    )
+  )
+    return undefined;
   // Nobody can tell how far it had come on its target.
   if (
     plan.done === undefined &&
@@ -136,7 +143,10 @@ function knownPlan(context: AdoptionContext): Adoption | undefined {
   const answer = home === undefined ? undefined : answerOf(obs, home);
   // A primary that is not where it ended is nothing that the plan explains.
   if (answer?.kind !== 'Unknown' && (answer === undefined || !isPrimary(answer))) return undefined;
-  return { kind: 'plan', plan, isOver: true, home };
+  const isOtherPrimary = clusters.some(
+    (cluster) => cluster !== home && found(obs, cluster)?.vrg.replicationState === 'primary',
+  );
+  return isOtherPrimary && plan.done === 'Completed' ? undefined : { kind: 'plan', plan, isOver: true, home };
 }
 
 /** Where the application may be after a plan, or while it runs. */
@@ -307,10 +317,16 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
   },
   '2/≥1': {
     words:
-      'two secondary Stop; two primary without dryRun Stop `TwoPrimaries`; primary on the destination and same action Continue; else AllowFailover',
-    judge: ({ primaries, secondaries, dst, isSameAction }) => {
+      'two secondary Stop; two primary without dryRun Stop `TwoPrimaries`; a test copy AllowFailover; primary on the destination and same action Continue; else AllowFailover',
+    judge: ({ primaries, secondaries, dst, isSameAction, obs, clusters }) => {
       if (secondaries.length === 2) return stop('2/≥1', 'both clusters say secondary');
       if (primaries.length === 2) return stop('2/≥1', 'both clusters say primary', 'TwoPrimaries');
+      const tested = clusters.find((cluster) => found(obs, cluster)?.vrg.dryRun === true);
+      if (tested !== undefined)
+        return allow(
+          '2/≥1',
+          `${tested} runs a test copy: a Failover to ${otherOf(clusters, tested)} discards it`,
+        );
       if (dst !== undefined && primaries.includes(dst) && isSameAction) return go('2/≥1', dst);
       return allow(
         '2/≥1',

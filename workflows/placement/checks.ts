@@ -130,11 +130,11 @@ export function identifiersOf({ plan, state, obs, store }: CheckContext): Replic
 
 const isMetro = ({ obs }: CheckContext): boolean => obs.hub.policy?.isMetro === true;
 
-function homeIsFenced(context: CheckContext): Verdict {
+function oldIsFenced(context: CheckContext): Verdict {
   const { plan, state, obs } = context;
-  const { home } = plan.record;
-  if (state.placed[home] === false || obs.hub.clusters[home]?.drCluster?.fenced === true) return OK;
-  return { ok: false, reason: 'NotFenced', cluster: home, seen: `DRCluster ${home} is not Fenced` };
+  const old = clusterOf(plan, 'old');
+  if (state.placed[old] === false || obs.hub.clusters[old]?.drCluster?.fenced === true) return OK;
+  return { ok: false, reason: 'NotFenced', cluster: old, seen: `DRCluster ${old} is not Fenced` };
 }
 
 function isActivated(context: CheckContext): Verdict {
@@ -209,10 +209,10 @@ export const GATES = {
           },
   },
   stillFenced: {
-    words: 'Metro: {home} is still fenced',
+    words: 'Metro: {old} is still fenced',
     reads: [],
     asks: [],
-    judge: (context) => (isMetro(context) ? homeIsFenced(context) : OK),
+    judge: (context) => (isMetro(context) ? oldIsFenced(context) : OK),
   },
   targetStillReady: {
     words: '{old} shows our secondary, and {target}, asked anew, is Ready now (I4)',
@@ -306,7 +306,7 @@ export const PROOFS = {
     reads: ['home'],
     asks: [],
     judge: (context) => {
-      if (isMetro(context)) return homeIsFenced(context);
+      if (isMetro(context)) return oldIsFenced(context);
       return isSkipped(context, 'F3') ? OK : isActivated(context);
     },
   },

@@ -15,10 +15,12 @@ export interface Drift {
 /** What differs from what was written last. */
 export function driftOf(state: PlacementState, obs: Observation): Drift[] {
   const drifts: Drift[] = [];
+  // A spec that is refused, or not judged yet, reaches no cluster.
+  const followsSpec = state.running === undefined && (obs.hub.drpc?.generation ?? 0) <= state.handled;
   for (const [cluster, written] of Object.entries(state.written)) {
     if (state.abandoned.includes(cluster)) continue;
     const wrong = wrongWith(written, cluster, obs);
-    const isStale = obs.hub.clusters[cluster]?.work?.isCurrent === false && state.running === undefined;
+    const isStale = obs.hub.clusters[cluster]?.work?.isCurrent === false && followsSpec;
     if (wrong === undefined && !isStale) continue;
     const { token: _, ...want } = written;
     drifts.push({ mutation: { kind: 'vrg', cluster, want }, ...(wrong !== undefined && { wrong }) });

@@ -66,3 +66,9 @@ export function seenOf(answer: ClusterAnswer): string {
       return `no answer (${answer.message})`;
   }
 }
+
+/** Whether a relocate has left a cluster primary with a flag. Its claims may be deleted, and held by that flag alone (P4.4b). */
+export const hasFinalSyncFlag = (obs: Observation, cluster: string): boolean =>
+  [found(obs, cluster)?.vrg, workOf(obs, cluster)].some(
+    (vrg) => vrg?.replicationState === 'primary' && (vrg.prepareForFinalSync || vrg.runFinalSync),
+  );

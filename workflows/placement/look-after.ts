@@ -17,14 +17,26 @@ import {
   write,
 } from './life.js';
 import type { Life } from './life.js';
-import { isPrimary, answerOf, otherOf, found } from './facts.js';
+import { isPrimary, isSecondaryProven, answerOf, otherOf, found } from './facts.js';
 import { awaitedOf, boundOf, checkOf, lookOf, next, stepNameOf, summaryOf, worded, written } from './plan.js';
-import { begin, BEGINS, drop, end, enter, followTest, goBack, goOn, shows, turn } from './planning.js';
+import {
+  begin,
+  BEGINS,
+  drop,
+  end,
+  enter,
+  followTest,
+  goBack,
+  goOn,
+  shows,
+  stayAt,
+  turn,
+} from './planning.js';
 import { showsOurs } from './checks.js';
 import { asksOf, decide } from './requests.js';
 import type { Decision } from './requests.js';
 import { retire } from './retire.js';
-import type { RunningPlan } from './state.js';
+import type { PlacementState, RunningPlan } from './state.js';
 import { stepOf } from './steps.js';
 import { paceOf, pollAfter } from './waits.js';
 import { heed } from './words.js';
@@ -270,7 +282,21 @@ async function goOnWith(life: Life, obs: Observation): Promise<void> {
     return;
   }
   if (state.running !== undefined) await carryOut(life);
-  else if (life.effects.retiring() === undefined) await idle(life);
+  else if (life.effects.retiring() !== undefined) return;
+  else if (state.home !== undefined && hasAbandonedReturned(state, obs))
+    await stayAt(life, state.home, 'failoverHome');
+  else await idle(life);
+}
+
+/** An old home that was given up answers after all, and its clean-up can go on (P12.3). */
+function hasAbandonedReturned(state: PlacementState, obs: Observation): boolean {
+  if (state.last?.done !== 'Abandoned') return false;
+  const old = otherOf(state.last.clusters, state.last.target);
+  return (
+    state.written[old]?.replicationState === 'secondary' &&
+    showsOurs({ state, obs }, old) &&
+    (obs.hub.decision.retained.includes(old) || isSecondaryProven(answerOf(obs, old)))
+  );
 }
 
 /** The plan's steps, until something has to be looked at or waited for. */

@@ -58,6 +58,24 @@ export async function begin(
   enter(life, atStep(plan, 0, now));
 }
 
+const STAYS = {
+  deploy: 'Deploy',
+  failoverHome: 'Failover',
+  relocateHome: 'Relocate',
+  relocate: 'Relocate',
+} as const;
+
+/** Begins a plan that nobody has asked for: it makes the application whole where it is. `relocate` does so by way of Secondary. */
+export async function stayAt(life: Life, home: string, sequence: keyof typeof STAYS): Promise<void> {
+  const { state, effects } = life;
+  const { handled, settled } = state;
+  const wish = { generation: effects.desired().generation, action: STAYS[sequence], to: home, dryRun: false };
+  await begin(life, { sequence, wish, home });
+  if (sequence === 'relocate') await turn(life, wish);
+  state.handled = handled;
+  state.settled = settled ?? wish;
+}
+
 const memory = ({ state: { shown, settled } }: Life): RunningPlan['before'] => ({
   shown,
   ...(settled !== undefined && { settled }),

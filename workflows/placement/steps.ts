@@ -297,7 +297,10 @@ export const STEPS = {
       { at: 'seen', progression: 'WaitForReadiness' },
     ],
     gate: 'oldSaysSecondary',
-    writes: [{ kind: 'vrg', on: 'target', want: { ...PRIMARY, action: 'Relocate' } }],
+    writes: [
+      { kind: 'namespace', on: 'target' },
+      { kind: 'vrg', on: 'target', want: { ...PRIMARY, action: 'Relocate' } },
+    ],
     proof: 'targetIsReady',
     bound: 'restore',
     stuck: 'RestorePending',

@@ -99,7 +99,7 @@ async function abandon(life: Life, what: string): Promise<void> {
   }
   if (effects.retiring() !== undefined && !state.abandoned.includes(what)) state.abandoned.push(what);
   if (isCleaningUp(state, what))
-    await giveUp(life, `${what} is given up; what its agent finds on return it finishes`);
+    await giveUp(life, `${what} is given up; it is cleaned up if it ever returns`);
 }
 
 async function giveUp(life: Life, message: string): Promise<void> {

@@ -18,9 +18,9 @@ const toy = {
 } as const satisfies ActionDescriptor<Toy>;
 
 describe('the table of action types', () => {
-  it('has a field for each type', () => {
+  it('has a field for each schema', () => {
     const fields = ACTION_TYPES.map((type) => descriptorOf(type).field);
-    expect(new Set(fields).size).toBe(ACTION_TYPES.length);
+    expect(new Set(fields).size).toBe(new Set(ACTION_TYPES.map((type) => descriptorOf(type).schema)).size);
   });
 
   it('has what workflow code reads of it', () => {

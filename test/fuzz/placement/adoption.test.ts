@@ -12,6 +12,7 @@ import {
   SCENES,
   settle,
   standing,
+  test,
   wholeOn,
   type Spec,
 } from './scenes.js';
@@ -47,6 +48,67 @@ describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { ope
       if (isLossless && wasRecorded) expect(hasAllLines(driver.world, end), at).toBe(true);
     }
   });
+});
+
+describe('a hub from a backup that is older than what was under way', () => {
+  it.each([DEPLOY, relocate('east'), failover('west')])(
+    'a relocate is not taken back at the cost of its volumes, where the backup says %j [P4.4] [P13.3]',
+    async (spec) => {
+      const { annotations } = (await after()).world;
+      const lose = ({ world }: Driver): never => {
+        restoreHub(world, { annotations, spec: { digest: 'd', ...spec } });
+        throw new Lost();
+      };
+      for await (const { driver, at } of interrupted(SCENES.relocate.open, lose)) {
+        const [home = 'east'] = standing(driver.world).manifests;
+        if (answerOf(driver) !== 'Continue') driver.ask(failover(home));
+        await settle(driver);
+        expect(standing(driver.world), at).toEqual(wholeOn(home));
+        expect(hasAllLines(driver.world, home), at).toBe(true);
+      }
+    },
+  );
+
+  it('a test copy waits for a person, whose failover to home discards it [P13.3]', async () => {
+    const driver = await after(test('west'));
+    restoreHub(driver.world, (await after()).world);
+    driver.restart();
+    await settle(driver);
+    expect(answerOf(driver)).toBe('AllowFailover');
+    driver.ask(failover('east'));
+    await settle(driver);
+    expect(standing(driver.world)).toEqual(wholeOn('east'));
+  });
+});
+
+it('Metro: an application that has failed over gets its decision on a new hub, without a fence [P13.3]', async () => {
+  const driver = await after(failover('west'));
+  driver.world.isMetro = true;
+  restoreHub(driver.world);
+  driver.restart();
+  await settle(driver);
+  expect(standing(driver.world)).toEqual(wholeOn('west'));
+});
+
+it('an old home that was abandoned is cleaned up when it returns [P12.3]', async () => {
+  const driver = await after();
+  const { world } = driver;
+  world.clusters.east.alive = false;
+  driver.ask(failover('west'));
+  await driver.until('F8', () => driver.step() === 'F8');
+  await driver.look();
+  driver.words.push({
+    verb: 'abandon',
+    what: 'east',
+    id: 'a',
+    at: new Date(world.now).toISOString(),
+    seal: '',
+  });
+  await settle(driver);
+  expect(standing(world).decisions).toEqual(['west', 'east']);
+  world.clusters.east.alive = true;
+  await settle(driver);
+  expect(standing(world)).toEqual(wholeOn('west'));
 });
 
 interface Case {

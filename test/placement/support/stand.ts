@@ -1,7 +1,9 @@
 /** A hub with two managed clusters, in a data dir of its own: placements leave workflows open, and are served by no other stack. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { execFile } from 'node:child_process';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { Client, Connection } from '@temporalio/client';
 import type { KubeClient } from '../../../kube/client.js';
 import { applyObject, readObjects } from '../../../local/apply.js';
@@ -38,6 +40,8 @@ export interface Stand {
   heal(): Promise<void>;
   /** The same, and all knobs are as at first. */
   reset(): Promise<void>;
+  /** With DROVER_RECORD set, keeps the history of a workflow for the test of replays. */
+  record(name: string, workflowId: string): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -100,6 +104,19 @@ export async function startStand(
     async reset() {
       await start();
       await Promise.all([east, west].map((site) => site.knobs({ ...DEFAULT_KNOBS, ...KNOBS })));
+    },
+    async record(name, workflowId) {
+      if (process.env.DROVER_RECORD === undefined) return;
+      const { version } = JSON.parse(await readFile('package.json', 'utf8')) as { version: string };
+      const asked = ['workflow', 'show', '-o', 'json', '-w', workflowId, '--address', endpoints.temporal];
+      const { stdout } = await promisify(execFile)(endpoints.temporalCli ?? 'temporal', asked, {
+        maxBuffer: 64 << 20,
+      });
+      // Without what tells of the machine.
+      const json = JSON.stringify(JSON.parse(stdout), (key, value: unknown) =>
+        key === 'identity' || key === 'stackTrace' ? undefined : value,
+      );
+      await writeFile(`test/replay/histories/${version}/placement-${name}.json`, `${json}\n`);
     },
     async close() {
       await history.close();

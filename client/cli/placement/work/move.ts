@@ -21,6 +21,9 @@ import { age } from '../../core/render/time.js';
 import { factsOf, openControl, type Opened } from '../control.js';
 import { watchOpened } from './watch.js';
 
+/** The hub takes five missed heartbeats to notice that a cluster is gone. */
+const HEARD = 'available, by its last heartbeats';
+
 /** The commands that change the spec. */
 export type MoveVerb = 'failover' | 'relocate' | 'test' | 'promote' | 'revert-test';
 
@@ -108,7 +111,7 @@ async function intentOf(
   // Whoever may move one application need not be allowed to read clusters.
   const answerOf = (name: string): Promise<string> =>
     hub.kube.get<ManagedCluster>({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }).then(
-      (found) => (isHeard(found) ? 'answers' : 'does not answer'),
+      (found) => (isHeard(found) ? HEARD : 'does not answer'),
       () => 'cannot be looked at',
     );
   const answers = new Map(
@@ -127,8 +130,8 @@ async function intentOf(
       ['lost', lossOf(verb, control, cluster)],
     ],
     warnings: [
-      ...(isLeaving && answers.get(home) === 'answers'
-        ? [`${home} answers: a relocate would lose nothing`]
+      ...(isLeaving && answers.get(home) === HEARD
+        ? [`the hub has not missed ${home} yet; if it is well, a relocate would lose nothing`]
         : []),
       ...(isLeaving && synced === undefined
         ? [`unless both share one storage, the copy on ${cluster} may be old or incomplete`]

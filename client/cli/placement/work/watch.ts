@@ -27,7 +27,7 @@ export async function watchOpened(
   const until = options.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
   const began = context.now();
   const interrupt = onInterrupt();
-  let shown = '';
+  const shown = new Set<string>();
   try {
     for await (const event of followObject<DRPlacementControl>(
       hub.kube,
@@ -58,8 +58,8 @@ export async function watchOpened(
       }
       // What was last seen changes with every answer of a cluster.
       const [what = ''] = state.message.split('; last seen');
-      if (what === shown) continue;
-      shown = what;
+      if (shown.has(what)) continue;
+      shown.add(what);
       const isGate = ['F1', 'R1'].includes(conditionOf(object, 'Progressing')?.reason ?? '');
       out(
         `${style.dim(seconds)}  ${state.isStuck || isGate ? style.warn(oneLine(state.message)) : oneLine(what)}`,

@@ -45,7 +45,7 @@ it('finds the examples in order', async () => {
   // The minimal example leaves the account to the installation.
   expect(out.filter((line) => !line.includes('NoServiceAccount'))).toEqual([]);
   expect(code).toBe(0);
-  expect(notes.at(-1)).toMatch(/workflows, \d plans, \d executions, .*: 0 errors/);
+  expect(notes.at(-1)).toMatch(/workflows, \d+ plans, \d+ executions, .*: 0 errors/);
 });
 
 it('tells each problem with its place and ends with 1', async () => {

@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest';
+import { REFUSED_MEANWHILE } from './control.js';
+import { stateOf, type Move } from './move.js';
+import { RAMEN_ANNOTATIONS } from './names.js';
+import type { DRPlacementControl } from './types.js';
+
+const TO_WEST: Move = { action: 'Failover', cluster: 'west', dryRun: false };
+
+/** At generation 2, failed over to west and cleaning up, unless said otherwise. */
+const control = ({
+  asked = 'west',
+  home = 'west',
+  observed = 2,
+  proven = 2,
+  progression = 'Cleaning Up',
+  available = 'FailedOver',
+  step = 'F8',
+  message = '',
+}): DRPlacementControl => ({
+  metadata: { name: 'shop', generation: 2, annotations: { [RAMEN_ANNOTATIONS.lastCluster]: home } },
+  spec: { placementRef: {}, drPolicyRef: {}, pvcSelector: {}, action: 'Failover', failoverCluster: asked },
+  status: {
+    observedGeneration: observed,
+    progression,
+    conditions: [
+      { type: 'Available', status: 'True', reason: available, message, observedGeneration: proven },
+      { type: 'Progressing', status: 'True', reason: step, message },
+    ],
+  },
+});
+
+it.each([
+  [{}, 'done', 'moving'],
+  [{ progression: 'Completed', step: 'Idle' }, 'done', 'done'],
+  [{ progression: 'Completed', step: 'Idle', observed: 1 }, 'moving', 'moving'],
+  [{ proven: 1 }, 'moving', 'moving'],
+  [{ home: 'east' }, 'moving', 'moving'],
+  [{ available: 'ValidationFailed', observed: 1 }, 'moving', 'moving'],
+  [{ available: 'ValidationFailed' }, 'Refused', 'Refused'],
+  [{ message: `R4${REFUSED_MEANWHILE}why` }, 'Refused', 'Refused'],
+  [{ step: 'Paused' }, 'WaitForUser', 'WaitForUser'],
+  [{ asked: 'east' }, 'Superseded', 'Superseded'],
+])('a move with %j is %s until Available, and %s until Completed [P15.2]', (given, ...wanted) => {
+  const states = (['Available', 'Completed'] as const).map((until) =>
+    stateOf(control(given), TO_WEST, until),
+  );
+  expect(states.map((state) => (state.kind === 'failed' ? state.reason : state.kind))).toEqual(wanted);
+});
