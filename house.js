@@ -54,6 +54,10 @@ export const ROOMS = {
   operators: [],
   // An oracle: it knows nothing of the operator that it checks.
   'local/oceanbase': ['kube', 'local/fake-node', 'runtime'],
+  'local/hubs/simulator': ['local', 'kube', 'api/core/duration.ts'],
+  // Runs on a hub, far from the installation: it holds no key of seals, and no workflow code.
+  'hub-agent': ['api', 'kube', 'runtime', ...CONTRACTS],
+  gateway: ['api', 'kube', 'runtime', 'client/runs', ...CONTRACTS],
   workflows: ['api'],
   // Those of Terraform runs start runners, and bring home what dead ones have left.
   activities: ['api', 'kube', 'runtime', 'runner', ...CONTRACTS, ...SEALS],
@@ -106,6 +110,7 @@ export const CORES = {
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|sha256|trace-context)',
   'placement/(control|names|recorded-plan|requests|token)',
+  'migration/(messages|names|schema|stages|voucher)',
   'plan/(progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
   'plan/order/(hooks|nesting)',
@@ -129,6 +134,13 @@ export const IMPORTS = [
     ),
     types: true,
     message: 'Workflow code may import only what runs in the sandbox: see house.js.',
+  },
+  {
+    files: /^workflows\/migration\//,
+    except: [],
+    imports: /^(?!.*\/api\/migration\/(schema|voucher)\.js$)/,
+    types: false,
+    message: 'Workflow code may import only the types of this file.',
   },
   {
     // Every start of the command line loads these: what a command does is loaded when it is asked for.

@@ -5,6 +5,7 @@ import { createActionActivities } from './actions/activities.js';
 import type { ActivityDeps } from './core/deps.js';
 import { createEntityActivities } from './core/entities.js';
 import { createTerraformActivities, type TerraformActivities } from './terraform/activities.js';
+import { createMigrationActivities, type MigrationDeps } from './migration/activities.js';
 import { createPlacementActivities } from './placement/activities.js';
 import type { PlacementDeps } from './placement/deps.js';
 import type { TerraformDeps } from './terraform/deps.js';
@@ -16,10 +17,15 @@ import type { TerraformDeps } from './terraform/deps.js';
  */
 export const createActivities = (
   deps: ActivityDeps,
-  systems: { placement?: PlacementDeps; terraform?: TerraformDeps | undefined } = {},
+  systems: {
+    migration?: MigrationDeps;
+    placement?: PlacementDeps;
+    terraform?: TerraformDeps | undefined;
+  } = {},
 ): WorkerActivities & Partial<PlacementActivities & TerraformActivities> => ({
   ...createEntityActivities(deps.sealer),
   ...createActionActivities(deps),
+  ...(systems.migration !== undefined && createMigrationActivities(systems.migration)),
   ...(systems.placement !== undefined && createPlacementActivities(systems.placement)),
   ...(systems.terraform !== undefined && createTerraformActivities(systems.terraform, deps)),
 });

@@ -1,6 +1,7 @@
 /** The kinds of all systems: definitions and the reference are made from these. */
 import type { KindDescriptor } from './core/kind-descriptor.js';
 import { PLACEMENT_KINDS } from './placement/kinds.js';
+import { MIGRATION_KINDS } from './migration/kinds.js';
 import { DR_KINDS } from './plan/kinds.js';
 import { TERRAFORM_KINDS } from './terraform/kinds.js';
 
@@ -10,6 +11,7 @@ export const ALL_KINDS: readonly KindDescriptor[] = [
   ...DR_KINDS,
   ...TERRAFORM_KINDS,
   ...PLACEMENT_KINDS,
+  ...MIGRATION_KINDS,
 ];
 
 /** The kinds of Drover's own API groups: every installation has them. */

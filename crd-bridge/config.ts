@@ -2,6 +2,7 @@
 import { formatDuration, parseDuration } from '../api/core/duration.js';
 import { editDistance } from '../api/core/near.js';
 import { FOREIGN_SYSTEMS } from '../api/kinds.js';
+import { GLOBAL_HUB_NAMESPACE } from '../api/migration/names.js';
 import { isAccountName } from '../api/plan/authority.js';
 import { PREVIOUS_CONTROLLER_NAMES } from '../kube/previous-controller.js';
 import { group, optional, setting } from '../runtime/options/option.js';
@@ -165,6 +166,24 @@ const RETENTION = group('What is kept', {
   }),
 });
 
+const MIGRATIONS = group('Migrations', {
+  'migration-namespaces': setting(listOf({ ...text, placeholder: 'name' }), GLOBAL_HUB_NAMESPACE, {
+    means: 'namespaces whose migrations are served; whoever may create one there can move any cluster',
+    see: 'migration.md',
+  }),
+  'migration-queue': setting(oneOf('pair', 'global'), 'pair', {
+    means: 'pair: one migration at a time for each source and target; global: one at a time in all',
+  }),
+  'max-migrations': setting(count(), '8', { means: 'migrations that run at once' }),
+  'migration-delete-wait': setting(wait, '30m', {
+    means: 'how long a deleted migration waits for its rollback',
+  }),
+  'migration-last-attempt': setting(duration, '60s', {
+    means: 'time for the attempt that begins after the deadline of a stage',
+    hidden: true,
+  }),
+});
+
 const PREVIOUS = group('The controller before', {
   'previous-controller': setting(
     listOf({ ...text, placeholder: 'name' }),
@@ -286,6 +305,7 @@ const OPTIONS = {
   ...PLACEMENTS,
   ...TIMES,
   ...RETENTION,
+  ...MIGRATIONS,
   ...PACE,
   ...PREVIOUS,
 };

@@ -2,6 +2,7 @@
 import type { Row } from './core/row.js';
 import type { Services } from './core/services.js';
 import { placementRows } from './placement/rows.js';
+import { migrationRows } from './migration/rows.js';
 import { planRows } from './plan/rows.js';
 import { terraformSystem } from './terraform/rows.js';
 
@@ -13,5 +14,6 @@ export function createRows(services: Services): Row[] {
     ...planRows(services, terraform.actionRuns),
     ...terraform.rows,
     ...placementRows(services),
+    ...migrationRows(services),
   ];
 }

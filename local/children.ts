@@ -50,6 +50,10 @@ export function childSpec(
       ...(name === 'bridge' &&
         context.systems !== undefined && { DROVER_SYSTEMS: context.systems.join(',') }),
       ...(name === 'worker' && egressEnvironment(context)),
+      ...(name === 'worker' &&
+        context.systems?.includes('migration') && {
+          DROVER_MIGRATION_SERVICE_ACCOUNT: `${systemNamespace}/drover-migration`,
+        }),
       ...(name === 'bridge' && context.webhook && webhookEnvironment(context.ports.bridgeWebhook)),
       ...(context.iac !== undefined && iacEnvironment(name, { ...context, ...context.iac })),
       ...child.env,

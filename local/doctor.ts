@@ -7,6 +7,7 @@ import { goTarget } from './binaries-release.js';
 import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
 import { engineFindings } from './engines.js';
 import type { Finding } from './finding.js';
+import { kafkaFinding } from './hubs/kafka.js';
 import { cacheDir, dataPaths } from './paths.js';
 import { formatVersion, parseVersion } from './program-version.js';
 import { isPortFree } from './ports.js';
@@ -34,6 +35,7 @@ export async function doctor(options: DoctorOptions): Promise<Finding[]> {
     ...machine(),
     ...programFindings(programs, missing),
     ...(await engineFindings(env)),
+    kafkaFinding(env),
     ...(await installers(missing, env)),
     ...(await disk(options.dataDir, missing, env)),
     ...environment(env),

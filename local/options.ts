@@ -3,6 +3,7 @@ import type { TypedObject } from '../kube/object.js';
 import type { SiteAddress } from './placement/records.js';
 import type { PlacementOptions } from './placement/stand.js';
 import type { Progress } from './progress.js';
+import type { HubsOptions } from './state.js';
 
 /** A program of ours that `up` starts once Kubernetes and Temporal serve. */
 export interface ChildCommand {
@@ -52,6 +53,8 @@ export interface UpOptions {
   server?: ChildCommand;
   /** Two managed clusters with simulated agents beside the embedded control plane. Absent: only what is there already is revived. */
   placement?: PlacementOptions;
+  /** Hubs with agents and simulated clusters. Absent: only those that are there already are revived. */
+  hubs?: HubsOptions;
   progress: Progress;
   /**
    * Ends it early: what this call has started is stopped again, what ran before is left alone, and {@link UpInterrupted} is
@@ -76,6 +79,8 @@ export interface UpResult {
   kubectl: string | null;
   /** The managed clusters beside it; empty without any. */
   sites: SiteAddress[];
+  /** Kubeconfig files of the hubs beside it, by name. */
+  hubs?: Record<string, string>;
   /** The processes started by this call; empty when all was up already. */
   started: string[];
   elapsedSeconds: number;

@@ -16,6 +16,10 @@ export const processNames = [
   's3',
   'agents',
   'ocmHub',
+  'kafka',
+  'hubSimulator',
+  'hubAgent',
+  'gateway',
   'bridge',
   'worker',
   'oceanbase',
@@ -48,6 +52,13 @@ export const portNames = [
   'serverPublic',
   'serverMetrics',
   'serverHealth',
+  'hubSimulator',
+  'hubAgent',
+  'hubEvents',
+  'gateway',
+  'gatewayEvents',
+  'kafka',
+  'kafkaController',
   's3',
   'agents',
   'ocmHub',
@@ -77,10 +88,20 @@ export interface Mode {
   temporal: string;
 }
 
+/** Hubs beside the embedded control plane, for migrations. */
+export interface HubsOptions {
+  names: string[];
+  /** How their agents are reached (default `native`). */
+  transport?: 'native' | 'kafka' | 'http';
+  /** Layout of CloudEvents (default `current`). */
+  protocol?: 'current' | 'seed';
+}
+
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */
 export interface State {
   /** What the bridge was given as `--systems`. */
   systems?: string[];
+  hubs?: HubsOptions;
   version: 1;
   mode: Mode;
   ports: Partial<Record<PortName, number>>;

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../api/core/backoff.js';
+import { hubRecords } from './hubs/records.js';
 import type { UpOptions } from './options.js';
 import { dataPaths } from './paths.js';
 import { standRecords } from './placement/records.js';
@@ -32,7 +33,7 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
     const state = await readState(paths.state);
     const records = Object.values(state?.processes ?? {});
     if (records.length === 0) return 'taken-down';
-    const all = [...records, ...(await standRecords(paths))];
+    const all = [...records, ...(await standRecords(paths)), ...(await hubRecords(paths))];
     const alive = await Promise.all(all.map((record) => isAlive(record)));
     if (alive.every(Boolean)) {
       failures = 0;

@@ -8,6 +8,8 @@ import { stopInOrder } from './down.js';
 import { endpointsOf } from './endpoints.js';
 import { withBuiltEngine } from './engines.js';
 import { withLock } from '../runtime/file-lock.js';
+import { hubPaths } from './hubs/records.js';
+import { chooseHubs, startHubs } from './hubs/stand.js';
 import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from './options.js';
 import { startOperator } from './operator.js';
 import { stopProcess } from './processes.js';
@@ -67,6 +69,13 @@ const portOwner: Readonly<Record<PortName, ProcessName>> = {
   serverPublic: 'server',
   serverMetrics: 'server',
   serverHealth: 'server',
+  hubSimulator: 'hubSimulator',
+  hubAgent: 'hubAgent',
+  hubEvents: 'hubAgent',
+  gateway: 'gateway',
+  gatewayEvents: 'gateway',
+  kafka: 'kafka',
+  kafkaController: 'kafka',
   s3: 's3',
   agents: 'agents',
   ocmHub: 'ocmHub',
@@ -124,7 +133,8 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   state.ports = await choosePortsFor(state);
   const ports = state.ports as Record<PortName, number>;
   await stopMisled(state, before);
-  await chooseSystems(state, { placement });
+  state.hubs = chooseHubs(state, options.hubs);
+  await chooseSystems(state, { placement, migration: state.hubs });
   const runner = new Runner({ state, paths, progress, signal: options.signal });
   await runner.save();
   await ensureSealRing(paths.sealRing);
@@ -156,10 +166,26 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
         ? [startTemporal(runner, paths, programs.temporal.path, namespace)]
         : []),
     ]);
+    if ('specs' in cluster && state.hubs !== undefined) {
+      const global = {
+        ...mode,
+        admin: cluster.admin,
+        signal: options.signal,
+        paths,
+        ports,
+        programs,
+        runner,
+      };
+      await startHubs(
+        { ...global, progress, temporal: { TEMPORAL_ADDRESS: temporal, TEMPORAL_NAMESPACE: namespace } },
+        state.hubs,
+      );
+    }
     await startChildren(options, runner, { cluster, temporal, namespace, paths, ports });
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
-    if (stand !== undefined) await stopStand(paths, (processes) => stopInOrder(processes, { progress }));
+    if (stand !== undefined || runner.started.includes('etcd'))
+      await stopStand(paths, (processes) => stopInOrder(processes, { progress }));
     throw new UpInterrupted(await runner.stopStarted());
   } finally {
     await runner.save();
@@ -178,6 +204,9 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     kubeconfig: paths.kubeconfig,
     kubectl: tools.found.kubectl?.path ?? null,
     sites: await siteAddresses(paths),
+    hubs:
+      state.hubs &&
+      Object.fromEntries(state.hubs.names.map((name) => [name, hubPaths(paths, name).kubeconfig])),
     started: runner.started,
   };
 }

@@ -11,7 +11,9 @@ import type { SdkMetrics } from './sdk-metrics.js';
 /** A program of Drover. */
 export type ProgramName = 'bridge' | 'worker' | 'server';
 /** Operators of the task-flow kit count the same of themselves. */
-type Counted = ProgramName | 'operator';
+type Counted = ProgramName | SatelliteName | 'operator';
+/** A program that serves one system, beside the installation. */
+export type SatelliteName = 'hub-agent' | 'gateway';
 
 /** An exchange with the API server, as it is counted. */
 interface ApiExchange {

@@ -21,6 +21,7 @@ import { packageRoot } from '../runtime/package-root.js';
 import { checkRevert, checkSetUp, checkSwitchover } from './demo/checks.js';
 import type { Check, Places } from './demo/checks.js';
 import { demoPlacement } from './demo/placement.js';
+import { demoMigration } from './demo/migration.js';
 import { NAMESPACE, PLAN, readExecution, readPlan } from './demo/shop.js';
 import { demoTerraform } from './demo/terraform.js';
 import { applyExample, type DemoTools } from './demo/tools.js';
@@ -31,6 +32,7 @@ const HELP = `Brings everything up on this machine, moves the example shop to an
   npm run demo                 and takes everything down at the end
   npm run demo -- terraform    runs of Terraform in place of the shop: needs terraform on the PATH
   npm run demo -- placement    an application fails over with its volume, between two simulated clusters
+  npm run demo -- migration    moves six clusters to another hub; one does not arrive, and is brought back
   npm run demo -- --keep       leaves everything up, to look around
   npm run demo -- --down       takes down what --keep has left
   npm run demo -- --data-dir DIR   (default .drover-demo)
@@ -40,6 +42,7 @@ const HELP = `Brings everything up on this machine, moves the example shop to an
 const SYSTEMS: Partial<Record<string, { up: string[]; run: (tools: DemoTools) => Promise<void> }>> = {
   terraform: { up: [], run: demoTerraform },
   placement: { up: ['--placement'], run: demoPlacement },
+  migration: { up: ['--hubs', 'hub-a,hub-b'], run: demoMigration },
 };
 
 const root = packageRoot();

@@ -22,9 +22,9 @@ const packages = await layOut({
   root: packageRoot(),
   to: values.to,
   platform: { os: 'linux', arch },
-  programs: ['crd-bridge', 'worker', 'drover-server', 'runner'],
+  programs: ['crd-bridge', 'worker', 'drover-server', 'runner', 'hub-agent', 'gateway'],
   also: ['deploy/healthcheck.js'],
 });
 console.log(
-  `${values.to}: bridge, worker, drover-server and runner for linux/${values.arch}, ${packages.length} packages`,
+  `${values.to}: bridge, worker, drover-server, runner, hub-agent and gateway for linux/${values.arch}, ${packages.length} packages`,
 );

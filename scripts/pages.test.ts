@@ -5,6 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { BRIDGE } from '../crd-bridge/config.js';
 import { variablesOf } from '../runtime/options/option.js';
 import type { OptionTable } from '../runtime/options/option.js';
+import { GATEWAY } from '../gateway/config.js';
+import { HUB_AGENT } from '../hub-agent/config.js';
 import { SERVER } from '../server/config.js';
 import { WORKER } from '../worker/config.js';
 import { anchorsOf } from './rules/citations.js';
@@ -81,8 +83,9 @@ describe('the pages', () => {
   });
 
   it('name variables of Drover that exist', () => {
-    const known = [BRIDGE, WORKER, SERVER].flatMap(({ options }: { options: OptionTable }) =>
-      Object.entries(options).flatMap(([name, option]) => variablesOf(name, option)),
+    const known = [BRIDGE, WORKER, SERVER, HUB_AGENT, GATEWAY].flatMap(
+      ({ options }: { options: OptionTable }) =>
+        Object.entries(options).flatMap(([name, option]) => variablesOf(name, option)),
     );
     const unknown = [...PAGES, ...DEPLOYED].flatMap((page) =>
       [...read(page).matchAll(/DROVER_[A-Z_]*[A-Z]/g)]

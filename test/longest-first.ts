@@ -6,6 +6,7 @@ import type { TestSpecification } from 'vitest/node';
 const LONGEST = [
   'test/house/house.test.ts',
   'test/placement/life.test.ts',
+  'test/migration/native.test.ts',
   'test/clusternet/traps.test.ts',
   'test/e2e/crash.test.ts',
   'test/bridge/apart.test.ts',

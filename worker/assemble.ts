@@ -7,6 +7,7 @@ import { ownPlaces } from '../activities/core/own-places.js';
 import { readPlace } from '../activities/core/places.js';
 import { createActivities } from '../activities/index.js';
 import { createFirstRuns } from '../runtime/first-runs.js';
+import { ownNamespace } from '../kube/own-namespace.js';
 import { bundlePath } from '../runtime/bundle-path.js';
 import { isEncrypted } from '../runtime/encryption/data-converter.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
@@ -49,6 +50,7 @@ export async function assemble(
   const iac = await openIac(config, { log, env: process.env });
   const egress = egressOf(config, connected, ports);
   const controllerIdentity = config['controller-identity'];
+  const namespace = await ownNamespace(config.namespace);
   const common = commonOptions(config, { connected, tracing });
   const account = config['placement-service-account'];
   const workers = await createWorkers({
@@ -62,6 +64,7 @@ export async function assemble(
         acceptUnsealedUntil: config['accept-unsealed-until'],
       },
       {
+        migration: { kube, controllerIdentity, namespace, account: config['migration-service-account'] },
         terraform: iac?.deps,
         placement: {
           ...{ kube, controllerIdentity, sealer, log },

@@ -3,6 +3,7 @@ export { drPlanExecution } from './plan/execution.js';
 export { drStage } from './plan/stage.js';
 export { drStageRollback } from './plan/stage-rollback.js';
 export { drStageSettlement } from './plan/settlement.js';
+export { clusterMigration, migrationBatch, migrationPreflight } from './migration/workflows.js';
 export { drCluster } from './placement/cluster.js';
 export { drPlacement } from './placement/placement.js';
 export { tfNotify } from './terraform/notify.js';

@@ -1,4 +1,5 @@
 import { Command, Option } from 'commander';
+import { GLOBAL_HUB_NAMESPACE, MIGRATION } from '../../api/migration/names.js';
 import { API_VERSION } from '../../api/core/group.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { DEFAULT_DATA_DIR, type ClusterEnvironment } from './core/cluster.js';
@@ -16,6 +17,8 @@ import { addTf } from './terraform/tf-commands.js';
 import { addGet } from './plan/commands/get.js';
 import { addImport } from './plan/commands/import.js';
 import { addKubectl } from './core/commands/kubectl.js';
+import { addHubs, addMigrationPrograms } from './migration/commands/hubs.js';
+import { addMigration } from './migration/commands/migration.js';
 import { addLogs } from './plan/commands/logs.js';
 import { addPlacement } from './placement/commands/placement.js';
 import { addPreflight } from './plan/commands/preflight.js';
@@ -53,6 +56,7 @@ export interface ProgramParts {
 /** Arguments of these names are completed with the names of objects. */
 const NAMED_KINDS = {
   plan: { apiVersion: API_VERSION, kind: 'DRPlan' },
+  migration: { ...MIGRATION, namespace: GLOBAL_HUB_NAMESPACE },
   execution: { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
   workspace: { apiVersion: TERRAFORM_API, kind: 'Workspace' },
   run: { apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
@@ -114,6 +118,8 @@ export function buildProgram(parts: ProgramParts): Command {
   for (const add of [addFlow, addGenerate, addSim]) add(program, perform);
   program.commandsGroup('Applications with volumes:');
   addPlacement(program, perform);
+  program.commandsGroup('Migrations:');
+  for (const add of [addMigration, addHubs, addMigrationPrograms]) add(program, perform);
   program.commandsGroup('Files:');
   for (const add of [addValidate, addPreflight, addImport]) add(program, perform);
   program.commandsGroup('The shell:');

@@ -12,6 +12,8 @@ export interface WaitingTask {
   what: 'workflow' | 'wait' | 'activity';
   /** It waits for a worker of this site. */
   site?: string;
+  /** Task queue of an activity, where the server says it. */
+  queue?: string | undefined;
 }
 
 /** A workflow task that fails wherever it is tried. */
@@ -51,9 +53,14 @@ export function waitingTask(raw: Raw): WaitingTask | undefined {
     ...(raw.pendingActivities ?? [])
       .filter(({ state }) => Number(state) === ACTIVITY_SCHEDULED)
       .flatMap(({ activityType, scheduledTime, activityOptions }) => {
-        const site = siteOfQueue(activityOptions?.taskQueue?.name ?? '');
+        const queue = activityOptions?.taskQueue?.name ?? undefined;
+        const site = siteOfQueue(queue ?? '');
         const what = WAITS.has(activityType?.name ?? '') ? 'wait' : 'activity';
-        return waiting(what, scheduledTime).map((each) => ({ ...each, ...(site !== undefined && { site }) }));
+        return waiting(what, scheduledTime).map((each) => ({
+          ...each,
+          queue,
+          ...(site !== undefined && { site }),
+        }));
       }),
   ];
   return oldest(found);

@@ -1,6 +1,7 @@
 /** A handle on workflows of all kinds: what a controller asks of Temporal, whatever its workflows do. */
 import { WorkflowNotFoundError, WorkflowUpdateFailedError, WorkflowUpdateStage } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
+import { defineSearchAttributeKey } from '@temporalio/common';
 import { callsOf, orNone, startOnce, unlessGone } from './calls.js';
 import { readInput } from './run-input.js';
 import type { SignalResult, StartResult } from './calls.js';
@@ -47,6 +48,8 @@ export interface Workflows {
     memo: ObjectMemo;
     /** One line for the Web UI. */
     summary?: string;
+    /** Search attributes of type Keyword; they must be registered. */
+    attributes?: Record<string, string>;
   }): Promise<StartResult>;
   /**
    * Strongly consistent. Undefined when Temporal knows no workflow of that id (any more).
@@ -70,12 +73,18 @@ export interface Workflows {
 export function createWorkflows(client: Client): Workflows {
   const call = callsOf(client);
   return {
-    start: ({ type, workflowId, taskQueue, input, memo, summary }) =>
+    start: ({ type, workflowId, taskQueue, input, memo, summary, attributes }) =>
       startOnce(client, call, type, {
         workflowId,
         taskQueue,
         args: [input],
         memo: { ...memo },
+        ...(attributes !== undefined && {
+          typedSearchAttributes: Object.entries(attributes).map(([name, value]) => ({
+            key: defineSearchAttributeKey(name, 'KEYWORD'),
+            value,
+          })),
+        }),
         ...(summary !== undefined && { staticSummary: summary }),
       }),
     describe: (workflowId, runId) =>

@@ -23,6 +23,8 @@ export interface RunRowOptions<T extends Cacheable> extends Pick<Row, 'activitie
   deleteWaitMs?: number;
   /** What brings an object up beside its own changes. */
   wakes?: readonly Wake[];
+  /** Stands around every reconcile of an object, and may leave it out. */
+  around?: (object: T, reconcile: () => Promise<number | undefined>) => Promise<number | undefined>;
 }
 
 /** A run that no worker takes up keeps others from being started for at most this long. */
@@ -31,7 +33,7 @@ const START_HOLD_MS = 60_000;
 /** Makes a row of such a kind, with its controller, its start room and the search for orphans. */
 export function runRow<T extends Cacheable>(services: Services, options: RunRowOptions<T>): Row {
   const { config, runs, log, gate, tracing } = services;
-  const { cache, kind, rank, review } = options;
+  const { cache, kind, rank, review, around = (_, reconcile) => reconcile() } = options;
   let wake: (key: string) => void = () => undefined;
   const room = createStartRoom({
     places: config['start-window'],
@@ -83,7 +85,7 @@ export function runRow<T extends Cacheable>(services: Services, options: RunRowO
     work: {
       async reconcile(key) {
         const object = objectOf(cache, key);
-        return object === undefined ? undefined : controller.reconcile(object);
+        return object === undefined ? undefined : around(object, () => controller.reconcile(object));
       },
       rank(key) {
         const object = objectOf(cache, key);

@@ -76,6 +76,15 @@ export const PLACEMENT_ACCOUNT = group('Placements', {
   }),
 });
 
+/** Whom the worker acts as for migrations. */
+export const MIGRATION_ACCOUNT = group('Migrations', {
+  'migration-service-account': optional(account, {
+    means: 'service account that reads hubs and issues credentials for migrations',
+    otherwise: 'migrations fail, unless --controller-identity is set',
+    see: 'migration.md',
+  }),
+});
+
 /** Keys of what passes through Temporal. */
 export const KEYS = group('Encryption and seals', {
   'encryption-keys': optional(path, {

@@ -13,6 +13,9 @@ export const PROGRAMS = {
   worker: 'worker/main.js',
   runner: 'runner/main.js',
   'drover-server': 'server/main.js',
+  'hub-agent': 'hub-agent/main.js',
+  gateway: 'gateway/main.js',
+  hubs: 'local/hubs/simulator/main.js',
   drover: 'client/cli/main.js',
   oceanbase: 'operators/oceanbase/main.js',
   'oceanbase-simulator': 'local/oceanbase/main.js',
@@ -28,9 +31,9 @@ const NEVER_CALLED = [/node_modules[/]undici[/]lib[/]web[/]cookies[/]index\.js$/
 
 /**
  * What stays in `node_modules`: the SDK of Temporal loads its native part, its threads and the failure converter by path,
- * and each of its packages must be there only once.
+ * and each of its packages must be there only once. The client of Kafka reads its WebAssembly by path.
  */
-const EXTERNAL = [/^@temporalio\//, /^@grpc\//, /^protobufjs/];
+const EXTERNAL = [/^@temporalio\//, /^@grpc\//, /^protobufjs/, /^@platformatic\/kafka/];
 
 /** Reads modules. Stack traces name the lines of our own sources; the maps of dependencies would only take memory. */
 const sources: Plugin = {

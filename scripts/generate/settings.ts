@@ -3,6 +3,8 @@ import { buildProgram } from '../../client/cli/program.js';
 import { BRIDGE } from '../../crd-bridge/config.js';
 import { advertised, variablesOf } from '../../runtime/options/option.js';
 import type { Option, OptionTable } from '../../runtime/options/option.js';
+import { GATEWAY } from '../../gateway/config.js';
+import { HUB_AGENT } from '../../hub-agent/config.js';
 import { SERVER } from '../../server/config.js';
 import { WORKER } from '../../worker/config.js';
 
@@ -48,6 +50,13 @@ export function settings(): string {
     '`drover-server` keeps the states of Terraform runs; see [server.md](server.md).',
     '',
     ...tables(advertised(SERVER.options)),
+    ...[HUB_AGENT, GATEWAY].flatMap(({ name, summary, options }) => [
+      `## ${name}`,
+      '',
+      prose(summary),
+      '',
+      ...tables(advertised(options)),
+    ]),
     '## Settings that go',
     '',
     'They are still accepted, with a warning in the log, and will be removed in the next release.',

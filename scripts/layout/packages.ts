@@ -59,6 +59,8 @@ export function withDependencies(root: string, names: readonly string[]): Instal
   const found = new Map<string, InstalledPackage>();
   const add = (name: string, from: string, isOptional: boolean): void => {
     if (BUNDLER.has(name)) return;
+    // Built for this machine alone. The client of Kafka computes its checksums without it.
+    if (name === '@node-rs/crc32') return;
     const folder = folderOf(name, from, root);
     if (folder === undefined) {
       if (isOptional) return;

@@ -42,4 +42,21 @@ const words = {
   },
 };
 
-export default { meta: { name: 'house' }, rules: { rooms, words } };
+/** In the hub agent, one file deletes objects. */
+const deletes = {
+  create(context) {
+    if (pathFromRoot(context.filename) === 'hub-agent/removal.ts') return {};
+    const report = (node) => context.report({ node, message: 'Delete through hub-agent/removal.ts.' });
+    return {
+      MemberExpression(node) {
+        const owner = node.object.name ?? node.object.property?.name;
+        if (owner === 'kube' && (node.property.name ?? node.property.value) === 'delete') report(node);
+      },
+      Literal(node) {
+        if (node.value === 'DELETE') report(node);
+      },
+    };
+  },
+};
+
+export default { meta: { name: 'house' }, rules: { rooms, words, deletes } };

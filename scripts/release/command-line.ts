@@ -32,6 +32,9 @@ const PROGRAMS: readonly ProgramName[] = [
   ...(['drover', 'crd-bridge', 'worker', 'drover-server', 'runner', 'clusternet', 'placement'] as const),
   'oceanbase',
   'oceanbase-simulator',
+  'hub-agent',
+  'gateway',
+  'hubs',
 ];
 /** What the command line and the embedded default read, and what hints tell people to apply. */
 const FILES = [
@@ -41,6 +44,8 @@ const FILES = [
     'local/clusternet/crds',
     'local/placement/crds',
     'deploy/placement',
+    'deploy/migration',
+    'examples/migration',
     'examples/minimal',
     'examples/placement',
     'examples/switchover',

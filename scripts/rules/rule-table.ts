@@ -133,7 +133,7 @@ const serversOf = (test: string): string =>
 
 const withoutIds = (title: string): string =>
   title
-    .replaceAll(/ ?\[(?:[ST]\d+\.\d+|[A-Z]+\d+)\]/g, '')
+    .replaceAll(/ ?\[(?:[MST]\d+\.\d+|[A-Z]+\d+)\]/g, '')
     .replaceAll('› › ', '› ')
     .trim();
 

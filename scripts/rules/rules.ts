@@ -9,6 +9,7 @@ export const RULE_PAGES = {
   taskFlow: 'docs/task-flow-rules.md',
   terraform: 'docs/terraform-rules.md',
   placement: 'docs/placement-rules.md',
+  migration: 'docs/migration-rules.md',
 } as const;
 
 /** A rule of the contract. */
@@ -34,6 +35,7 @@ export function readRules(root: string): Rule[] {
     ...under('Task flows', rulesOf(read(RULE_PAGES.taskFlow))),
     ...under('Terraform', rulesOf(read(RULE_PAGES.terraform))),
     ...under('Placement', rulesOf(read(RULE_PAGES.placement))),
+    ...under('Migration', rulesOf(read(RULE_PAGES.migration))),
   ];
 }
 
@@ -87,8 +89,8 @@ export function threatsOf(page: string): Rule[] {
 }
 
 /** Ids of rules in a text. */
-export const idsIn = (text: string): string[] => text.match(/\b(?:[FSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
+export const idsIn = (text: string): string[] => text.match(/\b(?:[FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
 
 /** Ids of rules that a title carries in brackets. */
 export const idsOfTitle = (title: string): string[] =>
-  [...title.matchAll(/\[([FSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);
+  [...title.matchAll(/\[([FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);

@@ -160,6 +160,7 @@ variable:
 build-id: buildId
 default-service-account: name
 delete-wait: duration
+migration-delete-wait: duration
 iac-kill-after: duration
 mirror-interval: duration
 mirror-interval-large: duration

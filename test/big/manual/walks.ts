@@ -68,6 +68,26 @@ const example = (name: string, ...steps: Step[]): Walk => ({ page: `examples/${n
 const UP: Step = { begins: 'npx drover up' };
 
 export const WALKS: readonly Walk[] = [
+  example(
+    'migration',
+    UP,
+    { begins: 'kubectl apply', shows: [/move-six +Completed/, /cluster1 +hub-b/, /edge1 +hub-a/] },
+    { begins: 'kubectl --kubeconfig', shows: [/Migrated: +edge1, edge2/] },
+    { begins: 'npx drover hubs set', shows: [/Migrated: +cluster5/, /RolledBack: +cluster6/] },
+    { begins: 'kubectl -n' },
+  ),
+  {
+    page: 'docs/migration.md',
+    steps: [
+      { begins: 'npm run demo -- migration', shows: [/Demo succeeded/] },
+      { ...UP, shows: [/ready: 2 clusters/, /Migrated: +cluster1, cluster2/] },
+      {
+        begins: 'npx drover migration agents key',
+        with: { 'hub-a.kubeconfig': '.drover/clusters/hub-a/kubeconfig' },
+        shows: [/hub-a is trusted/],
+      },
+    ],
+  },
   {
     page: 'README.md',
     files: { 'my-plan.yaml': 0 },

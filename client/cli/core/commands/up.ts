@@ -13,6 +13,8 @@ export function addUp(program: Command, perform: Perform): void {
     .option('--ephemeral', 'keep Temporal in memory and skip fsync: faster, and gone after "down"')
     .option('--foreground', 'stay, restart what dies, and take all down on Ctrl-C')
     .option('--placement', 'two managed clusters beside it, with simulated agents: to try placements')
+    .option('--hubs <names>', 'hubs beside it, separated by commas, with agents: to try migrations')
+    .option('--kafka', 'with --hubs: their agents take CloudEvents over Kafka; needs Java 17 and Maven')
     .option('--temporal-namespace <name>', 'Temporal namespace (default "default")')
     .addOption(
       new Option('--with <operator>', 'an operator beside it, with a simulated database').choices([
@@ -28,6 +30,7 @@ export function addUp(program: Command, perform: Perform): void {
     ['up', 'everything, in ./.drover'],
     ['up --data-dir /tmp/second --ephemeral', 'another one beside it, kept in memory'],
     ['up --ephemeral --placement', 'a hub and two simulated managed clusters, east and west'],
+    ['up --ephemeral --hubs hub-a,hub-b', 'a global hub and two hubs'],
     ['up --use-current-cluster', "use kubectl's current cluster; Temporal, bridge and worker run here"],
     ['up --kubeconfig prod.yaml --temporal temporal.example:7233', 'your own cluster and your own Temporal'],
   ]);

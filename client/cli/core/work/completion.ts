@@ -3,8 +3,8 @@ import { openCluster } from '../cluster.js';
 import type { CommandContext } from '../context.js';
 import { EXIT } from '../exit-codes.js';
 
-/** The kinds whose objects arguments name, by the name of the argument. */
-export type NamedKinds = Readonly<Record<string, { apiVersion: string; kind: string }>>;
+/** The kinds whose objects arguments name, by the name of the argument; with a namespace where they have a usual one. */
+export type NamedKinds = Readonly<Record<string, { apiVersion: string; kind: string; namespace?: string }>>;
 
 const SCRIPTS = {
   // COMP_WORDS is split at ":" and "=" too, which would tear names of contexts apart.
@@ -82,7 +82,7 @@ export async function complete(
     const argument = command.registeredArguments[position];
     const type = kinds[argument?.name() ?? ''];
     if (type === undefined) return argument?.argChoices ?? [];
-    const { kube, namespace } = await openCluster(values, environment);
+    const { kube, namespace } = await openCluster({ namespace: type.namespace, ...values }, environment);
     const { items } = await kube.list(type, {
       namespace,
       limit: MAX_NAMES,

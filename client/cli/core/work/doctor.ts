@@ -18,6 +18,8 @@ import type { Style } from '../render/style.js';
 import { oneLine } from '../render/text.js';
 import { askWebhooks } from '../serving-bridge.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
+import { GLOBAL_HUB_NAMESPACE } from '../../../../api/migration/names.js';
+import { findGlobalHubManager } from '../../../../kube/global-hub-manager.js';
 import { endOtherRuns, findOtherRuns } from '../other-runs.js';
 import { openTemporalOf, temporalTarget } from '../temporal.js';
 import { findWebhooks } from '../uninstall.js';
@@ -75,6 +77,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
       ...(await definitionFindings(kube)),
       ...(await webhookFindings(kube)),
       ...(await predecessorFindings(kube)),
+      ...(await globalHubFindings(kube)),
     ];
   } catch (error) {
     return [
@@ -89,6 +92,13 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
       },
     ];
   }
+}
+
+/** It matters only to those who want migrations, so a lack of rights is no finding. */
+async function globalHubFindings(kube: KubeClient): Promise<Finding[]> {
+  const message = await findGlobalHubManager(kube, GLOBAL_HUB_NAMESPACE).catch(() => undefined);
+  const advice = 'see docs/migration.md#beside-global-hubs-manager';
+  return message === undefined ? [] : [{ subject: 'migrations', level: 'warning', message, advice }];
 }
 
 /** Runs of a cluster that was lost stay open for ever; those of one that shares the Temporal namespace are as they should be. */

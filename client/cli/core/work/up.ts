@@ -27,6 +27,8 @@ export interface UpFlags {
   ephemeral?: boolean;
   foreground?: boolean;
   placement?: boolean;
+  hubs?: string;
+  kafka?: boolean;
   temporalNamespace?: string;
   yes?: boolean;
   with?: 'oceanbase';
@@ -42,6 +44,8 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
       'choose it with "kubectl config use-context NAME", or give a --kubeconfig that has it as its current one',
     );
   }
+  if (flags.kafka === true && flags.hubs === undefined)
+    throw usageError('--kafka needs --hubs, such as --hubs hub-a,hub-b');
   const root = packageRoot();
   const options: UpOptions = {
     dataDir: context.dataDir,
@@ -53,6 +57,9 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     env: context.environment.env,
     ...(flags.ephemeral === true && { ephemeral: true }),
     ...(flags.placement === true && { placement: {} }),
+    ...(flags.hubs !== undefined && {
+      hubs: { names: flags.hubs.split(','), transport: flags.kafka === true ? 'kafka' : 'native' },
+    }),
     ...(global.kubeconfig !== undefined && { kubeconfig: global.kubeconfig }),
     ...(global.useCurrentCluster === true && { useCurrentCluster: true }),
     ...(global.temporal !== undefined && { temporal: global.temporal }),
@@ -73,6 +80,7 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
         kubeconfig: result.kubeconfig,
         kubectl: result.kubectl,
         ...result.endpoints,
+        hubs: result.hubs,
         ...(result.sites.length > 0 && { sites: result.sites }),
       },
       flags.output,
@@ -135,6 +143,7 @@ function tell(context: CommandContext, result: UpResult): void {
       ['Temporal', `${endpoints.temporal}, namespace ${endpoints.temporalNamespace}`],
       ['Web UI', endpoints.temporalUi ?? undefined],
       ['States', endpoints.server ?? undefined],
+      ...Object.entries(result.hubs ?? {}),
       ...sites.flatMap(({ name, kubeconfig: file, knobs }): Field[] => [
         [name, file],
         [`${name} knobs`, knobs],

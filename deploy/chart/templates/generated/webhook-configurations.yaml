@@ -246,6 +246,79 @@ webhooks:
     admissionReviewVersions:
       - v1
 {{- end }}
+{{- if (contains "migration" ($.Values.bridge.settings.systems | default "")) }}
+  - name: validate.global-hub.open-cluster-management.io
+    failurePolicy: Ignore
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - global-hub.open-cluster-management.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - managedclustermigrations
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: spec-is-new
+        expression: request.operation != "UPDATE" || object.metadata.generation != oldObject.metadata.generation
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+{{- end }}
+{{- if (contains "migration" ($.Values.bridge.settings.systems | default "")) }}
+  - name: protect.global-hub.open-cluster-management.io
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - global-hub.open-cluster-management.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - DELETE
+        resources:
+          - managedclustermigrations
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+{{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -464,6 +537,44 @@ webhooks:
         expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
       - name: new-answered-or-forged
         expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/plan" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/plan"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/plan" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/plan"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-action" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-action"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-action" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-action"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/last-app-deployment-cluster"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/app-namespace" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/app-namespace"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/app-namespace" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/app-namespace"] : "") || (has(object.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/test-failover-dryrun" in object.metadata.annotations ? "=" + object.metadata.annotations["drplacementcontrol.ramendr.openshift.io/test-failover-dryrun"] : "") != (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/test-failover-dryrun" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["drplacementcontrol.ramendr.openshift.io/test-failover-dryrun"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/resolve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/resolve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/resolve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/resolve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/abandon" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/abandon"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/abandon" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/abandon"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.global-hub.open-cluster-management.io
+    failurePolicy: Ignore
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - global-hub.open-cluster-management.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - managedclustermigrations
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow-id" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow-id"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow-id" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow-id"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/run-id" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/run-id"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/run-id" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/run-id"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/temporal" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/temporal"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/temporal" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/temporal"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/epoch" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/epoch"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/epoch" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/epoch"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "")'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission

@@ -1,0 +1,71 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { encryptForHub } from '../../api/migration/hub-key.js';
+import { openVoucher, Refused } from '../../api/migration/voucher.js';
+import type { KubeClient } from '../../kube/client.js';
+import { createErrorJudge } from '../../kube/step-errors.js';
+import { readVoucherKeys } from '../../kube/voucher-keys.js';
+import { stepActivity } from '../../runtime/step-activity.js';
+import {
+  READING_STEPS,
+  type GlobalSteps,
+  type Handlers,
+  type Task,
+} from '../../workflows/migration/contract-steps.js';
+import { checkHubs } from './check-hubs.js';
+import { issueCredential, revokeCredential } from './credential.js';
+import type { GlobalContext } from './global-hub.js';
+import { lookUpHolders } from './holders.js';
+
+/** What the worker's part of migrations is made with. */
+export interface MigrationDeps {
+  /** The global hub, as the worker. */
+  kube: KubeClient;
+  /** Of the installation. */
+  namespace: string;
+  /** Whom steps act as (M1.8). Without it they fail, unless `controllerIdentity` lets them act as the worker. */
+  account: { namespace: string; name: string } | undefined;
+  controllerIdentity: boolean;
+}
+
+/** The steps on the global hub. */
+export const GLOBAL_STEPS: Handlers<GlobalSteps, GlobalContext> = {
+  checkHubs,
+  lookUpHolders,
+  issueCredential,
+  revokeCredential,
+};
+
+/** Makes an activity of each step. None does anything without a voucher (M8.4). */
+export function createMigrationActivities(deps: MigrationDeps): object {
+  const { namespace } = deps;
+  const judge = createErrorJudge({ now: Date.now, isFinal: (error) => error instanceof Refused });
+  const activities = Object.entries(GLOBAL_STEPS).map(([name, step]) => {
+    const activity = stepActivity(async (task: Task | undefined, { workflowId, signal }) => {
+      const kube = actingClient(deps);
+      const { signer, publicKeys } = await readVoucherKeys(deps.kube, { namespace });
+      const run = openVoucher(task?.voucher, { publicKeys, workflowId, now: kube.now() });
+      if (run.operation === 'Preflight' && !READING_STEPS.includes(name))
+        throw new Refused('a preflight changes nothing');
+      return step(
+        {
+          kube,
+          namespace,
+          run,
+          signer,
+          encrypt: encryptForHub,
+          pause: (ms) => sleep(ms, undefined, { signal }),
+        },
+        task as never,
+      );
+    }, judge);
+    return [name, activity] as const;
+  });
+  return Object.fromEntries(activities);
+}
+
+function actingClient({ kube, account, controllerIdentity }: MigrationDeps): KubeClient {
+  if (account !== undefined)
+    return kube.as({ user: `system:serviceaccount:${account.namespace}:${account.name}` });
+  if (controllerIdentity) return kube;
+  throw new Refused('it has no account for migrations; start it with --migration-service-account');
+}

@@ -1,0 +1,84 @@
+/** The ManagedServiceAccount whose token lets klusterlets register with the target (M1.6). */
+import { formatDuration } from '../../api/core/duration.js';
+import { readBootstrapKubeconfig } from '../../api/migration/bootstrap-kubeconfig.js';
+import { holderOf, HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
+import { MARK, MIGRATION, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
+import type { Migration } from '../../api/migration/schema.js';
+import { makeStatement, Refused, type Statement } from '../../api/migration/voucher.js';
+import type { ObjectKey } from '../../kube/object.js';
+import { readAccountAddon, type GlobalContext } from './global-hub.js';
+import { findHolder } from './holders.js';
+
+const DEFAULT_ACCOUNT_NAMESPACE = 'open-cluster-management-agent-addon';
+/** Between the looks of one attempt for the token. After the last, the attempt fails and says what is missing. */
+const PAUSES_MS = [50, 100, 200, 400, 800, 1600];
+
+const accountKey = ({ run }: GlobalContext): ObjectKey => ({
+  ...HUB_KINDS.managedAccount,
+  namespace: run.to,
+  name: run.name,
+});
+
+/** Creates the account and waits for its token, which leaves here encrypted or not at all (M4.8). */
+export async function issueCredential(
+  context: GlobalContext,
+  { validMs }: { validMs: number },
+): Promise<Statement<'credential'>> {
+  const { kube, run } = context;
+  const migration = await kube.get<Migration>({ ...MIGRATION, namespace: run.namespace, name: run.name });
+  // A voucher outlives its run. It must not be good for a new token then.
+  if (migration?.metadata.uid !== run.uid || migration.status?.phase !== 'Initializing')
+    throw new Refused('the migration is gone, or is not Initializing');
+  await ensureAccount(context, validMs);
+  const namespace =
+    migration.metadata.annotations?.[MIGRATION_ANNOTATIONS.installNamespace] ||
+    (await readAccountAddon(context))?.status?.namespace ||
+    DEFAULT_ACCOUNT_NAMESPACE;
+  for (const ms of PAUSES_MS) {
+    await context.pause(ms);
+    const text = await readBootstrapKubeconfig((key) => kube.get(key), run);
+    if (text === undefined) continue;
+    // The gateway reads the token itself.
+    const kubeconfig =
+      run.events === undefined
+        ? await context.encrypt(text, { publicKey: run.keys.source, context: run.uid })
+        : '';
+    return makeStatement('credential', { namespace, kubeconfig }, { ...context, now: kube.now() });
+  }
+  throw new Error(
+    `ManagedServiceAccount ${run.to}/${run.name} has no token yet; look at the add-on managed-serviceaccount of ${run.to}`,
+  );
+}
+
+async function ensureAccount(context: GlobalContext, validMs: number): Promise<void> {
+  const { kube, run } = context;
+  const what = `ManagedServiceAccount ${run.to}/${run.name}`;
+  const found = await kube.get<HubObject>(accountKey(context));
+  const spec = { rotation: { enabled: true, validity: formatDuration(validMs) } };
+  const annotations = { ...found?.metadata.annotations, [MARK]: run.uid };
+  if (found === undefined) {
+    const metadata = {
+      namespace: run.to,
+      name: run.name,
+      labels: { owner: 'managedclustermigration' },
+      annotations,
+    };
+    await kube.create({ ...HUB_KINDS.managedAccount, metadata, spec });
+    return;
+  }
+  if (found.metadata.deletionTimestamp !== undefined)
+    throw new Error(`an earlier ${what} is still being deleted`);
+  const uid = holderOf(found);
+  if (uid === run.uid) return;
+  const holder = uid === undefined ? { name: 'somebody else' } : await findHolder(context, uid);
+  if (holder !== undefined)
+    throw new Refused(`${what} belongs to ${holder.name}; give the migration another name`);
+  await kube.replace({ ...found, metadata: { ...found.metadata, annotations }, spec });
+}
+
+/** Deletes the account if it is this migration's. */
+export async function revokeCredential(context: GlobalContext): Promise<void> {
+  const found = await context.kube.get<HubObject>(accountKey(context));
+  if (holderOf(found) === context.run.uid)
+    await context.kube.delete(accountKey(context), { uid: found?.metadata.uid });
+}

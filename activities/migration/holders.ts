@@ -1,0 +1,72 @@
+/** Whether another migration still needs what carries its mark (M1.6, M2.5). */
+import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
+import { MARK, MIGRATION } from '../../api/migration/names.js';
+import { readResults } from '../../api/migration/results.js';
+import type { Migration } from '../../api/migration/schema.js';
+import { isEndPhase, isPending, namesWhere } from '../../api/migration/stages.js';
+import { makeStatement } from '../../api/migration/voucher.js';
+import { listPages } from '../../kube/pages.js';
+import type { GlobalSteps, Objection } from '../../workflows/migration/contract-steps.js';
+import type { GlobalContext } from './global-hub.js';
+
+/** Another migration. */
+interface Holder {
+  /** For messages. */
+  name: string;
+  isLive: boolean;
+  /** Clusters that it has ended without finishing. */
+  pending: string[];
+}
+
+/** The migration of a uid; undefined when it is gone and its lock is free. */
+export async function findHolder(
+  { kube, namespace }: GlobalContext,
+  uid: string,
+): Promise<Holder | undefined> {
+  for await (const { items } of listPages<Migration>(kube, MIGRATION)) {
+    const found = items.find(({ metadata }) => metadata.uid === uid);
+    if (found === undefined) continue;
+    const { metadata, status } = found;
+    const results = await kube.get<{ data?: Record<string, string> }>({
+      ...HUB_KINDS.configMap,
+      namespace: metadata.namespace,
+      name: metadata.name,
+    });
+    return {
+      name: `migration ${metadata.namespace}/${metadata.name}`,
+      isLive: !isEndPhase(status?.phase),
+      pending: namesWhere(readResults(results?.data), isPending),
+    };
+  }
+  const locks = await kube.list(HUB_KINDS.lease, { namespace, labelSelector: MARK });
+  const isLocked = locks.items.some(({ metadata }) => metadata.labels?.[MARK] === uid);
+  return isLocked
+    ? { name: `the run of the deleted migration ${uid}`, isLive: true, pending: [] }
+    : undefined;
+}
+
+/** Sorts claims into those that stand, and those that may be taken over. */
+export async function lookUpHolders(
+  context: GlobalContext,
+  { claims }: { claims: Record<string, string> },
+): Promise<ReturnType<GlobalSteps['lookUpHolders']>> {
+  const holders = new Map<string, Holder | undefined>();
+  const objections: Objection[] = [];
+  const abandoned: Record<string, string> = {};
+  for (const [cluster, uid] of Object.entries(claims)) {
+    if (!holders.has(uid)) holders.set(uid, await findHolder(context, uid));
+    const holder = holders.get(uid);
+    if (holder === undefined || !(holder.isLive || holder.pending.includes(cluster)))
+      abandoned[cluster] = uid;
+    else
+      objections.push({
+        reason: 'ClusterValidateFailed',
+        cluster,
+        message: `${holder.name} has claimed it; ${holder.isLive ? 'wait for its end' : 'ask it to roll back or clean first'}`,
+      });
+  }
+  return {
+    objections,
+    abandoned: makeStatement('abandoned', abandoned, { ...context, now: context.kube.now() }),
+  };
+}

@@ -1,0 +1,214 @@
+/** Messages as CloudEvents and back. The two protocols differ only as {@link LAYOUTS} says (M9.3). */
+import { z } from 'zod';
+import { EVENT_PROTOCOLS, type EventProtocol } from './hub-link.js';
+import { GLOBAL_HUB, type Heading, type Message, type Order, type Role } from './messages.js';
+import { BOOTSTRAP_NAMESPACE, bootstrapSecretName } from './names.js';
+import { MAX_CLUSTERS } from './validate.js';
+
+/** The attributes of an event, and its `data` as parsed JSON. */
+export type EventFields = Record<string, unknown>;
+
+interface Layout {
+  types: Record<Role | 'report', string>;
+  /** Where id and stage stand. */
+  identify(migrationId: string, stage: string | undefined): { attributes?: object; data?: object };
+  /** What an order tells a target beside the name of the account. */
+  forTarget(order: Order): object;
+  /** Further attributes of a report. */
+  ofReport: object;
+}
+
+const CURRENT_TYPE = 'io.open-cluster-management.operator.multiclusterglobalhubs.managedclustermigration';
+const SEED_TYPE = 'migration.open-cluster-management.io/managedclustermigration';
+
+const LAYOUTS: Record<EventProtocol, Layout> = {
+  current: {
+    types: { source: CURRENT_TYPE, target: CURRENT_TYPE, report: CURRENT_TYPE },
+    identify: (migrationid, migrationstage) => ({ attributes: { migrationid, migrationstage } }),
+    forTarget: ({ peer, account }) => ({ fromHub: peer, installNamespace: account?.namespace }),
+    ofReport: {},
+  },
+  seed: {
+    types: { source: `${SEED_TYPE}.source`, target: `${SEED_TYPE}.target`, report: SEED_TYPE },
+    identify: (migrationId, stage) => ({ data: { migrationId, stage } }),
+    forTarget: ({ account, stage, time, expires = time }) => ({
+      managedServiceAccountInstallNamespace: account?.namespace,
+      registeringTimeoutMinutes: stage === 'Registering' ? Math.ceil((expires - time) / 60_000) : undefined,
+    }),
+    ofReport: { clustername: GLOBAL_HUB },
+  },
+};
+
+/** The event of a message, without its id. */
+export function encodeMessage(message: Message, protocol: EventProtocol): EventFields {
+  const layout = LAYOUTS[protocol];
+  const { type, stage, attributes, data } = partsOf(message, layout);
+  const identity = layout.identify(message.migrationId, stage);
+  const event = {
+    type,
+    source: message.sender,
+    subject: message.receiver,
+    time: new Date(message.time),
+    expirytime: message.expires === undefined ? undefined : new Date(message.expires),
+    ...identity.attributes,
+    ...attributes,
+    data: { ...identity.data, ...data },
+  };
+  return JSON.parse(JSON.stringify(event)) as EventFields;
+}
+
+function partsOf(
+  message: Message,
+  layout: Layout,
+): { type: string; stage: string | undefined; attributes?: object; data: object } {
+  switch (message.kind) {
+    case 'order': {
+      const { role, stage, clusters, rollbackStage, account, run } = message;
+      const own =
+        role === 'source'
+          ? forSource(message)
+          : { managedServiceAccountName: account?.name, ...layout.forTarget(message) };
+      return {
+        type: layout.types[role],
+        stage,
+        attributes: { droverrun: run },
+        data: { ...own, managedClusters: clusters, rollbackStage },
+      };
+    }
+    case 'bundle': {
+      const migrationClusterResources = message.clusters.map(({ name, objects }) => ({
+        clusterName: name,
+        resourceList: objects,
+      }));
+      return {
+        type: layout.types.target,
+        stage: 'Deploying',
+        data: { totalClusters: message.total, migrationClusterResources },
+      };
+    }
+    case 'report':
+      return {
+        type: layout.types.report,
+        stage: message.stage,
+        attributes: { ...layout.ofReport, extversion: `1.${message.time}` },
+        data: message.findings,
+      };
+  }
+}
+
+/** The Secret is named in the stages that delete it, too. */
+function forSource({ peer = '', placement, stage, kubeconfig }: Order): object {
+  const secret = {
+    metadata: { namespace: BOOTSTRAP_NAMESPACE, name: bootstrapSecretName(peer) },
+    data: kubeconfig && { kubeconfig },
+  };
+  return {
+    toHub: peer,
+    placementName: placement,
+    bootstrapSecret: ['Initializing', 'Rollbacking', 'Cleaning'].includes(stage) ? secret : undefined,
+  };
+}
+
+/** Go writes what is absent as null, or as an empty text. */
+const maybe = <T extends z.ZodType>(type: T): z.ZodType<z.infer<T> | undefined> =>
+  z.preprocess((value) => (value === null || value === '' ? undefined : value), type.optional());
+const name = z.string().regex(/^[a-z0-9][-a-z0-9.]{0,252}$/);
+const names = maybe(z.array(name).max(MAX_CLUSTERS));
+const stage = maybe(
+  z.enum(['Validating', 'Initializing', 'Deploying', 'Registering', 'Rollbacking', 'Cleaning']),
+);
+const moment = z.iso.datetime({ offset: true }).transform(Date.parse);
+const objects = maybe(z.array(z.record(z.string(), z.unknown())));
+
+const findingsSchema = z.object({
+  errMessage: maybe(z.string()),
+  managedClusters: names,
+  clusterErrors: maybe(z.record(name, z.string())),
+  failedClusters: names,
+  failedClustersReported: maybe(z.boolean()),
+  resync: maybe(z.boolean()),
+});
+
+const eventSchema = z.object({
+  source: name,
+  subject: maybe(name),
+  clustername: maybe(name),
+  time: moment,
+  expirytime: maybe(moment),
+  migrationid: maybe(name),
+  migrationstage: stage,
+  droverrun: maybe(z.string().regex(/^[-a-z0-9]+\/\d+$/)),
+  data: findingsSchema.extend({
+    migrationId: maybe(name),
+    stage,
+    rollbackStage: stage,
+    toHub: maybe(name),
+    fromHub: maybe(name),
+    placementName: maybe(name),
+    bootstrapSecret: maybe(z.object({ data: maybe(z.object({ kubeconfig: maybe(z.string()) })) })),
+    managedServiceAccountName: maybe(name),
+    installNamespace: maybe(name),
+    managedServiceAccountInstallNamespace: maybe(name),
+    totalClusters: maybe(z.int()),
+    // The second spelling is that of the earliest agents.
+    migrationClusterResources: maybe(
+      z.array(z.object({ clusterName: name, resourceList: objects, resouceList: objects })),
+    ),
+  }),
+});
+
+/** The protocol that an event type belongs to; undefined for the many events on the same topics that are about other things. */
+export const protocolOf = (type: unknown): EventProtocol | undefined =>
+  EVENT_PROTOCOLS.find((protocol) => Object.values<unknown>(LAYOUTS[protocol].types).includes(type));
+
+/** The message in an event that anybody may have sent; undefined where it holds none. */
+export function decodeEvent(fields: EventFields): Message | undefined {
+  const { data: event } = eventSchema.safeParse(fields);
+  if (event === undefined || protocolOf(fields.type) === undefined) return undefined;
+  const {
+    data,
+    source: sender,
+    migrationstage: atStage = data.stage,
+    migrationid: migrationId = data.migrationId ?? '',
+  } = event;
+  const heading: Heading = {
+    sender,
+    receiver: event.subject ?? event.clustername ?? '',
+    migrationId,
+    time: event.time,
+    expires: event.expirytime,
+  };
+  if (data.resync === true) return { ...heading, kind: 'report', findings: { resync: true } };
+  if (migrationId === '') return undefined;
+  if (data.migrationClusterResources !== undefined) {
+    const clusters = data.migrationClusterResources.map((one) => ({
+      name: one.clusterName,
+      objects: one.resourceList ?? one.resouceList ?? [],
+    }));
+    return { ...heading, kind: 'bundle', total: data.totalClusters ?? clusters.length, clusters };
+  }
+  if (atStage === undefined) return undefined;
+  if (sender !== GLOBAL_HUB)
+    return { ...heading, kind: 'report', stage: atStage, findings: findingsSchema.parse(data) };
+  const order = {
+    ...heading,
+    kind: 'order' as const,
+    stage: atStage,
+    clusters: data.managedClusters ?? [],
+    run: event.droverrun,
+    rollbackStage: data.rollbackStage,
+  };
+  if (data.toHub !== undefined)
+    return {
+      ...order,
+      role: 'source',
+      peer: data.toHub,
+      placement: data.placementName,
+      kubeconfig: data.bootstrapSecret?.data?.kubeconfig,
+    };
+  const account = {
+    name: data.managedServiceAccountName ?? '',
+    namespace: data.installNamespace ?? data.managedServiceAccountInstallNamespace,
+  };
+  return { ...order, role: 'target', peer: data.fromHub, account };
+}

@@ -1,0 +1,78 @@
+/** The kinds that a migration reads and writes on hubs, with the fields that it uses. */
+import type { ObjectMeta } from '../core/schema.js';
+import { HUB_ANNOTATIONS, MARK } from './names.js';
+
+const ocm = (group: string, version: string, kind: string): { apiVersion: string; kind: string } => ({
+  apiVersion: `${group}.open-cluster-management.io/${version}`,
+  kind,
+});
+
+/** The kinds, as a client asks for them. */
+export const HUB_KINDS = {
+  cluster: ocm('cluster', 'v1', 'ManagedCluster'),
+  placement: ocm('cluster', 'v1beta1', 'Placement'),
+  decision: ocm('cluster', 'v1beta1', 'PlacementDecision'),
+  work: ocm('work', 'v1', 'ManifestWork'),
+  addon: ocm('addon', 'v1alpha1', 'ManagedClusterAddOn'),
+  addonConfig: ocm('agent', 'v1', 'KlusterletAddonConfig'),
+  klusterletConfig: ocm('config', 'v1alpha1', 'KlusterletConfig'),
+  manager: ocm('operator', 'v1', 'ClusterManager'),
+  managedAccount: ocm('authentication', 'v1beta1', 'ManagedServiceAccount'),
+  observability: ocm('observability', 'v1beta1', 'ObservabilityAddon'),
+  namespace: { apiVersion: 'v1', kind: 'Namespace' },
+  secret: { apiVersion: 'v1', kind: 'Secret' },
+  configMap: { apiVersion: 'v1', kind: 'ConfigMap' },
+  account: { apiVersion: 'v1', kind: 'ServiceAccount' },
+  lease: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' },
+  role: { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole' },
+  binding: { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding' },
+} as const;
+
+/** Any object of a hub. */
+export interface HubObject {
+  apiVersion?: string;
+  kind?: string;
+  metadata: Omit<ObjectMeta, 'managedFields'>;
+  status?: { conditions?: { type: string; status: string; observedGeneration?: number }[] };
+  [field: string]: unknown;
+}
+
+/** A cluster as a hub knows it. */
+export interface ManagedCluster extends HubObject {
+  spec: {
+    hubAcceptsClient?: boolean;
+    managedClusterClientConfigs?: { url?: string }[];
+    taints?: { timeAdded?: string }[];
+  };
+}
+
+/** What a hub wants applied in a cluster. */
+export interface ManifestWork extends HubObject {
+  spec: {
+    workload?: {
+      manifests?: { kind?: string; metadata?: { name?: string }; data?: Record<string, string> }[];
+    };
+    manifestConfigs?: { updateStrategy?: { type?: string } }[];
+  };
+}
+
+/** Whether an object has a condition that is True. */
+export const isTrue = (object: HubObject | undefined, type: string): boolean =>
+  object?.status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') ===
+  true;
+
+/** Whether a hub has heard from a cluster lately. */
+export const isAvailable = (cluster: ManagedCluster | undefined): boolean =>
+  isTrue(cluster, 'ManagedClusterConditionAvailable');
+
+/** Whether a cluster is the hub that lists it. */
+export const isLocalCluster = ({ metadata }: ManagedCluster): boolean =>
+  metadata.name === 'local-cluster' || metadata.labels?.['local-cluster'] === 'true';
+
+/** Whether a cluster manages clusters itself. */
+export const isHub = (cluster: ManagedCluster): boolean =>
+  cluster.metadata.annotations?.[HUB_ANNOTATIONS.isHub] === 'true' || isLocalCluster(cluster);
+
+/** Uid of the migration that has created or claimed an object. */
+export const holderOf = (object: Pick<HubObject, 'metadata'> | undefined): string | undefined =>
+  object?.metadata.annotations?.[MARK]?.split('/')[0];

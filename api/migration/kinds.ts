@@ -1,0 +1,32 @@
+import { ANNOTATIONS } from '../core/group.js';
+import type { KindDescriptor } from '../core/kind-descriptor.js';
+import { MIGRATION_NAME } from './names.js';
+import { RECORD_ANNOTATIONS } from './run-record.js';
+import { migrationSpecSchema, migrationStatusSchema } from './schema.js';
+
+/** The kinds of system `migration`. */
+export const MIGRATION_KINDS: readonly KindDescriptor[] = [
+  {
+    ...MIGRATION_NAME,
+    foreign: { system: 'migration' },
+    description: 'Moves managed clusters from one hub to another, and back if they do not arrive.',
+    spec: migrationSpecSchema,
+    status: migrationStatusSchema,
+    columns: [
+      { name: 'Status', type: 'string', jsonPath: '.status.phase', description: 'How far the migration is.' },
+      {
+        name: 'Age',
+        type: 'date',
+        jsonPath: '.metadata.creationTimestamp',
+        description: 'Time since it was created.',
+      },
+    ],
+    reviewed: true,
+    stamps: { guarded: [...RECORD_ANNOTATIONS, ANNOTATIONS.requestedBy] },
+    access: [
+      { role: 'bridge', verbs: ['get', 'list', 'watch', 'patch'] },
+      { role: 'bridge', part: 'status', verbs: ['patch'] },
+    ],
+    selectable: [],
+  },
+];

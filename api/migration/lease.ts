@@ -1,0 +1,52 @@
+/** The locks of migrations, as Leases (M2.2). The bridge takes them; the gateway learns from them which migrations run. */
+import { createHash } from 'node:crypto';
+import { GROUP } from '../core/group.js';
+import { HUB_KINDS, type HubObject } from './hub-kinds.js';
+import { MARK } from './names.js';
+
+/** One epoch of one migration. */
+export interface Holder {
+  namespace: string;
+  name: string;
+  uid: string;
+  epoch: number;
+}
+
+/** A lock. */
+export type Lease = HubObject & { spec?: { holderIdentity?: string } };
+
+const HOLDER = `${GROUP}/holder`;
+const RESOURCE = `${GROUP}/locks`;
+
+/** What every migration locks. */
+export const pairResource = ({ from, to }: { from: string; to: string }): string => `pair ${from} ${to}`;
+
+/** Name of the Lease of a resource. */
+export const leaseName = (resource: string): string =>
+  `drover-migration-${createHash('sha256').update(resource).digest('hex').slice(0, 16)}`;
+
+/** The Lease by which a holder has a resource. */
+export const leaseOf = (resource: string, holder: Holder, namespace: string): Lease => ({
+  ...HUB_KINDS.lease,
+  metadata: {
+    namespace,
+    name: leaseName(resource),
+    labels: { [MARK]: holder.uid },
+    annotations: { [HOLDER]: `${holder.namespace}/${holder.name}`, [RESOURCE]: resource },
+  },
+  spec: { holderIdentity: `${holder.uid}/${holder.epoch}` },
+});
+
+/** Who holds a Lease, and the hubs if it locks a pair. */
+export function readLease({ metadata, spec }: Lease): {
+  holder: Holder;
+  pair?: { from: string; to: string };
+} {
+  const [namespace = '', name = ''] = (metadata.annotations?.[HOLDER] ?? '').split('/');
+  const [uid = '', epoch] = (spec?.holderIdentity ?? '').split('/');
+  const [kind, from = '', to = ''] = (metadata.annotations?.[RESOURCE] ?? '').split(' ');
+  return {
+    holder: { namespace, name, uid, epoch: Number(epoch) },
+    ...(kind === 'pair' && { pair: { from, to } }),
+  };
+}

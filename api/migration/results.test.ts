@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { readResults, withResults } from './results.js';
+
+it('no later write drops a cluster or a result (restart fault 2) [M1.7]', () => {
+  const begun = { a: { result: 'Pending' }, b: { result: 'Pending' }, c: { result: 'Pending' } } as const;
+  const data = withResults(withResults(undefined, begun), {
+    a: { result: 'CleanupPending' },
+    b: { result: 'RolledBack' },
+  });
+  expect(withResults(data, begun)).toMatchObject({
+    'all-clusters': '["a","b","c"]',
+    success: '["a"]',
+    failure: '["b"]',
+  });
+});
+
+it.each(['', '[]', '{"a":null}', '{"a":{"result":"Gone"}}'])('%j holds no results', (clusters) => {
+  expect(readResults({ clusters })).toEqual({});
+});

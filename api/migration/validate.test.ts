@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { describeProblems, errorsOf } from '../core/problem.js';
+import { validateMigration } from './validate.js';
+
+const GOOD = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
+const names = (count: number): string[] => Array.from({ length: count }, (_, index) => `c${index}`);
+
+it.each<[string, object]>([
+  ['spec: selects clusters twice', { includedManagedClustersPlacementRef: 'east' }],
+  ['spec: selects clusters in no way', { includedManagedClusters: undefined }],
+  ['spec: selects clusters in no way', { includedManagedClusters: [] }],
+  ['has 2001 clusters', { includedManagedClusters: names(2001) }],
+  ['includedManagedClusters[1]: "A.b" is not', { includedManagedClusters: ['a', 'A.b'] }],
+  ['PlacementRef: "a/b" is not', { includedManagedClusters: [], includedManagedClustersPlacementRef: 'a/b' }],
+  ['spec.from: "" is not', { from: '' }],
+  ['is also spec.from', { to: 'hub-a' }],
+  ...['0', '-5m', '5 minutes', '25h', '999ms'].map((stageTimeout): [string, object] => [
+    `"${stageTimeout}" is not a duration from 1s to 24h`,
+    { supportedConfigs: { stageTimeout } },
+  ]),
+])('refuses with: %s [M1.3]', (text, change) => {
+  expect(describeProblems(errorsOf(validateMigration({ ...GOOD, ...change })))).toContain(text);
+});
+
+it('only warns of a duplicate, which counts once, and of a short timeout [M1.3]', () => {
+  const problems = validateMigration({
+    ...GOOD,
+    includedManagedClusters: [...names(2000), 'c1'],
+    supportedConfigs: { stageTimeout: '1s' },
+  });
+  expect(problems.map(({ severity }) => severity)).toEqual(['warning', 'warning']);
+});

@@ -1,0 +1,105 @@
+import { parseDuration } from '../core/duration.js';
+import type { Problem } from '../core/problem.js';
+import { cutText } from '../core/text.js';
+import type { MigrationSpec } from './schema.js';
+import { firstFive } from './stages.js';
+
+/** Most clusters of one migration. */
+export const MAX_CLUSTERS = 2000;
+
+const MINUTE_MS = 60_000;
+const MAX_TIMEOUT_MS = 24 * 60 * MINUTE_MS;
+const LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
+const SUBDOMAIN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
+
+const error = (path: string, message: string): Problem => ({
+  severity: 'error',
+  reason: 'ResourceInvalid',
+  path,
+  message,
+});
+const warning = (path: string, message: string): Problem => ({
+  ...error(path, message),
+  severity: 'warning',
+});
+const show = (value: string): string => JSON.stringify(cutText(value, 70, '…'));
+
+/** What is wrong or doubtful in a spec (M1.3). Admission, bridge and command line all ask this. */
+export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] {
+  const { from = '', to = '' } = spec;
+  return [
+    ...checkLabel('spec.from', from),
+    ...checkLabel('spec.to', to),
+    ...(from === to ? [error('spec.to', `${show(to)} is also spec.from; name two different hubs`)] : []),
+    ...checkSelection(spec),
+    ...checkTimeout(spec.supportedConfigs?.stageTimeout),
+  ];
+}
+
+/** How long stages may take, in milliseconds: those in which klusterlets change their hub, and the others. */
+export function stageTimes(spec: MigrationSpec): { stageMs: number; switchMs: number } {
+  const given = parseDuration(spec.supportedConfigs?.stageTimeout ?? '');
+  // A klusterlet that has missed the flip looks for another hub after ten minutes.
+  return { stageMs: given ?? 5 * MINUTE_MS, switchMs: given ?? 12 * MINUTE_MS };
+}
+
+const checkLabel = (path: string, name: string): Problem[] =>
+  LABEL.test(name)
+    ? []
+    : [
+        error(
+          path,
+          `${show(name)} is not a cluster name; use 1 to 63 lower-case letters, digits and "-", with no "-" at either end`,
+        ),
+      ];
+
+function checkSelection(spec: Partial<MigrationSpec>): Problem[] {
+  const { includedManagedClusters: names = [], includedManagedClustersPlacementRef: placement = '' } = spec;
+  const path = 'spec.includedManagedClusters';
+  const hasList = names.length > 0;
+  if (hasList === (placement !== ''))
+    return [
+      error(
+        'spec',
+        `selects clusters ${hasList ? 'twice' : 'in no way'}; give either includedManagedClusters with at least one name, or includedManagedClustersPlacementRef`,
+      ),
+    ];
+  if (!hasList)
+    return SUBDOMAIN.test(placement)
+      ? []
+      : [
+          error(
+            `${path}PlacementRef`,
+            `${show(placement)} is not the name of a Placement; give it without a namespace`,
+          ),
+        ];
+  const seen = new Set<string>();
+  const repeated = new Set<string>();
+  for (const name of names) (seen.has(name) ? repeated : seen).add(name);
+  if (seen.size > MAX_CLUSTERS)
+    return [
+      error(path, `has ${seen.size} clusters, and at most ${MAX_CLUSTERS} are allowed; split the migration`),
+    ];
+  return [
+    ...names.flatMap((name, index) => checkLabel(`${path}[${index}]`, name)),
+    ...(repeated.size === 0
+      ? []
+      : [warning(path, `repeats ${firstFive([...repeated].map(show))}; each cluster counts once`)]),
+  ];
+}
+
+function checkTimeout(text: string | undefined): Problem[] {
+  if (text === undefined) return [];
+  const path = 'spec.supportedConfigs.stageTimeout';
+  const ms = parseDuration(text);
+  if (ms === undefined || ms < 1000 || ms > MAX_TIMEOUT_MS)
+    return [error(path, `${show(text)} is not a duration from 1s to 24h, such as 90s or 15m`)];
+  return ms < MINUTE_MS
+    ? [
+        warning(
+          path,
+          `${show(text)} is less than a minute; a real klusterlet may need longer to change its hub`,
+        ),
+      ]
+    : [];
+}

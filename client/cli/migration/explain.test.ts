@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { STAGES, VALIDATION_REASONS } from '../../../api/migration/stages.js';
+import { explain } from './explain.js';
+
+it('every stage and every reason has advice of its own [M7.2]', () => {
+  const pairs = [
+    ...Object.values(STAGES).map(({ type }) => ({
+      type,
+      reason: type === 'MigrationStarted' ? 'Waiting' : 'Timeout',
+    })),
+    ...[...VALIDATION_REASONS, 'Waiting', 'Cancelled'].map((reason) => ({
+      type: 'ResourceValidated',
+      reason,
+    })),
+    ...[
+      'AgentUnreachable',
+      'NoWorker',
+      'TemporalUnreachable',
+      'TemporalMismatch',
+      'WorkflowTaskFailing',
+      'InternalError',
+    ].map((reason) => ({ type: 'Progressing', reason })),
+  ];
+  const conditions = pairs.map((pair) => ({
+    ...pair,
+    status: 'False' as const,
+    message: '',
+    lastTransitionTime: '',
+  }));
+  const advice = explain({
+    metadata: { name: 'move' },
+    spec: { from: 'a', to: 'b' },
+    status: { conditions },
+  }).map(({ next }) => next);
+  expect(new Set(advice.filter(Boolean)).size).toBe(pairs.length);
+  expect(advice.join()).toContain('drover migration rollback move');
+});

@@ -1,0 +1,61 @@
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
+import { GLOBAL_HUB_NAMESPACE, MIGRATION } from '../../../api/migration/names.js';
+import { readResults } from '../../../api/migration/results.js';
+import type { Migration } from '../../../api/migration/schema.js';
+import type { ClusterResults } from '../../../api/migration/stages.js';
+import { clusterId } from '../../../api/plan/naming.js';
+import { readClusterUid } from '../../../kube/cluster-id.js';
+import { isKindMissing } from '../../../kube/step-errors.js';
+import { readVoucherKeys, type VoucherKeys } from '../../../kube/voucher-keys.js';
+import { systemNamespace } from '../../../local/system-namespace.js';
+import { CliError } from '../core/cli-error.js';
+import type { Cluster } from '../core/cluster.js';
+import type { CommandContext } from '../core/context.js';
+
+/** The global hub, in the namespace of migrations. */
+export interface GlobalHub extends Cluster {
+  /** @throws CliError when there is none of this name */
+  read(name: string): Promise<Migration>;
+  results(name: string): Promise<ClusterResults>;
+  /** For administrators: it reads a Secret in the namespace of the installation. */
+  identity(): Promise<VoucherKeys & { id: string }>;
+}
+
+/** @throws CliError when the cluster does not know migrations */
+export async function openGlobalHub(context: CommandContext): Promise<GlobalHub> {
+  const cluster = await context.openCluster();
+  const { kube } = cluster;
+  const namespace = context.options.namespace ?? GLOBAL_HUB_NAMESPACE;
+  await kube.resolve(MIGRATION.apiVersion, MIGRATION.kind).catch((error: unknown) => {
+    if (!isKindMissing(error)) throw error;
+    throw new CliError(`this cluster has no kind ${MIGRATION.kind}`, {
+      hints: [
+        `to try migrations: ${context.say('up --hubs hub-a,hub-b')}`,
+        'to install them: docs/migration.md',
+      ],
+    });
+  });
+  return {
+    ...cluster,
+    namespace,
+    async read(name) {
+      const migration = await kube.get<Migration>({ ...MIGRATION, namespace, name });
+      if (migration === undefined)
+        throw new CliError(`there is no migration "${name}" in namespace ${namespace}`, {
+          hints: [context.say('migration get')],
+        });
+      return migration;
+    },
+    results: async (name) =>
+      readResults(
+        (await kube.get<{ data?: Record<string, string> }>({ ...HUB_KINDS.configMap, namespace, name }))
+          ?.data,
+      ),
+    identity: async () => ({
+      id: clusterId(await readClusterUid(kube)),
+      ...(await readVoucherKeys(kube, {
+        namespace: context.environment.env['DROVER_NAMESPACE'] ?? systemNamespace,
+      })),
+    }),
+  };
+}

@@ -1,0 +1,118 @@
+import { ANNOTATIONS } from '../../../api/core/group.js';
+import { printable } from '../../../api/core/text.js';
+import { MIGRATION_ANNOTATIONS } from '../../../api/migration/names.js';
+import { conditionOf } from '../../../api/migration/run-record.js';
+import type { Migration } from '../../../api/migration/schema.js';
+import {
+  firstFive,
+  isEndPhase,
+  namesWhere,
+  RESULTS,
+  STAGES,
+  type ClusterResults,
+} from '../../../api/migration/stages.js';
+import { fieldLines, type Field } from '../core/render/fields.js';
+import type { Style } from '../core/render/style.js';
+import { table } from '../core/render/table.js';
+import { age } from '../core/render/time.js';
+import { explain } from './explain.js';
+
+/** A table of text that others have written. */
+export const safeTable = (
+  header: readonly string[],
+  rows: readonly (readonly (string | undefined)[])[],
+): string[] =>
+  table(
+    header,
+    rows.map((row) => row.map((cell = '') => printable(cell))),
+  );
+
+/** The stages that have begun, and what holds the run up. */
+export function stagesOf(
+  migration: Migration,
+): { stage: string; state: string; time: string; message: string }[] {
+  const hasEnded = isEndPhase(migration.status?.phase);
+  return Object.entries({ ...STAGES, Held: { type: 'Progressing' } }).flatMap(([stage, { type }]) => {
+    const condition = conditionOf(migration, type);
+    if (condition === undefined || (stage === 'Held' && (hasEnded || condition.status === 'True'))) return [];
+    const { status, reason, message, lastTransitionTime, lastUpdateTime = lastTransitionTime } = condition;
+    return [
+      {
+        stage,
+        state: status === 'True' ? 'Done' : reason,
+        time: reason === 'Waiting' ? lastTransitionTime : lastUpdateTime,
+        message,
+      },
+    ];
+  });
+}
+
+/** Clusters by result. */
+export const resultFields = (results: ClusterResults): Field[] =>
+  RESULTS.map((result) => [
+    result,
+    printable(firstFive(namesWhere(results, (one) => one.result === result))),
+  ]);
+
+/** One migration in full. */
+export function describeLines(
+  migration: Migration,
+  results: ClusterResults,
+  { style, now }: { style: Style; now: number },
+): string[] {
+  const { metadata, spec, status } = migration;
+  const fields: Field[] = [
+    ['Migration', `${metadata.namespace}/${metadata.name}`],
+    ['Hubs', `${spec.from} to ${spec.to}`],
+    ['Phase', status?.phase ?? 'Pending'],
+    ['Requested by', metadata.annotations?.[ANNOTATIONS.requestedBy]],
+    ['Workflow', metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId]],
+    ...resultFields(results),
+  ];
+  return [
+    ...fieldLines(
+      fields.map(([name, value = '']) => [name, printable(value)]),
+      style,
+    ),
+    '',
+    ...safeTable(
+      ['STAGE', 'STATE', 'SINCE', 'MESSAGE'],
+      stagesOf(migration).map(({ stage, state, time, message }) => [
+        stage,
+        state,
+        `${time.slice(11, 19)} (${age(time, now)})`,
+        message,
+      ]),
+    ),
+  ];
+}
+
+/** One line for each cluster. */
+export const clusterLines = (results: ClusterResults): string[] =>
+  safeTable(
+    ['CLUSTER', 'RESULT', 'STAGE', 'REASON', 'MESSAGE'],
+    Object.entries(results).map(([name, { result, stage, reason, message }]) => [
+      name,
+      result,
+      stage,
+      reason,
+      message,
+    ]),
+  );
+
+/** What has happened, and what to do. */
+export function explainLines(migration: Migration): string[] {
+  if (migration.status === undefined)
+    return [
+      'No bridge has taken it up. Check --systems and --migration-namespaces of the bridge, and the Events of the migration.',
+    ];
+  const lines = explain(migration).flatMap(({ condition, reason, message, next }) => [
+    '',
+    printable(`${condition}, ${reason}: ${message}`),
+    `  ${next}`,
+  ]);
+  return [
+    `The migration is ${migration.status.phase}.`,
+    ...(lines.length > 0 ? lines : ['Nothing needs doing.']),
+  ];
+}

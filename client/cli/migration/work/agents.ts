@@ -1,0 +1,79 @@
+import { cutText } from '../../../../api/core/text.js';
+import { isHubKey } from '../../../../api/migration/hub-key.js';
+import { HUB_KINDS, isAvailable, isHub, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
+import { linkOf } from '../../../../api/migration/hub-link.js';
+import { HUB_ANNOTATIONS } from '../../../../api/migration/names.js';
+import { CliError, usageError } from '../../core/cli-error.js';
+import { confirmIntent } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import type { MigrationFlags } from '../flags.js';
+import { openGlobalHub } from '../global-hub.js';
+import { safeTable } from '../render.js';
+import { show } from './look.js';
+
+/** `migration agents list`. */
+export async function list(context: CommandContext, flags: MigrationFlags): Promise<number> {
+  const { kube } = await openGlobalHub(context);
+  const { items } = await kube.list<ManagedCluster>(HUB_KINDS.cluster);
+  const hubs = items
+    .filter(isHub)
+    .map((hub) => ({ hub: hub.metadata.name, available: isAvailable(hub), ...linkOf(hub) }));
+  const rows = hubs.map((one) => [
+    one.hub,
+    String(one.available),
+    one.transport,
+    cutText(one.key, 16, '…') || 'none',
+  ]);
+  return show(context, flags, {
+    value: hubs,
+    lines: safeTable(['HUB', 'AVAILABLE', 'TRANSPORT', 'TRUSTED KEY'], rows),
+  });
+}
+
+/** `migration agents key`. Its lines are what `kubectl create configmap --from-env-file` reads. */
+export async function key(context: CommandContext, flags: MigrationFlags): Promise<number> {
+  const { id, publicKeys } = await (await openGlobalHub(context)).identity();
+  return show(context, flags, {
+    value: { global: id, voucherKeys: publicKeys },
+    lines: [`global=${id}`, `voucher-keys=${publicKeys.join(' ')}`],
+  });
+}
+
+/** `migration agents trust`. The key comes from the hub itself: one that came through Temporal could be anybody's. */
+export async function trust(
+  context: CommandContext,
+  name: string,
+  flags: MigrationFlags & { key?: string },
+): Promise<number> {
+  const { key: publicKey = '' } = flags;
+  if (!isHubKey(publicKey))
+    throw usageError(
+      "--key must be the agent's public key",
+      `read it on ${name}: kubectl -n multicluster-global-hub-agent get secret drover-hub-agent -o jsonpath='{.data.public}' | base64 -d`,
+    );
+  const { kube } = await openGlobalHub(context);
+  const hub = await kube.get<ManagedCluster>({ ...HUB_KINDS.cluster, name });
+  if (hub === undefined || !isHub(hub))
+    throw new CliError(`there is no hub "${name}"`, { hints: [context.say('migration agents')] });
+  const warnings = ['', publicKey].includes(linkOf(hub).key)
+    ? []
+    : ['this replaces another key; migrations that run keep the old one'];
+  await confirmIntent(
+    context.terminal,
+    {
+      question: 'Trust this key?',
+      facts: [
+        ['hub', name],
+        ['key', publicKey],
+      ],
+      warnings,
+    },
+    flags.yes === true,
+  );
+  await kube.patch(
+    { ...HUB_KINDS.cluster, name },
+    { metadata: { annotations: { [HUB_ANNOTATIONS.key]: publicKey } } },
+    { kind: 'merge' },
+  );
+  return show(context, flags, { value: publicKey, lines: [`the agent of ${name} is trusted`] });
+}

@@ -1,0 +1,65 @@
+import { MIGRATION } from '../../../../api/migration/names.js';
+import type { Migration } from '../../../../api/migration/schema.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { asList, printValue, withoutManagedFields } from '../../core/output.js';
+import { age } from '../../core/render/time.js';
+import { explain } from '../explain.js';
+import type { MigrationFlags } from '../flags.js';
+import { openGlobalHub } from '../global-hub.js';
+import { clusterLines, describeLines, explainLines, safeTable } from '../render.js';
+
+/** Writes the lines for a person, or the value for a program. */
+export async function show(
+  { terminal }: CommandContext,
+  { output }: MigrationFlags,
+  { value, lines }: { value: unknown; lines: string[] },
+): Promise<number> {
+  if (output === undefined) for (const line of lines) terminal.out(line);
+  else await printValue(terminal, value, output);
+  return EXIT.ok;
+}
+
+/** `migration get`. */
+export async function get(
+  context: CommandContext,
+  name: string | undefined,
+  flags: MigrationFlags,
+): Promise<number> {
+  const hub = await openGlobalHub(context);
+  const found =
+    name === undefined
+      ? (await hub.kube.list<Migration>(MIGRATION, { namespace: hub.namespace })).items
+      : [await hub.read(name)];
+  const items = found.map(withoutManagedFields);
+  const rows = items.map(({ metadata, spec, status }) => [
+    metadata.name,
+    spec.from,
+    spec.to,
+    spec.includedManagedClustersPlacementRef || String(new Set(spec.includedManagedClusters).size),
+    status?.phase ?? 'Pending',
+    age(metadata.creationTimestamp, context.now()),
+  ]);
+  return show(context, flags, {
+    value: name === undefined ? asList(items) : items[0],
+    lines: safeTable(['NAME', 'FROM', 'TO', 'CLUSTERS', 'PHASE', 'AGE'], rows),
+  });
+}
+
+/** `migration describe`, `clusters` and `explain`. */
+export async function look(
+  context: CommandContext,
+  { verb, name }: { verb: 'describe' | 'clusters' | 'explain'; name: string },
+  flags: MigrationFlags,
+): Promise<number> {
+  const hub = await openGlobalHub(context);
+  const migration = withoutManagedFields(await hub.read(name));
+  if (verb === 'explain')
+    return show(context, flags, { value: explain(migration), lines: explainLines(migration) });
+  const clusters = await hub.results(name);
+  if (verb === 'clusters') return show(context, flags, { value: clusters, lines: clusterLines(clusters) });
+  return show(context, flags, {
+    value: { migration, clusters },
+    lines: describeLines(migration, clusters, { style: context.terminal.outStyle, now: context.now() }),
+  });
+}

@@ -1,0 +1,87 @@
+import { randomUUID } from 'node:crypto';
+import { printable } from '../../../../api/core/text.js';
+import { HUB_KINDS, type HubObject } from '../../../../api/migration/hub-kinds.js';
+import { linksOf } from '../../../../api/migration/hub-link.js';
+import { stageTimes } from '../../../../api/migration/validate.js';
+import { issueVoucher, specDigest } from '../../../../api/migration/voucher.js';
+import { taskQueues } from '../../../../workflows/core/contract.js';
+import {
+  MIGRATION_WORKFLOWS,
+  migrationWorkflowId,
+  type MigrationInput,
+  type MigrationUpdate,
+} from '../../../../workflows/migration/contract.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { openTemporalOf } from '../../core/temporal.js';
+import { specOf, type SpecFlags } from '../flags.js';
+import { openGlobalHub } from '../global-hub.js';
+import { show } from './look.js';
+
+const LAST_ATTEMPT_MS = 30_000;
+
+/** `migration preflight`: Validating, under a voucher for which agents change nothing. */
+export async function preflight(
+  context: CommandContext,
+  clusters: string[],
+  flags: SpecFlags,
+): Promise<number> {
+  // Somebody waits at a terminal.
+  const { spec } = specOf(clusters, { stageTimeout: '1m', ...flags });
+  const { from, to } = spec;
+  const hub = await openGlobalHub(context);
+  const { id: cluster, signer } = await hub.identity();
+  const links = linksOf(
+    await Promise.all([from, to].map((name) => hub.kube.get<HubObject>({ ...HUB_KINDS.cluster, name }))),
+  );
+  const object = { namespace: hub.namespace, name: 'preflight', uid: randomUUID() };
+  const workflowId = migrationWorkflowId(cluster, object, 1);
+  const input: MigrationInput = {
+    spec,
+    voucher: issueVoucher(
+      signer,
+      {
+        ...object,
+        ...links,
+        cluster,
+        workflowId,
+        epoch: 1,
+        operation: 'Preflight',
+        from,
+        to,
+        specDigest: specDigest(spec),
+      },
+      hub.kube.now(),
+    ),
+    times: { ...stageTimes(spec), lastAttemptMs: LAST_ATTEMPT_MS },
+  };
+  const temporal = await openTemporalOf(context, hub, {
+    recordedNamespace: undefined,
+    whose: 'the global hub',
+  });
+  context.terminal.note(`asking the global hub, ${from} and ${to}`);
+  const {
+    phase,
+    stages,
+    warnings,
+    clusters: results,
+  } = await temporal.client.workflow
+    .execute<(input: MigrationInput) => Promise<MigrationUpdate>>(MIGRATION_WORKFLOWS.preflight, {
+      workflowId,
+      taskQueue: taskQueues(cluster).worker,
+      args: [input],
+      workflowExecutionTimeout: input.times.stageMs + 6 * LAST_ATTEMPT_MS,
+    })
+    .finally(() => void temporal.close());
+  const isReady = phase === 'Completed';
+  const doubts = warnings.filter(({ reason }) => reason !== 'ValidatingFailed');
+  const lines = [
+    `${isReady ? 'ready' : stages.Validating?.reason}: ${stages.Validating?.message}`,
+    ...doubts.map(({ message }) => `warning: ${message}`),
+  ];
+  await show(context, flags, {
+    value: { ready: isReady, ...stages.Validating, warnings: doubts, clusters: results },
+    lines: lines.map(printable),
+  });
+  return isReady ? EXIT.ok : EXIT.invalid;
+}

@@ -1,0 +1,31 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { packageRoot } from '../../../../runtime/package-root.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+
+/** Runs another of Drover's programs on this terminal, and hands on the options that the command line has taken for its own. */
+export async function runProgram(
+  { options, environment }: CommandContext,
+  name: string,
+  args: string[],
+): Promise<number> {
+  const taken = {
+    DROVER_KUBECONFIG: options.kubeconfig,
+    DROVER_NAMESPACE: options.namespace,
+    DROVER_ENCRYPTION_KEYS: options.encryptionKeys,
+    TEMPORAL_ADDRESS: options.temporal,
+  };
+  const env = {
+    ...environment.env,
+    ...Object.fromEntries(Object.entries(taken).filter(([, value]) => value !== undefined)),
+  };
+  const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', `${name}.js`), ...args], {
+    stdio: 'inherit',
+    env,
+  });
+  process.once('SIGTERM', () => child.kill());
+  const [code] = (await once(child, 'exit')) as [number | null];
+  return code ?? EXIT.error;
+}

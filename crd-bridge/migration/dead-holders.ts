@@ -1,0 +1,44 @@
+import { LRUCache } from 'lru-cache';
+import { MIGRATION } from '../../api/migration/names.js';
+import type { Migration } from '../../api/migration/schema.js';
+import { MIGRATION_WORKFLOWS, migrationWorkflowId } from '../../workflows/migration/contract.js';
+import type { Services } from '../core/services.js';
+import type { Holder } from '../../api/migration/lease.js';
+import { epochOf, isAtRest } from './state.js';
+
+/** Whether a batch of a run still acts, as it may for a while after the run was terminated. */
+export async function hasOpenBatch({ runs }: Pick<Services, 'runs'>, workflowId: string): Promise<boolean> {
+  for await (const _ of runs.listOpen({
+    workflowType: MIGRATION_WORKFLOWS.batch,
+    idPrefix: `${workflowId}/`,
+  }))
+    return true;
+  return false;
+}
+
+/**
+ * Tells whether the holder of a lock will never act again (M2.2): its epoch is over or its object is gone, and none of its
+ * workflows runs. An object counts as gone after two answers some time apart, since a restored API server may lack it briefly.
+ */
+export function createDeathCheck(
+  services: Pick<Services, 'cluster' | 'config' | 'kube' | 'runs'>,
+): (holder: Holder) => Promise<boolean> {
+  const { cluster, config, kube, runs } = services;
+  const missingSince = new LRUCache<string, number>({ max: 1000 });
+  return async (holder) => {
+    const { namespace, name, uid, epoch } = holder;
+    const migration = await kube.get<Migration>({ ...MIGRATION, namespace, name });
+    if (migration?.metadata.uid === uid) {
+      missingSince.delete(uid);
+      if (!isAtRest(migration) && epochOf(migration) <= epoch) return false;
+    } else {
+      const since = missingSince.get(uid) ?? Date.now();
+      missingSince.set(uid, since);
+      if (Date.now() - since < config['orphan-confirm']) return false;
+    }
+    const workflowId = migrationWorkflowId(cluster, holder, epoch);
+    return (
+      (await runs.describe(workflowId))?.state !== 'Running' && !(await hasOpenBatch(services, workflowId))
+    );
+  };
+}

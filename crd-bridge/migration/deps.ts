@@ -1,0 +1,12 @@
+import type { Migration } from '../../api/migration/schema.js';
+import type { Informer } from '../../kube/informer.js';
+import type { VoucherKeys } from '../../kube/voucher-keys.js';
+import type { Services } from '../core/services.js';
+import type { Locks } from './locks.js';
+
+/** What the parts of the row share. */
+export interface MigrationDeps extends Services {
+  migrations: Informer<Migration>;
+  locks: Locks;
+  voucherKeys: () => Promise<VoucherKeys>;
+}

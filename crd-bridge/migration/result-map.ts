@@ -1,0 +1,60 @@
+/** The ConfigMap with the result of each cluster (M1.7). */
+import { canonicalJson } from '../../api/core/json.js';
+import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
+import { MIGRATION } from '../../api/migration/names.js';
+import { readResults, withResults } from '../../api/migration/results.js';
+import type { Migration } from '../../api/migration/schema.js';
+import type { ClusterResults } from '../../api/migration/stages.js';
+import type { KubeClient } from '../../kube/client.js';
+import { KubeError } from '../../kube/error.js';
+import type { KubeObject } from '../../kube/object.js';
+import { objectRefOf } from './state.js';
+
+type ConfigMap = KubeObject & { data?: Record<string, string> };
+
+/** `isForeign`: no migration owns it. One that a deleted migration of this name has left is replaced. */
+async function find(
+  kube: KubeClient,
+  migration: Migration,
+): Promise<{ map?: ConfigMap; data?: ConfigMap['data']; isForeign: boolean }> {
+  const { namespace, name, uid } = objectRefOf(migration);
+  const map = await kube.get<ConfigMap>({ ...HUB_KINDS.configMap, namespace, name });
+  const owner = map?.metadata.ownerReferences?.find(({ kind }) => kind === MIGRATION.kind);
+  return {
+    map,
+    data: owner?.uid === uid ? map?.data : undefined,
+    isForeign: map !== undefined && owner === undefined,
+  };
+}
+
+/** Whether somebody else's ConfigMap has the migration's name. */
+export const isResultNameTaken = async (kube: KubeClient, migration: Migration): Promise<boolean> =>
+  (await find(kube, migration)).isForeign;
+
+/** The results that were written so far. */
+export const loadResults = async (kube: KubeClient, migration: Migration): Promise<ClusterResults> =>
+  readResults((await find(kube, migration)).data);
+
+/** Adds results. A namespace that is being deleted takes no ConfigMap, and the run must end all the same (M6.2). */
+export async function saveResults(
+  kube: KubeClient,
+  migration: Migration,
+  results: ClusterResults,
+): Promise<void> {
+  const { namespace, name, uid } = objectRefOf(migration);
+  const { map, data: known, isForeign } = await find(kube, migration);
+  const data = withResults(known, results);
+  if (isForeign || canonicalJson(data) === canonicalJson(known)) return;
+  const metadata = { ...map?.metadata, namespace, name, ownerReferences: [{ ...MIGRATION, name, uid }] };
+  try {
+    await kube[map === undefined ? 'create' : 'replace']({ ...HUB_KINDS.configMap, metadata, data });
+  } catch (error) {
+    if (
+      !(
+        error instanceof KubeError &&
+        error.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating')
+      )
+    )
+      throw error;
+  }
+}

@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { ANNOTATIONS } from '../../api/core/group.js';
+import { MIGRATION } from '../../api/migration/names.js';
+import { withResults } from '../../api/migration/results.js';
+import type { MigrationDeps } from './deps.js';
+import { createMigrationReview } from './review.js';
+
+const results = {
+  metadata: { ownerReferences: [{ ...MIGRATION, uid: 'u' }] },
+  data: withResults(undefined, { a: { result: 'RollbackPending' } }),
+};
+const review = createMigrationReview({
+  config: { 'migration-namespaces': ['global'] },
+  kube: { get: () => Promise.resolve(results) },
+} as unknown as MigrationDeps);
+const request = { uid: '', kind: MIGRATION.kind, operation: '', user: 'ada', namespace: 'global' };
+const migration = (phase: string, to = 'b', annotations = {}) => ({
+  metadata: { name: 'm', uid: 'u', annotations },
+  spec: { from: 'a', to, includedManagedClusters: ['a'] },
+  status: { phase },
+});
+
+it.each([
+  ['Pending', true],
+  ['Validating', false],
+])('a new spec in %s is allowed: %s [M1.3]', async (phase, allowed) => {
+  expect(
+    await review.validate({ ...request, oldObject: migration(phase), object: migration(phase, 'c') }),
+  ).toMatchObject({ allowed });
+});
+
+it('the creator is recorded, and nobody changes that [M1.2] [M1.8]', () => {
+  const object = migration('Pending', 'b', { [ANNOTATIONS.requestedBy]: 'somebody else' });
+  expect(review.stamp?.({ ...request, object })).toMatchObject({ patch: [{ value: 'ada' }] });
+  expect(review.stamp?.({ ...request, object, oldObject: migration('Pending') })).toMatchObject({
+    allowed: false,
+  });
+});
+
+it('deleting an ended migration warns of its pending clusters [M6.3]', async () => {
+  expect(await review.validate({ ...request, oldObject: migration('Failed') })).toEqual({
+    allowed: true,
+    warnings: [expect.stringContaining('work is left for a')],
+  });
+});

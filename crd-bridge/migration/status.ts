@@ -1,0 +1,106 @@
+/** Status as a projection of what the run says. All of it is pure. */
+import { conditionOf, recordCondition, type RunRecord } from '../../api/migration/run-record.js';
+import type { MigrationStatus } from '../../api/migration/schema.js';
+import { isEndPhase, PHASES, STAGES, type Stage } from '../../api/migration/stages.js';
+import type { MigrationUpdate, StageState } from '../../workflows/migration/contract.js';
+import { setCondition, type ConditionUpdate } from '../core/conditions.js';
+
+type Status = MigrationStatus | undefined;
+
+/** Sets conditions. Their times move only when they change. */
+export function withConditions(
+  status: Status,
+  updates: readonly ConditionUpdate[],
+  now: string,
+): MigrationStatus {
+  let conditions = status?.conditions ?? [];
+  for (const update of updates) {
+    const known = conditions.find(({ type }) => type === update.type);
+    if (known?.status === update.status && known.reason === update.reason && known.message === update.message)
+      continue;
+    conditions = setCondition(conditions, update, now).map((condition) =>
+      condition.type === update.type ? { ...condition, lastUpdateTime: now } : condition,
+    );
+  }
+  return { phase: 'Pending', ...status, conditions };
+}
+
+/** The condition of a stage. */
+export function stageCondition(stage: Stage, { reason, message }: StageState): ConditionUpdate {
+  const { type, done } = STAGES[stage];
+  return reason === 'Done'
+    ? { type, status: 'True', reason: done, message }
+    : { type, status: 'False', reason, message };
+}
+
+/** Condition Progressing while nothing is in the way. */
+export const PROGRESSING: ConditionUpdate = {
+  type: 'Progressing',
+  status: 'True',
+  reason: 'Running',
+  message: 'the run is under way',
+};
+
+/** The status with which an epoch begins. */
+export function begun(status: Status, record: RunRecord, now: string): MigrationStatus {
+  const stages: Stage[] =
+    record.operation === 'Rollback'
+      ? ['Rollbacking', 'Cleaning']
+      : [record.operation === 'Clean' ? 'Cleaning' : 'Validating'];
+  const running = { reason: 'Running', message: 'the migration has not ended yet' };
+  const updates: ConditionUpdate[] = [
+    stageCondition('Pending', { reason: 'Done', message: 'the migration has started' }),
+    recordCondition(record),
+    PROGRESSING,
+    { type: 'Finished', status: 'False', ...running },
+    ...(record.epoch === 1 ? [{ type: 'Succeeded', status: 'Unknown' as const, ...running }] : []),
+    ...stages.map((stage) => stageCondition(stage, { reason: 'Waiting', message: 'not begun yet' })),
+  ];
+  return { ...withConditions(status, updates, now), phase: stages[0] };
+}
+
+/** Lays an update over status. Undefined for one that comes late: within an epoch, phases only advance and an end is final. */
+export function merged(
+  status: Status,
+  update: Pick<MigrationUpdate, 'phase' | 'stages'>,
+  now: string,
+): MigrationStatus | undefined {
+  const { phase } = update;
+  if (isEndPhase(status?.phase) || PHASES.indexOf(phase) < PHASES.indexOf(status?.phase ?? 'Pending'))
+    return undefined;
+  const stages = Object.entries(update.stages).map(([stage, state]) => stageCondition(stage as Stage, state));
+  const isOver = ({ type }: ConditionUpdate): boolean =>
+    (conditionOf({ status }, type)?.reason ?? 'Waiting') !== 'Waiting';
+  const next = {
+    ...withConditions(
+      status,
+      stages.filter((stage) => stage.reason !== 'Waiting' || !isOver(stage)),
+      now,
+    ),
+    phase,
+  };
+  return withConditions(next, isEndPhase(phase) ? verdict(next) : [PROGRESSING], now);
+}
+
+/** The first stage that has failed says why the migration has. */
+function verdict(status: MigrationStatus): ConditionUpdate[] {
+  const stages = Object.values(STAGES).flatMap(({ type }) => conditionOf({ status }, type) ?? []);
+  const failed = stages.find((stage) => stage.status === 'False' && stage.reason !== 'Waiting');
+  const isCompleted = status.phase === 'Completed';
+  const { reason, message } = isCompleted
+    ? { reason: 'Completed', message: 'all clusters have moved' }
+    : (failed ??
+      conditionOf({ status }, 'Succeeded') ?? { reason: 'Error', message: 'the migration has failed' });
+  const finished = { reason: status.phase ?? 'Failed', message: 'the migration has ended' };
+  const unreached = stages.filter(
+    ({ type, reason: why }) => why === 'Waiting' && type === STAGES.Cleaning.type,
+  );
+  return [
+    ...unreached.map(() =>
+      stageCondition('Cleaning', { reason: 'Error', message: 'the run has ended before Cleaning' }),
+    ),
+    { type: 'Succeeded', status: isCompleted ? 'True' : 'False', reason, message },
+    { type: 'Finished', status: 'True', ...finished },
+    { type: 'Progressing', status: 'False', ...finished },
+  ];
+}

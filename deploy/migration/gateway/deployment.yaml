@@ -1,0 +1,56 @@
+# The gateway, on the global hub; only for agents that take CloudEvents (docs/migration-events.md). It needs ConfigMap
+# drover-global as an agent does, and Secret drover-gateway with kafka.json and the files that this names.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-gateway
+  namespace: drover-system
+  labels: &labels
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: gateway
+spec:
+  replicas: 1
+  selector:
+    matchLabels: *labels
+  template:
+    metadata:
+      labels: *labels
+    spec:
+      serviceAccountName: drover-migration
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: gateway
+          image: drover:0.1.0
+          args: [dist/programs/gateway.js]
+          env:
+            - { name: DROVER_KAFKA_CONFIG, value: /etc/transport/kafka.json }
+            - { name: DROVER_GLOBAL, valueFrom: { configMapKeyRef: { name: drover-global, key: global } } }
+            - {
+                name: TEMPORAL_ADDRESS,
+                valueFrom: { configMapKeyRef: { name: drover-global, key: temporal } },
+              }
+            - { name: DROVER_VOUCHER_KEYS, value: /etc/drover/voucher-keys }
+            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_PORT, value: '8081' }
+          ports:
+            - { name: health, containerPort: 8081 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+          resources:
+            requests: { cpu: 50m, memory: 192Mi }
+            limits: { memory: 384Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: global, mountPath: /etc/drover, readOnly: true }
+            - { name: transport, mountPath: /etc/transport, readOnly: true }
+      volumes:
+        - { name: global, configMap: { name: drover-global } }
+        - { name: transport, secret: { secretName: drover-gateway } }

@@ -1,0 +1,129 @@
+# The agent's account on a hub, and its rights. docs/security.md says what they would let an intruder do.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: multicluster-global-hub-agent
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: drover-hub-agent
+  namespace: multicluster-global-hub-agent
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-hub-agent
+rules:
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [managedclusters]
+    verbs: [get, list, watch, create, update, delete]
+  # The hub's admission asks for these when hubAcceptsClient changes, and when a cluster names its set.
+  - apiGroups: [register.open-cluster-management.io]
+    resources: [managedclusters/accept]
+    verbs: [update]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [managedclustersets/join]
+    verbs: [create]
+  - apiGroups: [work.open-cluster-management.io]
+    resources: [manifestworks]
+    verbs: [get, list, watch]
+  - apiGroups: [agent.open-cluster-management.io]
+    resources: [klusterletaddonconfigs]
+    verbs: [get, create, delete]
+  - apiGroups: ['']
+    resources: [namespaces]
+    verbs: [get, list, watch, create, delete]
+  # As a source.
+  - apiGroups: [config.open-cluster-management.io]
+    resources: [klusterletconfigs]
+    verbs: [get, list, create, update, delete]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [managed-cluster-lease]
+    verbs: [get, list, watch, delete]
+  - apiGroups: [observability.open-cluster-management.io]
+    resources: [observabilityaddons]
+    verbs: [get, update, delete]
+  # To refuse clusters that the hub has provisioned.
+  - apiGroups:
+      - hive.openshift.io
+      - extensions.hive.openshift.io
+      - agent-install.openshift.io
+      - metal3.io
+      - siteconfig.open-cluster-management.io
+    resources: ['*']
+    verbs: [list]
+  # As a target. It can grant only the registration role, and what it holds itself.
+  - apiGroups: [operator.open-cluster-management.io]
+    resources: [clustermanagers]
+    resourceNames: [cluster-manager]
+    verbs: [get, update]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterroles, clusterrolebindings]
+    verbs: [get, create, update, delete]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterroles]
+    resourceNames: ['open-cluster-management:managedcluster:bootstrap:agent-registration']
+    verbs: [bind]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+  - apiGroups: ['']
+    resources: [serviceaccounts]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-hub-agent
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-hub-agent }
+subjects:
+  - { kind: ServiceAccount, name: drover-hub-agent, namespace: multicluster-global-hub-agent }
+---
+# Its key, and the Placements that migrations name.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-hub-agent
+  namespace: multicluster-global-hub-agent
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [create]
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: [drover-hub-agent]
+    verbs: [get]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [placements, placementdecisions]
+    verbs: [get, list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-hub-agent
+  namespace: multicluster-global-hub-agent
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-hub-agent }
+subjects:
+  - { kind: ServiceAccount, name: drover-hub-agent, namespace: multicluster-global-hub-agent }
+---
+# Secrets bootstrap-<target>. Where the targets are known, name them in resourceNames for all verbs but create.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-hub-agent
+  namespace: multicluster-engine
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, create, update, delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-hub-agent
+  namespace: multicluster-engine
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-hub-agent }
+subjects:
+  - { kind: ServiceAccount, name: drover-hub-agent, namespace: multicluster-global-hub-agent }

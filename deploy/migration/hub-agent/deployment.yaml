@@ -1,0 +1,53 @@
+# The agent of one hub. It only dials out. ConfigMap drover-global is made as docs/migration.md#installing says.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-hub-agent
+  namespace: multicluster-global-hub-agent
+  labels: &labels
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: hub-agent
+spec:
+  replicas: 2
+  selector:
+    matchLabels: *labels
+  template:
+    metadata:
+      labels: *labels
+    spec:
+      serviceAccountName: drover-hub-agent
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: agent
+          image: drover:0.1.0
+          args: [dist/programs/hub-agent.js]
+          env:
+            - { name: DROVER_HUB, valueFrom: { configMapKeyRef: { name: drover-global, key: hub } } }
+            - { name: DROVER_GLOBAL, valueFrom: { configMapKeyRef: { name: drover-global, key: global } } }
+            - {
+                name: TEMPORAL_ADDRESS,
+                valueFrom: { configMapKeyRef: { name: drover-global, key: temporal } },
+              }
+            - { name: DROVER_VOUCHER_KEYS, value: /etc/drover/voucher-keys }
+            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_PORT, value: '8081' }
+          ports:
+            - { name: health, containerPort: 8081 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+          resources:
+            requests: { cpu: 50m, memory: 192Mi }
+            limits: { memory: 384Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: global, mountPath: /etc/drover, readOnly: true }
+      volumes:
+        - { name: global, configMap: { name: drover-global } }

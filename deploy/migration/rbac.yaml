@@ -1,0 +1,147 @@
+# What migrations need on the global hub, on top of deploy/rbac. The rights of agents are in hub-agent/.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-bridge-migration
+rules:
+  # kinds of bridge, by `npm run generate`
+  - apiGroups: [global-hub.open-cluster-management.io]
+    resources: [managedclustermigrations]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [global-hub.open-cluster-management.io]
+    resources: [managedclustermigrations/status]
+    verbs: [patch]
+  # end of kinds
+  # Keys and transports of hubs.
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [managedclusters]
+    verbs: [get]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [multicluster-global-hub-manager]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-bridge-migration
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-bridge-migration }
+subjects:
+  - { kind: ServiceAccount, name: drover-bridge, namespace: drover-system }
+---
+# The result of each migration. Bind it in every namespace of --migration-namespaces.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-migration-results
+rules:
+  - apiGroups: ['']
+    resources: [configmaps]
+    verbs: [get, create, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-migration-results
+  namespace: multicluster-global-hub
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-migration-results }
+subjects:
+  - { kind: ServiceAccount, name: drover-bridge, namespace: drover-system }
+  - { kind: ServiceAccount, name: drover-migration, namespace: drover-system }
+---
+# The locks of the queue, and the key of vouchers.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-bridge-migration
+  namespace: drover-system
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [list, create, delete]
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [create]
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: [drover-voucher]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-bridge-migration
+  namespace: drover-system
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-bridge-migration }
+subjects:
+  - { kind: ServiceAccount, name: drover-bridge, namespace: drover-system }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-worker-migration
+  namespace: drover-system
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: [drover-voucher]
+    verbs: [get]
+  - apiGroups: ['']
+    resources: [serviceaccounts]
+    resourceNames: [drover-migration]
+    verbs: [impersonate]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-worker-migration
+  namespace: drover-system
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-worker-migration }
+subjects:
+  - { kind: ServiceAccount, name: drover-worker, namespace: drover-system }
+---
+# The worker acts as this account (--migration-service-account), and the gateway runs as it.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: drover-migration
+  namespace: drover-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-migration
+rules:
+  - apiGroups: [global-hub.open-cluster-management.io]
+    resources: [managedclustermigrations]
+    verbs: [get, list]
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [managedclusters]
+    verbs: [get]
+  - apiGroups: [addon.open-cluster-management.io]
+    resources: [managedclusteraddons]
+    verbs: [get]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-migration
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-migration }
+subjects:
+  - { kind: ServiceAccount, name: drover-migration, namespace: drover-system }
+---
+# Credentials for a target. Bind it to drover-migration in the namespace of each hub that clusters may move to.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-migration-credentials
+rules:
+  - apiGroups: [authentication.open-cluster-management.io]
+    resources: [managedserviceaccounts]
+    verbs: [get, create, update, delete]
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get]

@@ -1,0 +1,27 @@
+import { holderOf, type HubObject } from '../api/migration/hub-kinds.js';
+import { MARK } from '../api/migration/names.js';
+import { Refused } from '../api/migration/voucher.js';
+import { keyOf } from '../kube/client.js';
+import { describeKey } from '../kube/object.js';
+import { annotated, type StepContext } from './hub.js';
+
+/**
+ * Creates an object with the migration's mark. One that an earlier migration has left is taken over: the lock of the pair, and
+ * the ManagedServiceAccount of this name, are this migration's, so no other one that runs can be using it (M1.6).
+ *
+ * @throws Refused when somebody else's object has the name
+ */
+export async function putOwnObject(
+  { kube, run, name, signal }: StepContext,
+  object: HubObject,
+): Promise<HubObject> {
+  const wanted = annotated(object, { [MARK]: run.uid });
+  const found = await kube.get<HubObject>(keyOf(object));
+  signal.throwIfAborted();
+  if (found === undefined) return kube.create(wanted);
+  if (holderOf(found) === undefined)
+    throw new Refused(
+      `${describeKey(keyOf(object))} exists on ${name}, and no migration has created it; delete it if nothing needs it`,
+    );
+  return kube.replace({ ...wanted, metadata: annotated(found, { [MARK]: run.uid }).metadata });
+}

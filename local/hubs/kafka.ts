@@ -1,0 +1,144 @@
+/** One Kafka broker on loopback. It is the only part of Drover that needs Java and Maven. */
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { packageRoot } from '../../runtime/package-root.js';
+import type { Finding } from '../finding.js';
+import { cacheDir, type DataPaths } from '../paths.js';
+import { reported, type Progress } from '../progress.js';
+import type { Runner } from '../runner.js';
+import { writeWhole } from '../state.js';
+
+const run = promisify(execFile);
+const NEEDS = 'Java 17 or later and Maven';
+const JVM = ['-Xms96m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dlog4j2.level=WARN'];
+/** Any 16 bytes in base64url. */
+const CLUSTER_ID = 'ZHJvdmVyLWxvY2FsLWthZg';
+
+/** For `doctor`. Their absence is no problem for anything else. */
+export function kafkaFinding(env: NodeJS.ProcessEnv): Finding {
+  const missing = ['java', 'mvn'].filter(
+    (name) => !(env['PATH'] ?? '').split(':').some((folder) => existsSync(join(folder, name))),
+  );
+  return {
+    subject: 'kafka',
+    level: 'ok',
+    message: `only "up --kafka" needs ${NEEDS}; ${missing.length === 0 ? 'java and mvn are on the PATH' : `not on the PATH: ${missing.join(', ')}`}`,
+  };
+}
+
+/** Starts the broker unless it runs, and creates the topics. */
+export async function startKafka(
+  options: {
+    paths: DataPaths;
+    ports: Record<'kafka' | 'kafkaController', number>;
+    runner: Runner;
+    progress: Progress;
+  },
+  topics: readonly string[],
+): Promise<void> {
+  const { paths, ports, runner, progress } = options;
+  const address = `127.0.0.1:${ports.kafka}`;
+  // Beside the hubs, and thrown away with them.
+  const folder = join(paths.root, 'clusters', '.kafka');
+  const file = join(folder, 'server.properties');
+  await writeWhole(
+    file,
+    properties({ address, controller: `127.0.0.1:${ports.kafkaController}`, data: join(folder, 'data') }),
+  );
+  const java = [...JVM, '-cp', join(await fetchLibraries(progress), '*')];
+  if (!existsSync(join(folder, 'data', 'meta.properties')))
+    await mustRun('java', [...java, 'kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file]);
+  await runner.ensure({
+    name: 'kafka',
+    command: 'java',
+    args: [...java, 'kafka.Kafka', file],
+    log: join(paths.logs, 'kafka.log'),
+    ready: () => hasTopics(address, topics),
+    readyTimeoutMs: 90_000,
+  });
+}
+
+/** Asks for those that are missing. */
+async function hasTopics(address: string, topics: readonly string[]): Promise<boolean> {
+  const { Admin } = await import('@platformatic/kafka');
+  const admin = new Admin({ clientId: 'drover-up', bootstrapBrokers: [address], retries: 0 });
+  try {
+    const existing = await admin.listTopics();
+    const missing = topics.filter((topic) => !existing.includes(topic));
+    if (missing.length > 0) await admin.createTopics({ topics: missing, partitions: 1, replicas: 1 });
+    return missing.length === 0;
+  } finally {
+    await admin.close();
+  }
+}
+
+const properties = ({
+  address,
+  controller,
+  data,
+}: Record<'address' | 'controller' | 'data', string>): string => `process.roles=broker,controller
+node.id=1
+controller.quorum.voters=1@${controller}
+controller.listener.names=CONTROLLER
+listeners=PLAINTEXT://${address},CONTROLLER://${controller}
+log.dirs=${data}
+auto.create.topics.enable=false
+group.initial.rebalance.delay.ms=0
+log.cleaner.dedupe.buffer.size=4194304
+offsets.topic.num.partitions=1
+offsets.topic.replication.factor=1
+transaction.state.log.replication.factor=1
+transaction.state.log.min.isr=1
+share.coordinator.state.topic.replication.factor=1
+share.coordinator.state.topic.min.isr=1
+`;
+
+/** @returns the folder of the jars, in the cache */
+async function fetchLibraries(progress: Progress): Promise<string> {
+  const pom = join(packageRoot(), 'local', 'build', 'kafka', 'pom.xml');
+  const folder = join(
+    cacheDir(),
+    `kafka-${createHash('sha256')
+      .update(await readFile(pom))
+      .digest('hex')
+      .slice(0, 12)}`,
+  );
+  if (existsSync(folder)) return folder;
+  await mkdir(cacheDir(), { recursive: true });
+  const draft = await mkdtemp(`${folder}-`);
+  try {
+    const args = [
+      '-q',
+      '-B',
+      '-f',
+      pom,
+      'dependency:copy-dependencies',
+      '-DincludeScope=runtime',
+      `-DoutputDirectory=${draft}`,
+    ];
+    await reported(
+      progress,
+      'kafka',
+      'fetching it with Maven',
+      () => mustRun('mvn', args),
+      () => 'fetched',
+    );
+    if (!existsSync(folder)) await rename(draft, folder);
+  } finally {
+    await rm(draft, { recursive: true, force: true });
+  }
+  return folder;
+}
+
+async function mustRun(command: string, args: string[]): Promise<void> {
+  await run(command, args).catch((error: Error & { stdout?: string }) => {
+    throw new Error(
+      `Kafka needs ${NEEDS}, and ${command} has failed: ${(error.stdout || error.message).slice(0, 1000)}`,
+      { cause: error },
+    );
+  });
+}

@@ -1,0 +1,37 @@
+import { join } from 'node:path';
+import { packageRoot } from '../../runtime/package-root.js';
+import { answersOk } from '../answers-ok.js';
+import type { DataPaths } from '../paths.js';
+import { stopProcess, type ProcessSpec } from '../processes.js';
+import type { Runner } from '../runner.js';
+
+const FILES = { hubAgent: 'hub-agent', hubSimulator: 'hubs', gateway: 'gateway' } as const;
+
+/** Makes sure that one of the programs around hubs runs. One that runs with other arguments is started anew. */
+export async function ensureProgram(
+  { runner, paths }: { runner: Runner; paths: DataPaths },
+  name: keyof typeof FILES,
+  { args, env, port }: Pick<ProcessSpec, 'args' | 'env'> & { port: number },
+): Promise<void> {
+  const spec: ProcessSpec = {
+    name,
+    command: process.execPath,
+    args: [
+      '--max-semi-space-size=8',
+      '--max-old-space-size=192',
+      join(packageRoot(), 'dist', 'programs', `${FILES[name]}.js`),
+      ...args,
+    ],
+    env: { KUBECONFIG: undefined, MALLOC_ARENA_MAX: '2', ...env },
+    log: join(paths.logs, `${FILES[name]}.log`),
+    ready: () => answersOk(`http://127.0.0.1:${port}/readyz`),
+    readyTimeoutMs: 120_000,
+  };
+  const running = runner.state.processes[name];
+  if (running?.command.slice(1).join(' ') !== spec.args.join(' ')) await stopProcess(running, 5000);
+  await runner.ensure(spec);
+}
+
+/** Flags and their values as arguments. */
+export const flags = (values: Record<string, string | number>): string[] =>
+  Object.entries(values).flatMap(([name, value]) => [`--${name}`, String(value)]);

@@ -1,0 +1,48 @@
+/** Keys that need a look, now or later. */
+export type Agenda = (key: string, afterMs?: number) => void;
+
+const MAX_RUNNING = 16;
+const RETRY_MS = 500;
+
+/**
+ * Works on a few keys at once, never twice on the same, and again after an error.
+ *
+ * @param clock.after sets a timer, and returns what cancels it
+ */
+export function createAgenda(
+  work: (key: string) => Promise<void>,
+  clock: { now(): number; after(ms: number, then: () => void): () => void },
+): Agenda {
+  const waiting = new Set<string>();
+  const running = new Set<string>();
+  const timers = new Map<string, { at: number; cancel: () => void }>();
+
+  function pump(): void {
+    for (const key of waiting) {
+      if (running.size >= MAX_RUNNING) return;
+      if (running.has(key)) continue;
+      waiting.delete(key);
+      running.add(key);
+      void work(key)
+        .catch(() => add(key, RETRY_MS))
+        .finally(() => {
+          running.delete(key);
+          pump();
+        });
+    }
+  }
+
+  function add(key: string, afterMs = 0): void {
+    const at = clock.now() + afterMs;
+    if ((timers.get(key)?.at ?? Infinity) <= at) return;
+    timers.get(key)?.cancel();
+    const cancel = clock.after(afterMs, () => {
+      timers.delete(key);
+      waiting.add(key);
+      pump();
+    });
+    timers.set(key, { at, cancel });
+  }
+
+  return add;
+}

@@ -1,0 +1,99 @@
+import { runHubControllers } from './hub-controllers.js';
+import { checkWayToHub, installKlusterlet, runKlusterlet, type Klusterlet } from './klusterlet.js';
+import { delayOf } from './knobs.js';
+import {
+  accepts,
+  HUB_TYPES,
+  isImportDisabled,
+  MANAGED_ACCOUNT,
+  type SimulatedHub,
+  type Thing,
+  type World,
+} from './world.js';
+
+/** Where the add-on keeps ServiceAccounts on a hub. */
+export const ACCOUNT_NAMESPACE = 'open-cluster-management-agent-addon';
+
+/** All clusters and hubs. Each call does what is due, and may be repeated; calls for one name must not overlap. */
+export interface Fleet {
+  klusterlets: ReadonlyMap<string, Klusterlet>;
+  reconcileCluster(name: string): Promise<void>;
+  /** The add-on that serves ManagedServiceAccounts. @returns whether it has to be called again */
+  reconcileAccount(hub: SimulatedHub, name: string): Promise<boolean>;
+}
+
+/** A fleet. A ManagedCluster that is accepted and has no klusterlet yet gets one, as by automatic import. */
+export function createFleet(world: World): Fleet {
+  const klusterlets = new Map<string, Klusterlet>();
+
+  async function runCluster(name: string): Promise<void> {
+    const importer = world.hubs.find((hub) => {
+      const cluster = hub.cached('cluster', name);
+      return cluster !== undefined && accepts(cluster) && !isImportDisabled(cluster);
+    });
+    const klusterlet = klusterlets.get(name) ?? (importer && installKlusterlet(name, importer));
+    if (klusterlet === undefined) return;
+    klusterlets.set(name, klusterlet);
+    await runKlusterlet(world, klusterlet);
+    if (
+      klusterlet.hub === undefined &&
+      world.hubs.every((hub) => hub.cached('cluster', name) === undefined)
+    ) {
+      world.violation(name, 'no hub has it any more');
+      klusterlets.delete(name);
+    }
+  }
+
+  return {
+    klusterlets,
+    async reconcileCluster(name) {
+      // One hub that is away must not stop the other, or the klusterlet.
+      const controllers = world.hubs.map((hub) =>
+        runHubControllers(world, hub, name, klusterlets.get(name)?.hub === hub),
+      );
+      await Promise.allSettled(controllers);
+      await runCluster(name);
+      await Promise.all(controllers);
+    },
+    async reconcileAccount(hub, name) {
+      const managed = await world.global.get<Thing>({ ...MANAGED_ACCOUNT, namespace: hub.name, name });
+      if (managed !== undefined) return !(await issueToken(world, hub, managed));
+      await hub.api.delete(accountKey(name));
+      await world.global.delete({ ...HUB_TYPES.secret, namespace: hub.name, name });
+      for (const klusterlet of klusterlets.values()) {
+        const hasToken = klusterlet.bootstraps.some(
+          ({ server, token }) => server === hub.url && token !== undefined,
+        );
+        if (hasToken && klusterlet.isUninstalled !== true) await checkWayToHub(world, klusterlet);
+      }
+      return false;
+    },
+  };
+}
+
+const accountKey = (name: string): { apiVersion: string; kind: string; namespace: string; name: string } => ({
+  apiVersion: 'v1',
+  kind: 'ServiceAccount',
+  namespace: ACCOUNT_NAMESPACE,
+  name,
+});
+
+/** @returns whether the token is there */
+async function issueToken(world: World, hub: SimulatedHub, { metadata }: Thing): Promise<boolean> {
+  const { name, uid = '', creationTimestamp = '' } = metadata;
+  if (world.now() < Date.parse(creationTimestamp) + (delayOf(world.knobs(hub.name).token) ?? 0)) return false;
+  const key = { ...HUB_TYPES.secret, namespace: hub.name, name };
+  const secret = await world.global.get<Thing>(key);
+  if (secret?.metadata.ownerReferences?.[0]?.uid === uid) return true;
+  if (secret !== undefined) await world.global.delete(key);
+  const { apiVersion, kind, ...account } = accountKey(name);
+  if ((await hub.api.get(accountKey(name))) === undefined)
+    await hub.api.create({ apiVersion, kind, metadata: account });
+  const { token, ca } = await hub.issueToken(account);
+  await world.global.create({
+    ...HUB_TYPES.secret,
+    metadata: { namespace: hub.name, name, ownerReferences: [{ ...MANAGED_ACCOUNT, name, uid }] },
+    data: { token: btoa(token), 'ca.crt': btoa(ca) },
+  });
+  return true;
+}

@@ -1,0 +1,165 @@
+/**
+ * The klusterlet of one cluster. It knows only the bootstrap Secrets that a work has delivered, keeps its hub while that hub
+ * accepts it, and otherwise takes the first Secret that is valid.
+ */
+import { delayOf, type Knobs } from './knobs.js';
+import {
+  accepts,
+  approvesAutomatically,
+  HUB_TYPES,
+  LEASE,
+  leaseMs,
+  microTime,
+  setConditions,
+} from './world.js';
+import type { SimulatedHub, Things, World } from './world.js';
+
+/** A bootstrap kubeconfig. Without a token it is the hub's own, which is always honoured. */
+interface Bootstrap {
+  server: string;
+  token?: string;
+}
+
+/** What a klusterlet keeps in its cluster. */
+export interface Klusterlet {
+  name: string;
+  /** Where it is connected. */
+  hub: SimulatedHub | undefined;
+  /** The hub whose work it last applied in full. */
+  home: SimulatedHub;
+  bootstraps: Bootstrap[];
+  isUninstalled?: boolean;
+  /** Since when each delayed thing has been due. */
+  due: Map<keyof Knobs, number>;
+}
+
+const RETRY_MS = 2000;
+
+/** A klusterlet as a hub installs it. */
+export const installKlusterlet = (name: string, hub: SimulatedHub): Klusterlet => ({
+  name,
+  hub,
+  home: hub,
+  bootstraps: [{ server: hub.url }],
+  due: new Map(),
+});
+
+const readCluster = ({ api }: SimulatedHub, name: string): Promise<Things['cluster'] | undefined> =>
+  api.get({ ...HUB_TYPES.cluster, name });
+
+/** Whether the delay of a knob is over. */
+function isDue(world: World, { name, due }: Klusterlet, knob: keyof Knobs): boolean {
+  const since = due.get(knob) ?? world.now();
+  due.set(knob, since);
+  const left = since + (delayOf(world.knobs(name)[knob]) ?? 0) - world.now();
+  if (left > 0 && left < Infinity) world.later(name, left);
+  return left <= 0;
+}
+
+/** Does what the klusterlet would do now. */
+export async function runKlusterlet(world: World, klusterlet: Klusterlet): Promise<void> {
+  const { name, hub } = klusterlet;
+  if (klusterlet.isUninstalled === true) return;
+  if (hub === undefined) return bootstrap(world, klusterlet);
+  const cached = hub.cached('cluster', name);
+  const cluster = accepts(cached) ? cached : await readCluster(hub, name);
+  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined) {
+    if (klusterlet.due.has('notice')) return disconnect(world, klusterlet);
+    klusterlet.isUninstalled = true;
+    klusterlet.hub = undefined;
+    return world.violation(name, `uninstalled: ${hub.name} deleted it while it was connected`);
+  }
+  if (accepts(cluster)) return serve(world, klusterlet, hub, cluster);
+  if (isDue(world, klusterlet, 'notice')) disconnect(world, klusterlet);
+}
+
+function disconnect(world: World, klusterlet: Klusterlet): void {
+  klusterlet.hub = undefined;
+  klusterlet.due.clear();
+  world.later(klusterlet.name, 0);
+}
+
+async function bootstrap(world: World, klusterlet: Klusterlet): Promise<void> {
+  const open = await checkWayToHub(world, klusterlet);
+  klusterlet.hub = open.find((hub) =>
+    isDue(world, klusterlet, hub === klusterlet.home ? 'return' : 'reconnect'),
+  );
+  world.later(klusterlet.name, klusterlet.hub === undefined ? RETRY_MS : 0);
+}
+
+/** The hubs that would take the klusterlet if it had to register now. That there is none is a violation. */
+export async function checkWayToHub(world: World, { name, bootstraps }: Klusterlet): Promise<SimulatedHub[]> {
+  // Twice: between the reads of one pass, one hub may have opened and the other closed.
+  for (let pass = 0; pass < 2; pass += 1) {
+    const answers = await Promise.allSettled(bootstraps.map((one) => hubBehind(world, name, one)));
+    const open = answers.flatMap((answer) => (answer.status === 'fulfilled' ? (answer.value ?? []) : []));
+    if (open.length > 0 || answers.some(({ status }) => status === 'rejected')) return open;
+  }
+  world.violation(name, 'stranded: none of its bootstrap Secrets leads to a hub that takes it');
+  return [];
+}
+
+async function hubBehind(
+  world: World,
+  name: string,
+  { server, token }: Bootstrap,
+): Promise<SimulatedHub | undefined> {
+  const hub = world.hubs.find(({ url }) => url === server);
+  if (hub === undefined || !accepts(await readCluster(hub, name))) return undefined;
+  if (token === undefined) return hub;
+  const user = await hub.authenticate(token, name);
+  const manager = await hub.api.get<Things['manager']>({ ...HUB_TYPES.manager, name: 'cluster-manager' });
+  return user !== undefined &&
+    approvesAutomatically(manager) &&
+    manager?.spec.registrationConfiguration?.autoApproveUsers?.includes(user)
+    ? hub
+    : undefined;
+}
+
+async function serve(
+  world: World,
+  klusterlet: Klusterlet,
+  hub: SimulatedHub,
+  cluster: Things['cluster'],
+): Promise<void> {
+  const { name, due } = klusterlet;
+  due.delete('notice');
+  await setConditions(hub, cluster, {
+    ManagedClusterJoined: 'True',
+    ManagedClusterConditionAvailable: isDue(world, klusterlet, 'available') ? 'True' : 'False',
+  });
+  const work = hub.cached('work', `${name}-klusterlet`, name);
+  if (work !== undefined) await applyWork(world, klusterlet, hub, work);
+  const lease = hub.cached('lease', LEASE, name);
+  if (lease === undefined) return;
+  const left = Date.parse(lease.spec.renewTime) + leaseMs(cluster) - world.now();
+  if (left > 0) world.later(name, left);
+  else await hub.api.replace({ ...lease, spec: { renewTime: microTime(world.now()) } });
+}
+
+async function applyWork(
+  world: World,
+  klusterlet: Klusterlet,
+  hub: SimulatedHub,
+  work: Things['work'],
+): Promise<void> {
+  const { generation } = work.metadata;
+  const isReadOnly = work.spec.manifestConfigs !== undefined;
+  const isKnown =
+    work.status?.conditions?.some(({ observedGeneration }) => observedGeneration === generation) === true;
+  const abroad = isReadOnly ? 'apply' : 'secure';
+  const knob = hub === klusterlet.home ? 'prepare' : abroad;
+  if (!isKnown && !isDue(world, klusterlet, knob)) return;
+  if (!isReadOnly) {
+    klusterlet.home = hub;
+    klusterlet.bootstraps = (work.spec.workload?.manifests ?? []).map(({ data }) => {
+      const { clusters, users } = JSON.parse(atob(data?.kubeconfig ?? '')) as {
+        clusters: { cluster: { server: string } }[];
+        users?: { user: { token: string } }[];
+      };
+      return { server: clusters[0]?.cluster.server ?? '', token: users?.[0]?.user.token };
+    });
+  }
+  await setConditions(hub, work, { Applied: 'True', Available: 'True' }, generation);
+  klusterlet.due.delete(knob);
+}

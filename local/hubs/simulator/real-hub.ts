@@ -1,0 +1,73 @@
+import { readFile } from 'node:fs/promises';
+import { Agent } from 'undici';
+import { createEndpointClient } from '../../../kube/client.js';
+import { KubeError } from '../../../kube/error.js';
+import { createInformer, type Informer } from '../../../kube/informer.js';
+import { parseKubeconfig } from '../../kubeconfig.js';
+import { openOwnCluster } from '../../open-cluster.js';
+import { HUB_TYPES, type SimulatedHub, type Things } from './world.js';
+
+/** A hub on a real API server, and the caches that have to run for it. Tokens are real, and so is their check. */
+export async function openRealHub(
+  name: string,
+  kubeconfig: string,
+): Promise<SimulatedHub & { caches: Informer[] }> {
+  const kube = await openOwnCluster(kubeconfig);
+  const { server, ca } = parseKubeconfig(await readFile(kubeconfig, 'utf8'));
+  const dispatcher = new Agent({ connect: { ca } });
+  const caches = Object.values(HUB_TYPES).map((type) =>
+    createInformer({ kube, ...type, backoff: { minMs: 200, maxMs: 1000 } }),
+  );
+  const cacheOf = (kind: string | undefined): Informer | undefined =>
+    caches.find((cache) => cache.kind === kind);
+  const learn = async <T>(write: Promise<Things['secret'] & { kind: string }>): Promise<T> => {
+    const written = await write;
+    cacheOf(written.kind)?.learn(written);
+    return written as T;
+  };
+  return {
+    name,
+    url: server,
+    caches,
+    api: {
+      ...kube,
+      create: (object) => learn(kube.create(object)),
+      replace: (object, options) => learn(kube.replace(object, options)),
+    },
+    cached<K extends keyof Things>(type: K, object: string, namespace?: string) {
+      return cacheOf(HUB_TYPES[type].kind)?.get(namespace, object) as Things[K] | undefined;
+    },
+    async issueToken(account) {
+      const path = `/api/v1/namespaces/${account.namespace}/serviceaccounts/${account.name}/token`;
+      const { status } = await kube.raw<{ status: { token: string } }>({
+        method: 'POST',
+        path,
+        body: { spec: { expirationSeconds: 86_400 } },
+      });
+      return { token: status.token, ca };
+    },
+    async authenticate(token, cluster) {
+      const bearer = createEndpointClient({
+        server,
+        authenticate: () => Promise.resolve({ headers: { authorization: `Bearer ${token}` }, dispatcher }),
+      });
+      try {
+        await bearer.raw({
+          method: 'GET',
+          path: `/apis/${HUB_TYPES.cluster.apiVersion}/managedclusters/${cluster}`,
+        });
+      } catch (error) {
+        if (!(error instanceof KubeError) || ![401, 403, 404].includes(error.code)) throw error;
+        // A server that has just started refuses everybody until it has read its roles.
+        await kube.text({ method: 'GET', path: '/readyz' }, 100);
+        return undefined;
+      }
+      const { sub } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
+        sub: string;
+      };
+      // The server remembers a good token for some seconds after its account has gone.
+      const [, , namespace, account = ''] = sub.split(':');
+      return (await kube.get({ apiVersion: 'v1', kind: 'ServiceAccount', namespace, name: account })) && sub;
+    },
+  };
+}

@@ -1,0 +1,98 @@
+import { setMaxListeners } from 'node:events';
+import { createServer } from 'node:http';
+import { KubeError } from '../../../kube/error.js';
+import { createInformer } from '../../../kube/informer.js';
+import { openOwnCluster } from '../../open-cluster.js';
+import { createAgenda } from './agenda.js';
+import { createFleet } from './fleet.js';
+import { KNOB_MAP, type Knobs } from './knobs.js';
+import { openRealHub } from './real-hub.js';
+import { MANAGED_ACCOUNT, type Thing } from './world.js';
+
+/** What the simulator is started with. */
+export interface SimulatorConfig {
+  port: number;
+  /** Kubeconfig files. */
+  global: string;
+  hubs: Record<string, string>;
+}
+
+/** What it answers on its port: the truth, as the clusters know it. */
+export interface Oracle {
+  /** The hub that each klusterlet is connected to; null: none. */
+  clusters: Record<string, string | null>;
+  /** The first thing that went wrong, by cluster. */
+  violations: Record<string, string>;
+  /** The knobs in effect, as in their ConfigMap. */
+  knobs: Record<string, string>;
+}
+
+const CLOCK = {
+  now: Date.now,
+  after(ms: number, then: () => void): () => void {
+    const timer = setTimeout(then, ms);
+    return () => clearTimeout(timer);
+  },
+};
+/** A change of one of these may concern every cluster of its hub. */
+const SHARED_KINDS = ['KlusterletConfig', 'ClusterManager', 'Secret'];
+
+/** Starts the simulation on real API servers. It goes on as long as the process. */
+export async function startSimulator(config: SimulatorConfig, log: (line: string) => void): Promise<void> {
+  const global = await openOwnCluster(config.global);
+  const hubs = await Promise.all(Object.entries(config.hubs).map(([name, file]) => openRealHub(name, file)));
+  const accounts = createInformer({ kube: global, ...MANAGED_ACCOUNT });
+  const maps = createInformer<Thing>({ kube: global, ...KNOB_MAP, labelSelector: KNOB_MAP.name });
+  const knobs = (): Oracle['knobs'] => maps.get(KNOB_MAP.namespace, KNOB_MAP.name)?.data ?? {};
+  const violations: Oracle['violations'] = {};
+
+  // A key is a cluster, or `hub/name` of a ManagedServiceAccount.
+  const agenda = createAgenda(async (key) => {
+    const [first, account] = key.split('/');
+    const hub = hubs.find(({ name }) => name === first);
+    try {
+      if (account === undefined) await fleet.reconcileCluster(key);
+      else if (hub !== undefined && (await fleet.reconcileAccount(hub, account))) agenda(key, 300);
+    } catch (error) {
+      if (!(error instanceof KubeError && error.code === 409)) log(`${key}: ${String(error)}`);
+      throw error;
+    }
+  }, CLOCK);
+  const fleet = createFleet({
+    global,
+    hubs,
+    now: Date.now,
+    later: agenda,
+    knobs: (name) => JSON.parse(knobs()[name] ?? '{}') as Knobs,
+    violation(cluster, what) {
+      if (violations[cluster] === undefined) log(`violation: ${cluster}: ${what}`);
+      violations[cluster] ??= what;
+    },
+  });
+
+  const hubCaches = hubs.flatMap(({ caches }) => caches);
+  const { signal } = new AbortController();
+  setMaxListeners(0, signal);
+  await Promise.all(
+    [accounts, maps, ...hubCaches].map((cache) => Promise.race([cache.run(signal), cache.whenSynced()])),
+  );
+  const lookAtAll = (): void => {
+    for (const cache of hubCaches.filter(({ kind }) => kind === 'ManagedCluster'))
+      for (const { metadata } of cache.list()) agenda(metadata.name);
+  };
+  maps.onChange(lookAtAll);
+  accounts.onChange(({ object: { metadata } }) => agenda(`${metadata.namespace}/${metadata.name}`));
+  for (const cache of hubCaches)
+    cache.onChange(
+      SHARED_KINDS.includes(cache.kind)
+        ? lookAtAll
+        : ({ object: { metadata } }) => agenda(metadata.namespace ?? metadata.name),
+    );
+
+  createServer((_, response) => {
+    const clusters = Object.fromEntries(
+      [...fleet.klusterlets].map(([name, { hub }]) => [name, hub?.name ?? null]),
+    );
+    response.end(JSON.stringify({ clusters, violations, knobs: knobs() } satisfies Oracle));
+  }).listen(config.port, '127.0.0.1');
+}

@@ -1,0 +1,146 @@
+/** Hubs beside the embedded control plane, which becomes their global hub. */
+import { join } from 'node:path';
+import { GROUP } from '../../api/core/group.js';
+import type { KubeClient } from '../../kube/client.js';
+import { readClusterUid } from '../../kube/cluster-id.js';
+import { readVoucherKeys } from '../../kube/voucher-keys.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import { applyMissingDefinitions, applyObject, readObjects } from '../apply.js';
+import type { ControlPlaneOptions } from '../control-plane-options.js';
+import type { DataPaths } from '../paths.js';
+import { allOf, type Progress } from '../progress.js';
+import type { Runner } from '../runner.js';
+import { writeWhole, type HubsOptions, type PortName, type State } from '../state.js';
+import { systemNamespace } from '../system-namespace.js';
+import { transportFile, writeTransportFiles } from './events.js';
+import { startHub, writeAccountKubeconfig, type LocalHub } from './hub.js';
+import { startKafka } from './kafka.js';
+import { AGENT_NAMESPACE, globalDefinitions, globalObjects, hubRegistration } from './objects.js';
+import { ensureProgram, flags } from './programs.js';
+import type { SimulatorConfig } from './simulator/run.js';
+import { HUB_TYPES, setConditions, type Thing } from './simulator/world.js';
+
+/** The global hub, up and with its Temporal. */
+export interface GlobalHub extends ControlPlaneOptions {
+  ports: Record<PortName, number>;
+  admin: KubeClient;
+  runner: Runner;
+  /** The TEMPORAL_* variables. */
+  temporal: Record<string, string>;
+  progress: Progress;
+  signal: AbortSignal | undefined;
+}
+
+/** The managed clusters of placements have their folders in the same place. */
+const RESERVED = ['east', 'west'];
+
+/**
+ * The hubs that a data dir is to have: those that run, and those that are asked for.
+ *
+ * @throws Error for names that cannot be used, and beside a cluster of the user's own
+ */
+export function chooseHubs(state: State, asked: HubsOptions | undefined): HubsOptions | undefined {
+  const running = Object.keys(state.processes).length > 0 ? state.hubs : undefined;
+  if (asked === undefined) return running;
+  if (state.mode.cluster !== 'embedded')
+    throw new Error('hubs can be brought up only beside the embedded control plane');
+  const wrong = asked.names.find(
+    (name) => !/^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name) || RESERVED.includes(name),
+  );
+  if (wrong !== undefined)
+    throw new Error(
+      `"${wrong}" cannot name a hub: use up to 40 lower-case letters, digits and "-", and neither ${RESERVED.join(' nor ')}`,
+    );
+  return { ...asked, names: [...new Set([...(running?.names ?? []), ...asked.names])] };
+}
+
+/** Starts what does not run of hubs, agents and simulator, and has the global hub trust the agents. */
+export async function startHubs(global: GlobalHub, options: HubsOptions): Promise<void> {
+  const { admin, paths, ports } = global;
+  const portOwners = new Map(Object.values(ports).map((port) => [port, 'the global hub']));
+  const starts = options.names.map((name) => startHub(name, global, portOwners));
+  const { transport = 'native' } = options;
+  const topics = ['gh-migration', ...options.names.map((name) => `gh-status.${name}`)];
+  await allOf([
+    ...starts,
+    prepareGlobal(admin),
+    ...(transport === 'kafka' ? [startKafka(global, topics)] : []),
+  ]);
+  const hubs = await Promise.all(starts);
+  await writeTransportFiles(global, hubs);
+  const events = (of: DataPaths): Record<string, string> => ({
+    [`${transport}-config`]: transportFile(of, transport),
+  });
+  const voucherKeys = join(paths.data, 'voucher-keys');
+  await writeWhole(
+    voucherKeys,
+    (await readVoucherKeys(admin, { namespace: systemNamespace, create: true })).publicKeys.join('\n'),
+  );
+  const native = { global: (await readClusterUid(admin)).slice(0, 8), 'voucher-keys': voucherKeys };
+  const simulator: SimulatorConfig = {
+    port: ports.hubSimulator,
+    global: paths.kubeconfig,
+    hubs: Object.fromEntries(hubs.map((hub) => [hub.name, hub.paths.kubeconfig])),
+  };
+  await allOf([
+    ensureProgram(global, 'hubSimulator', { args: [JSON.stringify(simulator)], port: ports.hubSimulator }),
+    ...(transport === 'native' ? [] : [startGateway(global, { ...native, ...events(paths) })]),
+    ...hubs.map(async (hub) => {
+      const args = flags({
+        hub: hub.name,
+        kubeconfig: hub.agentKubeconfig,
+        namespace: AGENT_NAMESPACE,
+        'health-port': hub.ports.hubAgent,
+        transport,
+        ...(transport === 'native' ? native : events(hub.paths)),
+      });
+      await ensureProgram(hub, 'hubAgent', { args, env: global.temporal, port: hub.ports.hubAgent });
+      await register(admin, hub, options);
+    }),
+  ]);
+}
+
+async function startGateway(global: GlobalHub, settings: Record<string, string>): Promise<void> {
+  const { paths, ports, admin, temporal } = global;
+  const kubeconfig = await writeAccountKubeconfig(paths, admin.server, {
+    namespace: systemNamespace,
+    name: 'drover-migration',
+  });
+  await ensureProgram(global, 'gateway', {
+    args: flags({ ...settings, kubeconfig, 'health-port': ports.gateway }),
+    env: temporal,
+    port: ports.gateway,
+  });
+}
+
+async function prepareGlobal(admin: KubeClient): Promise<void> {
+  const deploy = join(packageRoot(), 'deploy');
+  await applyMissingDefinitions(admin, [
+    ...globalDefinitions(),
+    ...(await readObjects(join(deploy, 'crds', 'migration'))),
+  ]);
+  for (const object of [...globalObjects(), ...(await readObjects(join(deploy, 'migration')))])
+    await applyObject(admin, object);
+}
+
+async function register(
+  global: KubeClient,
+  { name, admin }: LocalHub,
+  { transport = 'native', protocol = 'current' }: HubsOptions,
+): Promise<void> {
+  const secret = await admin.get<Thing>({
+    ...HUB_TYPES.secret,
+    namespace: AGENT_NAMESPACE,
+    name: 'drover-hub-agent',
+  });
+  const annotations = {
+    [`${GROUP}/hub-key`]: atob(secret?.data?.public ?? ''),
+    [`${GROUP}/hub-transport`]: transport,
+    [`${GROUP}/hub-protocol`]: protocol,
+  };
+  for (const object of hubRegistration(name, { url: admin.server, annotations }))
+    await applyObject(global, object);
+  const hub = await global.get<Thing>({ ...HUB_TYPES.cluster, name });
+  if (hub !== undefined)
+    await setConditions({ api: global }, hub, { ManagedClusterConditionAvailable: 'True' });
+}

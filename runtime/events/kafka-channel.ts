@@ -1,0 +1,187 @@
+/** The Kafka binding of CloudEvents, in binary mode, with the type as the key. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  Admin,
+  Consumer,
+  Producer,
+  stringSerializers,
+  type BaseOptions,
+  type Message,
+} from '@platformatic/kafka';
+import type { Logger } from 'pino';
+import { z } from 'zod';
+import { readEvent, toCloudEvent, type Channel, type Receiver } from './channel.js';
+import { createAssembler, type Assembler } from './chunks.js';
+
+const file = z
+  .string()
+  .transform((path) => readFileSync(path))
+  .optional();
+
+/** The file of `--kafka-config`. */
+export const kafkaConfigSchema = z.strictObject({
+  brokers: z.array(z.string()).min(1),
+  tls: z.strictObject({ ca: file, cert: file, key: file }).optional(),
+  sasl: z
+    .strictObject({
+      mechanism: z.enum(['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']),
+      username: z.string(),
+      password: z.string(),
+    })
+    .optional(),
+  /** The consumer group, where access rules prescribe one. */
+  group: z.string().optional(),
+});
+
+/** What is consumed. */
+export interface Subscription {
+  group: string;
+  /** Chooses among the topics that exist. It is asked again from time to time. */
+  topics(existing: readonly string[]): string[];
+  /** Records of other event types are passed over unread. */
+  wants(type: string | undefined): boolean;
+  receive: Receiver;
+  log: Logger;
+}
+
+/** A channel whose addresses are topics. */
+export interface KafkaChannel extends Channel {
+  /** The topics that existed at the last look. */
+  topics(): readonly string[];
+}
+
+const RETRY_MS = 2000;
+const LOOK_MS = 10_000;
+const ALL_REPLICAS = -1;
+
+/** Connects, and consumes until it is closed. Rejects while no broker answers. */
+export async function openKafkaChannel(
+  { brokers, group, ...security }: z.infer<typeof kafkaConfigSchema>,
+  subscription: Subscription,
+): Promise<KafkaChannel> {
+  const options: BaseOptions = {
+    clientId: subscription.group,
+    bootstrapBrokers: brokers,
+    retries: 2,
+    retryDelay: 500,
+    ...security,
+  };
+  let existing = await listTopics(options);
+  const producer = new Producer({ ...options, serializers: stringSerializers });
+  const closing = new AbortController();
+
+  /** Ends when the choice of topics changes, when the broker is lost, or when a record could not be handed on. */
+  async function session(): Promise<void> {
+    const chosen = async (): Promise<string[]> =>
+      subscription.topics((existing = await listTopics(options))).sort();
+    const topics = await chosen();
+    if (topics.length === 0) throw new Error('none of its topics exists');
+    const consumer = new Consumer({
+      ...options,
+      groupId: group ?? subscription.group,
+      sessionTimeout: 15_000,
+      rebalanceTimeout: 20_000,
+      heartbeatInterval: 2000,
+    });
+    const failed = new Promise((_, reject) => consumer.on('error', reject));
+    let isOpen = true;
+    const changed = async (): Promise<void> => {
+      do await sleep(LOOK_MS, undefined, { signal: closing.signal });
+      while (isOpen && (await chosen()).join() === topics.join());
+    };
+    try {
+      await Promise.race([consume(consumer, topics, subscription), changed(), failed]);
+    } finally {
+      isOpen = false;
+      await Promise.race([new Promise((resolve) => consumer.close(true, resolve)), sleep(RETRY_MS)]);
+    }
+  }
+
+  const consuming = (async () => {
+    while (!closing.signal.aborted) {
+      await session().catch(async (error: Error) => {
+        if (closing.signal.aborted) return;
+        subscription.log.warn(`cannot consume from Kafka, trying again: ${error.message}`);
+        await sleep(RETRY_MS);
+      });
+    }
+  })();
+
+  return {
+    topics: () => existing,
+    async send(topic, fields) {
+      // Binary mode: each attribute is a header, and the data is the value.
+      const { data, datacontenttype, ...attributes } = toCloudEvent(fields).toJSON() as Record<
+        string,
+        string | undefined
+      >;
+      const named = Object.entries(attributes).flatMap(([name, value]): [string, string][] =>
+        value === undefined ? [] : [[`ce_${name}`, value]],
+      );
+      const headers = new Map([...named, ['content-type', datacontenttype ?? '']]);
+      await producer.send({
+        acks: ALL_REPLICAS,
+        messages: [{ topic, key: attributes.type, value: JSON.stringify(data), headers }],
+      });
+    },
+    async close() {
+      closing.abort();
+      await Promise.allSettled([consuming, producer.close()]);
+    },
+  };
+}
+
+async function listTopics(options: BaseOptions): Promise<string[]> {
+  const admin = new Admin(options);
+  try {
+    return await admin.listTopics();
+  } finally {
+    await admin.close();
+  }
+}
+
+/** An offset is committed only after the receiver has taken all that comes before it. */
+async function consume(consumer: Consumer, topics: string[], subscription: Subscription): Promise<void> {
+  const stream = await consumer.consume({
+    topics,
+    mode: 'committed',
+    fallbackMode: 'earliest',
+    autocommit: false,
+    maxWaitTime: 1000,
+  });
+  const assembler = createAssembler();
+  let committedAt = 0;
+  for await (const record of stream) {
+    const wasWanted = await deliver(record, assembler, subscription);
+    if (assembler.isWaiting() || (!wasWanted && Date.now() - committedAt < LOOK_MS)) continue;
+    await record.commit();
+    committedAt = Date.now();
+  }
+}
+
+async function deliver(
+  { topic, headers, value }: Message,
+  assembler: Assembler,
+  subscription: Subscription,
+): Promise<boolean> {
+  const attributes = Object.fromEntries(
+    [...headers].flatMap(([name, text]) =>
+      String(name).startsWith('ce_') ? [[String(name).slice(3), String(text ?? '')]] : [],
+    ),
+  );
+  if (!subscription.wants(attributes.type)) return false;
+  const data = value ?? Buffer.alloc(0);
+  const { id, source, extsize = data.length, extoffset = data.length } = attributes;
+  const whole = assembler.add(`${topic} ${source} ${id}`, {
+    size: Number(extsize),
+    end: Number(extoffset),
+    data,
+  });
+  if (whole !== 'incomplete')
+    await subscription.receive({
+      via: topic,
+      event: whole === 'invalid' ? undefined : readEvent(() => ({ ...attributes, data: whole.toString() })),
+    });
+  return true;
+}

@@ -1,0 +1,77 @@
+import { HUB_KINDS, isAvailable, type ManagedCluster } from '../../api/migration/hub-kinds.js';
+import { openHubs } from '../../local/hubs/control.js';
+import type { Check } from './checks.js';
+
+const CLUSTERS = [1, 2, 3, 4, 5, 6].map((number) => `cluster${number}`);
+const STRAGGLER = 'cluster6';
+
+/** Moves six clusters of which one never reaches the target, and reads every hub back. */
+export async function demoMigration(demo: {
+  paths: { root: string };
+  heading: (text: string) => void;
+  report: (checks: Check[]) => void;
+  mustEnd: (code: number, ...args: string[]) => Promise<void>;
+}): Promise<void> {
+  const { paths, heading, report, mustEnd } = demo;
+  const drover = (line: string, code = 0): Promise<void> => mustEnd(code, ...line.split(' '));
+
+  heading(`2. Give hub-a six simulated clusters. ${STRAGGLER} cannot reach any other hub`);
+  await drover(`hubs add hub-a ${CLUSTERS.join(' ')}`);
+  await drover(`hubs set ${STRAGGLER} reconnect=never`);
+
+  heading(`3. Move them to hub-b. ${STRAGGLER} gets 10 s, and a last attempt of 60 s`);
+  await drover(
+    `migration run ${CLUSTERS.join(' ')} --from hub-a --to hub-b --name move-six --stage-timeout 10s --watch --yes`,
+    1,
+  );
+  await drover('migration clusters move-six');
+  await drover('migration explain move-six');
+
+  heading('4. Read every hub back');
+  report(await readBack(paths.root));
+
+  heading('5. Ask for the rollback again');
+  await drover('migration rollback move-six --watch --yes');
+}
+
+async function readBack(dataDir: string): Promise<Check[]> {
+  const hubs = await openHubs(dataDir);
+  const { clusters, violations } = await hubs.oracle();
+  const same = (what: string, found: string[], wanted: string[]): Check =>
+    found.join() === wanted.join()
+      ? { what, ok: true }
+      : { what, ok: false, problem: `found: ${found.join(', ') || 'none'}` };
+  const checks: Check[] = [];
+  for (const [hub, wanted] of Object.entries({
+    'hub-a': [STRAGGLER],
+    'hub-b': CLUSTERS.filter((name) => name !== STRAGGLER),
+  })) {
+    const { items } = await hubs.hub(hub).list<ManagedCluster>(HUB_KINDS.cluster);
+    checks.push(
+      same(
+        `${hub} has ${wanted.join(', ')}, Available`,
+        items.map((one) => one.metadata.name + (isAvailable(one) ? '' : ' (not Available)')),
+        wanted,
+      ),
+      same(
+        `exactly these klusterlets are connected to ${hub}`,
+        CLUSTERS.filter((name) => clusters[name] === hub),
+        wanted,
+      ),
+    );
+  }
+  const lists = await Promise.all([
+    hubs.global.list(HUB_KINDS.managedAccount),
+    hubs.hub('hub-a').list(HUB_KINDS.klusterletConfig),
+    hubs.hub('hub-a').list(HUB_KINDS.secret),
+    hubs.hub('hub-b').list(HUB_KINDS.binding),
+  ]);
+  const left = lists
+    .flatMap(({ items }) => items.map(({ metadata }) => metadata.name))
+    .filter((name) => /move-six|hub-b/.test(name));
+  return [
+    ...checks,
+    same('no credential, configuration or right is left', left, []),
+    same('every klusterlet had a hub to turn to at every moment', Object.keys(violations), []),
+  ];
+}

@@ -1,0 +1,76 @@
+/** The three stages that move clusters. Each returns whether it has succeeded for all of them. */
+import type { Failure } from '../../api/migration/stages.js';
+import { startDeadline } from './deadline.js';
+import { summarize } from './ledger.js';
+import type { BatchResult } from './ports.js';
+import { askGlobal, BATCH_SIZE, inBatches, type Run } from './run.js';
+
+/** Agents take the statement of a credential only while it is young. After this long it is made anew. */
+const FRESH_MS = 5 * 60_000;
+const MIN_CREDENTIAL_MS = 24 * 3_600_000;
+
+/** Opens the target for the klusterlets, and has the source tell them about it. */
+export async function initialize(run: Run, clusters: string[]): Promise<boolean> {
+  const { ports, ledger, created, input } = run;
+  ledger.show('Initializing', `issuing a credential for ${input.spec.to} and handing it to the clusters`);
+  // Whoever has to tidy up after this run finds the names there.
+  await ledger.record();
+  const deadline = startDeadline(ports, ports.times.stageMs, { cancellable: true });
+  const fail = (failure: Failure): false => {
+    ledger.fail(failure);
+    return false;
+  };
+  created.add('credential');
+  const issue = ports.global.issueCredential({ validMs: credentialLife(run, clusters.length) });
+  const issued = await askGlobal(run, deadline, issue);
+  if (!issued.ok) return fail(issued.failure);
+  created.add('access');
+  for (const step of [ports.target.prepareTarget, ports.source.prepareSource]) {
+    const answer = await deadline.ask(async (bounds) => {
+      const fresh = ports.now() - issued.value.value.at < FRESH_MS ? issued : await issue(bounds);
+      return fresh.ok
+        ? step({ credential: fresh.value })({ ...bounds, withinMs: Math.min(bounds.withinMs, FRESH_MS) })
+        : fresh;
+    });
+    if (!answer.ok) return fail(answer.failure);
+  }
+  const annotated = await deadline.each(clusters, ports.source.annotateClusters);
+  return conclude(run, annotated, `${annotated.done.length} of ${clusters.length} clusters initialized`);
+}
+
+/** Longer than all deadlines together, even if the batches ran one after the other (M1.6). */
+export function credentialLife({ ports: { times } }: Run, clusters: number): number {
+  return Math.max(MIN_CREDENTIAL_MS, Math.ceil(clusters / BATCH_SIZE) * 5 * (times.stageMs + times.switchMs));
+}
+
+/** Gives the target a copy of each cluster. */
+export async function deploy(run: Run, clusters: string[]): Promise<boolean> {
+  const count = (done: number): string => `${done} of ${clusters.length} clusters deployed`;
+  run.ledger.show('Deploying', count(0));
+  run.created.add('copies');
+  const result = await inBatches(run, { kind: 'deploy', clusters }, (done) =>
+    run.ledger.show('Deploying', count(done)),
+  );
+  run.ledger.warn(result.warnings);
+  return conclude(run, result, count(result.done.length));
+}
+
+/** Sends the klusterlets over. */
+export async function register(run: Run, clusters: string[]): Promise<boolean> {
+  const count = (done: number): string => `${done} of ${clusters.length} clusters registered`;
+  run.ledger.show('Registering', count(0));
+  for (const name of clusters) run.dependants.add(name);
+  const result = await inBatches(run, { kind: 'register', clusters }, (done) =>
+    run.ledger.show('Registering', count(done)),
+  );
+  run.ledger.set(result.arrived, 'CleanupPending');
+  return conclude(run, result, count(result.done.length));
+}
+
+function conclude({ ledger }: Run, { failures }: BatchResult, count: string): boolean {
+  const failure = summarize(count, failures);
+  ledger.blame(failures);
+  if (failure === undefined) ledger.pass(count);
+  else ledger.fail(failure);
+  return failure === undefined;
+}

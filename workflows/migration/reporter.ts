@@ -1,0 +1,71 @@
+import { ActivityFailure, condition, log } from '@temporalio/workflow';
+import { MIGRATION } from '../../api/migration/names.js';
+import type { MigrationRun } from '../../api/migration/voucher.js';
+import { bridgeActivities } from '../core/bridge-activities.js';
+import type { MirrorEnvelope } from '../core/contract.js';
+import type { MigrationUpdate } from './contract.js';
+import type { RunPorts } from './ports.js';
+
+/** Sends the updates of a run to the bridge, one at a time and in order. */
+export interface Reporter extends Pick<RunPorts, 'mirror' | 'record'> {
+  finish(update: MigrationUpdate): Promise<void>;
+}
+
+type Verb = keyof Reporter;
+
+/** A new count within a phase waits this long for a newer one. */
+const PROGRESS_DELAY_MS = 2000;
+
+/** Makes the reporter of a run. Every phase is sent; of several counts within a phase, only the latest. */
+export function createReporter({ cluster, namespace, name, uid, epoch }: MigrationRun): Reporter {
+  const waiting: { verb: Verb; update: MigrationUpdate }[] = [];
+  let sent = Promise.resolve();
+  let sequence = 0;
+  let shown: string | undefined;
+
+  async function sendNext(): Promise<void> {
+    if (waiting[0]?.verb === 'mirror' && waiting[0].update.phase === shown)
+      await condition(() => waiting.length > 1 || waiting[0]?.verb !== 'mirror', PROGRESS_DELAY_MS);
+    const next = waiting.shift();
+    if (next === undefined) return;
+    const { verb, update } = next;
+    shown = update.phase;
+    sequence += 1;
+    const bridge = bridgeActivities<Record<Verb, (envelope: MirrorEnvelope) => Promise<void>>>(
+      { cluster },
+      update.phase,
+    );
+    try {
+      await bridge[verb]({
+        kind: MIGRATION.kind,
+        object: { namespace, name, uid },
+        epoch,
+        speaker: 'run',
+        sequence,
+        update,
+      });
+    } catch (error) {
+      if (!(error instanceof ActivityFailure)) throw error;
+      // Clusters must not be left half moved because of status.
+      log.warn('the bridge has refused an update', { phase: update.phase });
+    }
+  }
+
+  function send(verb: Verb, update: MigrationUpdate): Promise<void> {
+    const last = waiting.at(-1);
+    if (last?.verb === 'mirror' && last.update.phase === update.phase) {
+      last.verb = verb;
+      last.update = { ...update, warnings: [...last.update.warnings, ...update.warnings] };
+    } else {
+      waiting.push({ verb, update });
+      sent = sent.then(sendNext);
+    }
+    return sent;
+  }
+
+  return {
+    mirror: (update) => void send('mirror', update),
+    record: (update) => send('record', update),
+    finish: (update) => send('finish', update),
+  };
+}

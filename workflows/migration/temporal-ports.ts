@@ -1,0 +1,118 @@
+/** Steps as activities, with the options of M11.4. */
+import {
+  ActivityCancellationType,
+  ActivityFailure,
+  ApplicationFailure,
+  CancellationScope,
+  condition,
+  defineSignal,
+  isCancellation,
+  scheduleActivity,
+  setHandler,
+  sleep,
+  TimeoutFailure,
+} from '@temporalio/workflow';
+import type { Failure } from '../../api/migration/stages.js';
+import { listenForCancel } from '../core/cancel.js';
+import { taskQueues } from '../core/contract.js';
+import { HUB_REPORT, type HubReport } from './contract-events.js';
+import { gatewayQueue, hubQueues, type MigrationInput } from './contract.js';
+import { isWait } from './contract-steps.js';
+import type { EventPorts } from './event-exchange.js';
+import { callsOver, CANCELLED, type Answer, type Bounds, type Ports } from './ports.js';
+
+/** The ports of a workflow. */
+export interface TemporalPorts extends Ports {
+  /** Runs work so that a cancel reaches it. Everything else in the workflow is shielded. */
+  cancellable<T>(work: () => Promise<T>): Promise<T>;
+}
+
+/** Makes the ports, and listens for a cancel. Call it in the root scope, and use them in one that cannot be cancelled. */
+export function openPorts({ voucher, times }: Pick<MigrationInput, 'voucher' | 'times'>): TemporalPorts {
+  const { cluster, from, to } = voucher.value;
+  const scopes = new Set<CancellationScope>();
+  const cancellation = listenForCancel(CancellationScope.current(), () => {
+    for (const scope of scopes) scope.cancel();
+  });
+  const cancellable = <T>(work: () => Promise<T>): Promise<T> => {
+    const scope = new CancellationScope();
+    scopes.add(scope);
+    return scope.run(work).finally(() => scopes.delete(scope));
+  };
+  const calls = callsOver((party, step, input, bounds) => {
+    const hub = party === 'source' ? from : to;
+    const where =
+      party === 'global'
+        ? { who: 'the worker', taskQueue: taskQueues(cluster).urgent }
+        : {
+            who: `the agent of ${hub}`,
+            taskQueue: hubQueues(cluster, hub)[isWait(step) ? 'waits' : 'steps'],
+          };
+    const call = (): Promise<Answer<unknown>> =>
+      callStep(step, { ...input, voucher }, { ...where, ...bounds });
+    return bounds.cancellable === true ? cancellable(call) : call();
+  });
+  return {
+    ...calls,
+    times,
+    cancellable,
+    now: () => Date.now(),
+    sleep: (ms) => sleep(ms),
+    isCancelled: () => cancellation.record !== undefined,
+  };
+}
+
+/** Makes what reaches agents through the gateway, and listens for their reports. */
+export function openEventPorts({ voucher }: MigrationInput): EventPorts {
+  const reports: HubReport[] = [];
+  setHandler(defineSignal<[HubReport | undefined]>(HUB_REPORT), (report) => {
+    if (typeof report?.eventId === 'string' && !reports.some(({ eventId }) => eventId === report.eventId))
+      reports.push(report);
+  });
+  const gateway = { who: 'the gateway', taskQueue: gatewayQueue(voucher.value.cluster) };
+  return {
+    reports,
+    send: (dispatch) => (bounds) =>
+      callStep('sendEvent', { ...dispatch, voucher }, { ...gateway, ...bounds }),
+    until: (test, ms) => condition(test, Math.max(1, Math.ceil(ms))),
+  };
+}
+
+async function callStep(
+  step: string,
+  task: object,
+  options: Bounds & { who: string; taskQueue: string },
+): Promise<Answer<unknown>> {
+  const { who, taskQueue, withinMs, once } = options;
+  try {
+    const value = await scheduleActivity(step, [task], {
+      taskQueue,
+      scheduleToCloseTimeout: Math.ceil(withinMs),
+      heartbeatTimeout: '8s',
+      cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
+      retry: {
+        initialInterval: '1s',
+        backoffCoefficient: 2,
+        maximumInterval: '15s',
+        ...(once === true && { maximumAttempts: 1 }),
+      },
+      summary: `by ${who}`,
+    });
+    return { ok: true, value };
+  } catch (error) {
+    if (isCancellation(error)) return { ok: false, failure: CANCELLED };
+    if (!(error instanceof ActivityFailure)) throw error;
+    return { ok: false, failure: failureOf(error, { who, step }) };
+  }
+}
+
+/** A timeout quotes the last error, where there was one. */
+function failureOf({ cause }: ActivityFailure, { who, step }: { who: string; step: string }): Failure {
+  const last = cause instanceof TimeoutFailure ? cause.cause : cause;
+  if (!(last instanceof ApplicationFailure))
+    return { reason: 'Timeout', message: `${who} has not answered (${step})` };
+  return {
+    reason: last.nonRetryable === true ? 'Error' : 'Timeout',
+    message: `${who} (${step}): ${last.message}`,
+  };
+}
