@@ -1,0 +1,217 @@
+import { expect, it } from 'vitest';
+import type { Findings, Message } from '../../../api/migration/messages.js';
+import { eventFor } from '../../../gateway/outbound.js';
+import { createBroker, type BrokerOptions } from './broker.js';
+import { auditWorld, resultsOf, runEpoch } from './driver.js';
+import { createWorld } from './world.js';
+
+const LOST = { reconnect: 'never' };
+
+const nameOf = (message: Message): string =>
+  message.kind === 'bundle'
+    ? 'bundle'
+    : `${message.stage} ${message.kind === 'order' ? `to ${message.receiver}` : `from ${message.sender}`}`;
+const saying = (message: Message, findings: Findings): Message[] => [
+  message.kind === 'report' ? { ...message, findings } : message,
+];
+
+/** Spoils the first messages of a name. */
+function spoiling(name: string, spoil: (message: Message) => Message[], times = 1): BrokerOptions['carry'] {
+  let seen = 0;
+  return (message) => (nameOf(message) === name && (seen += 1) <= times ? spoil(message) : [message]);
+}
+
+async function play(options: BrokerOptions, clusters: Parameters<typeof createWorld>[0] = { a: {}, b: {} }) {
+  const world = await createWorld(clusters);
+  const broker = createBroker(world, options);
+  const outcome = await runEpoch(world, broker);
+  const orders = broker.sent.filter((message) => message.kind === 'order');
+  return { world, broker, outcome, orders, verdict: [outcome.phase, ...(await auditWorld(world, outcome))] };
+}
+
+it.each(['current', 'seed'] as const)(
+  'protocol %s moves clusters, each order newer than the last (restart fault 5) [M9.3] [M9.4] [M9.7]',
+  async (protocol) => {
+    const { verdict, orders } = await play({
+      protocol,
+      carry: (message) => [message.kind === 'order' ? message : { ...message, time: 0 }],
+    });
+    expect(verdict).toEqual(['Completed']);
+    expect(orders.map(nameOf).slice(0, 5)).toEqual([
+      'Validating to hub-a',
+      'Validating to hub-b',
+      'Initializing to hub-b',
+      'Initializing to hub-a',
+      'Deploying to hub-a',
+    ]);
+    expect(orders.filter(({ time }, index) => time <= (orders[index - 1]?.time ?? 0))).toEqual([]);
+  },
+);
+
+const ALL = ['Validating', 'Initializing', 'Deploying', 'Registering', 'Cleaning'].flatMap((stage) =>
+  ['to hub-a', 'from hub-a', 'to hub-b', 'from hub-b'].map((way) => `${stage} ${way}`),
+);
+
+it.each(ALL.filter((name) => name !== 'Deploying to hub-b'))(
+  'completes although "%s" is lost [M9.5]',
+  async (name) => {
+    const { verdict, broker } = await play({ carry: spoiling(name, () => []) });
+    expect(verdict).toEqual(['Completed']);
+    expect(broker.sent.filter((message) => nameOf(message) === name)).toHaveLength(2);
+  },
+);
+
+it('completes when every event comes twice, behind it all earlier ones, and reports have expired (restart fault 9) [M9.4]', async () => {
+  const earlier: Message[] = [];
+  const carry = (message: Message): Message[] => {
+    earlier.unshift(message.kind === 'report' ? { ...message, expires: 0 } : message);
+    return [...earlier.slice(0, 1), ...earlier.filter(({ kind }) => kind === message.kind)];
+  };
+  expect((await play({ carry })).verdict).toEqual(['Completed']);
+});
+
+it('sends at each third and once after the deadline, then times out [M9.5]', async () => {
+  const { outcome, orders } = await play({ carry: () => [] });
+  expect(orders.map(({ time }) => (time - (orders[0]?.time ?? 0)) / 1000)).toEqual([0, 100, 200, 300]);
+  expect(outcome.stages.Validating?.reason).toBe('Timeout');
+});
+
+it.each([
+  [2, 'Completed'],
+  [3, 'Failed'],
+])('%i errors in a row end %s (restart fault 3) [M9.5]', async (times, phase) => {
+  expect(
+    (
+      await play({
+        carry: spoiling('Initializing from hub-b', (report) => saying(report, { errMessage: 'no' }), times),
+      })
+    ).verdict,
+  ).toEqual([phase]);
+});
+
+it('lost objects are sent again under a new id (restart fault 10) [M9.7]', async () => {
+  const { verdict, orders } = await play({ isOriginal: true, carry: spoiling('bundle', () => []) });
+  expect(verdict).toEqual(['Completed']);
+  expect(new Set(orders.map(({ migrationId }) => migrationId)).size).toBe(2);
+});
+
+it('a target that restarts in Deploying gets a new round at once [M9.7]', async () => {
+  const world = await createWorld({ a: {} });
+  const began = world.clock.now();
+  const carry = spoiling('bundle', (bundle) => {
+    broker.restart('target');
+    return [bundle];
+  });
+  const broker = createBroker(world, { isOriginal: true, carry });
+  expect((await runEpoch(world, broker)).phase).toBe('Completed');
+  expect(world.clock.now() - began).toBeLessThan(100_000);
+});
+
+it("a source's false success does not end its stage (restart fault 1) [M9.6]", async () => {
+  const { verdict, broker } = await play({ isOriginal: true }, { a: { prepare: '255s' } });
+  expect(verdict).toEqual(['Completed']);
+  expect(
+    broker.sent
+      .map(nameOf)
+      .filter((name) => name.startsWith('Registering'))
+      .map((name) => name.slice(12)),
+  ).toEqual(['to hub-a', 'to hub-a', 'from hub-a', 'from hub-a', 'to hub-b', 'from hub-b']);
+});
+
+it('completes after the broker was away for an hour (restart fault 4) [M4.6]', async () => {
+  const world = await createWorld({ a: {} });
+  let backAt = 0;
+  const carry = spoiling('Registering to hub-b', (order) => {
+    backAt = world.clock.now() + 3_600_000;
+    return [order];
+  });
+  expect(
+    (await runEpoch(world, createBroker(world, { carry, isAway: () => world.clock.now() < backAt }))).phase,
+  ).toBe('Completed');
+});
+
+it('cleans only what the target leaves out of its failed clusters [M9.8]', async () => {
+  const { outcome, orders, verdict } = await play({}, { a: {}, b: LOST });
+  expect(resultsOf(outcome)).toEqual({ a: 'Migrated', b: 'RolledBack' });
+  expect(orders.filter(({ stage }) => stage === 'Cleaning').map(({ clusters }) => clusters)).toEqual([
+    ['a'],
+    ['a'],
+  ]);
+  expect(verdict).toEqual(['Failed', expect.stringContaining('b (RolledBack): stranded')]);
+});
+
+it('an error without names proves nobody, and a later request finishes the rollback (restart fault 8) [M6.4] [M9.8]', async () => {
+  let isBroken = true;
+  const carry = (message: Message) =>
+    isBroken && /^(Registering|Rollbacking) from hub-b/.test(nameOf(message))
+      ? saying(message, { errMessage: 'no' })
+      : [message];
+  const { world, broker, outcome, orders } = await play({ isOriginal: true, carry }, { a: LOST, b: LOST });
+  expect(orders.map(({ stage }) => stage)).not.toContain('Cleaning');
+  expect(world.oracle().clusters).toEqual({ a: 'hub-a', b: 'hub-a' });
+  isBroken = false;
+  expect(resultsOf(await runEpoch(world, { ...broker, after: outcome }))).toEqual({
+    a: 'RolledBack',
+    b: 'RolledBack',
+  });
+});
+
+it("a report in another hub's name, or on another migration, is dropped [M9.1]", async () => {
+  const carry = spoiling('Registering from hub-a', (report) => [
+    report,
+    { ...report, sender: 'hub-b' },
+    { ...report, migrationId: 'other' },
+  ]);
+  const { broker, outcome } = await play({ carry }, { a: LOST });
+  expect(broker.fates).toEqual(expect.arrayContaining(['wrong_sender', 'unknown_migration']));
+  expect(resultsOf(outcome)).toEqual({ a: 'RolledBack' });
+});
+
+it('takes nothing from flipped clusters while the source is silent [M10.2]', async () => {
+  let isSilent = false;
+  const carry = (message: Message): Message[] => {
+    isSilent ||= nameOf(message) === 'Registering to hub-b';
+    return isSilent && message.receiver === 'hub-a' ? [] : [message];
+  };
+  const { world, outcome } = await play({ carry }, { a: LOST });
+  expect([resultsOf(outcome), world.oracle().violations]).toEqual([{ a: 'RollbackPending' }, {}]);
+});
+
+it('a requested rollback leaves the credential to a cluster that is not secured [M5.4]', async () => {
+  const { world, broker, outcome } = await play({}, { a: { secure: 'never' }, b: LOST });
+  expect(resultsOf(await runEpoch(world, { ...broker, after: outcome }))).toEqual({
+    a: 'CleanupPending',
+    b: 'RolledBack',
+  });
+  expect(world.global.peek('ManagedServiceAccount', 'move', 'hub-b')).toBeDefined();
+  expect(world.target.peek('ClusterRoleBinding', 'global-hub-migration-move-registration')).toBeDefined();
+});
+
+it('the gateway sends no order for other clusters, and none from the future [M9.1]', async () => {
+  const { world, outcome } = await play({}, { a: {} });
+  const spec = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
+  const send = (clusters: string[], time: number) =>
+    eventFor(
+      { kube: world.global.client(), namespace: 'system' },
+      { role: 'source', stage: 'Cleaning', round: 0, spec, clusters, time },
+      { run: outcome.voucher.value, publicKeys: [] },
+    );
+  await expect(send(['victim'], 0)).rejects.toThrow('does not select');
+  await expect(send(['a'], world.clock.now() * 2)).rejects.toThrow('future');
+});
+
+it('a target takes no other kind from a bundle [M3.4]', async () => {
+  const smuggle = (bundle: Message): Message[] => [
+    bundle.kind === 'bundle'
+      ? {
+          ...bundle,
+          clusters: bundle.clusters.map((one) => ({ ...one, objects: [...one.objects, { kind: 'Secret' }] })),
+        }
+      : bundle,
+  ];
+  const { outcome, verdict } = await play({ carry: spoiling('bundle', smuggle, Infinity) });
+  expect([outcome.stages.Deploying?.message, ...verdict]).toEqual([
+    expect.stringContaining('nothing else'),
+    'Failed',
+  ]);
+});

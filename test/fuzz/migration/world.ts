@@ -1,0 +1,128 @@
+/** Three API servers in memory, with the simulator's own rules on them and the agents' view of them. */
+import { deriveHubIdentity, encryptForHub, type Encrypt } from '../../../api/migration/hub-key.js';
+import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
+import { Refused } from '../../../api/migration/voucher.js';
+import type { Hub } from '../../../hub-agent/hub.js';
+import { createSigner } from '../../../api/core/signature.js';
+import { createErrorJudge } from '../../../kube/step-errors.js';
+import { AGENT_NAMESPACE, clusterObjects, hubObjects, hubRegistration } from '../../../local/hubs/objects.js';
+import { createAgenda } from '../../../local/hubs/simulator/agenda.js';
+import { ACCOUNT_NAMESPACE, createFleet } from '../../../local/hubs/simulator/fleet.js';
+import type { Knobs } from '../../../local/hubs/simulator/knobs.js';
+import { HUB_TYPES, type SimulatedHub } from '../../../local/hubs/simulator/world.js';
+import { createClock } from './clock.js';
+import { createMemoryApi, type MemoryApi } from './memory-api.js';
+
+export type World = Awaited<ReturnType<typeof createWorld>>;
+
+export const HUBS = { source: 'hub-a', target: 'hub-b' } as const;
+export const GLOBAL_SIGNER = createSigner(Buffer.alloc(32, 0));
+export const IDENTITIES = {
+  source: await deriveHubIdentity(Buffer.alloc(32, 1)),
+  target: await deriveHubIdentity(Buffer.alloc(32, 2)),
+};
+const ROLES = ['source', 'target'] as const;
+
+function simulated(name: string, api: MemoryApi): SimulatedHub {
+  return {
+    name,
+    url: `https://${name}.example`,
+    api: api.client(),
+    cached: (type, object, namespace) => api.peek(HUB_TYPES[type].kind, object, namespace) as never,
+    issueToken: (account) => Promise.resolve({ token: account.name, ca: 'authority' }),
+    authenticate: (token) =>
+      Promise.resolve(
+        api.peek('ServiceAccount', token, ACCOUNT_NAMESPACE) &&
+          api.peek('ClusterRoleBinding', `global-hub-migration-${token}-registration`) &&
+          `system:serviceaccount:${ACCOUNT_NAMESPACE}:${token}`,
+      ),
+  };
+}
+
+/**
+ * @param clusters those of the source, with their knobs
+ * @param lagMs how long controllers and klusterlets take to notice a change
+ */
+export async function createWorld(clusters: Record<string, Knobs>, lagMs = () => 100) {
+  const clock = createClock();
+  const apis = {
+    global: createMemoryApi(clock.now),
+    source: createMemoryApi(clock.now),
+    target: createMemoryApi(clock.now),
+  };
+  const hubs = { source: simulated(HUBS.source, apis.source), target: simulated(HUBS.target, apis.target) };
+  const knobs: Record<string, Knobs> = {};
+  const violations: Record<string, string> = {};
+  const agenda = createAgenda(async (key) => {
+    if (!key.startsWith('/')) await fleet.reconcileCluster(key);
+    else if (await fleet.reconcileAccount(hubs.target, key.slice(1))) agenda(key, 5000);
+  }, clock);
+  const fleet = createFleet({
+    global: apis.global.client(),
+    hubs: Object.values(hubs),
+    now: clock.now,
+    later: agenda,
+    knobs: (name) => knobs[name] ?? {},
+    violation: (name, what) => (violations[name] ??= what),
+  });
+  apis.global.onChange(
+    ({ kind, metadata }) => kind === 'ManagedServiceAccount' && agenda(`/${metadata.name}`, lagMs()),
+  );
+  for (const role of ROLES) {
+    const { name, url } = hubs[role];
+    apis[role].onChange(({ metadata }) => {
+      const owner = metadata.namespace ?? metadata.name;
+      for (const cluster of owner in clusters ? [owner] : Object.keys(clusters)) agenda(cluster, lagMs());
+    });
+    hubObjects().forEach(apis[role].create);
+    hubRegistration(name, {
+      url,
+      annotations: { [HUB_ANNOTATIONS.key]: IDENTITIES[role].publicKey },
+    }).forEach(apis.global.create);
+    apis.global.edit('ManagedCluster', name, {
+      status: { conditions: [{ type: 'ManagedClusterConditionAvailable', status: 'True' }] },
+    });
+  }
+  Object.keys(clusters)
+    .flatMap((name) => clusterObjects(name, 30))
+    .forEach(apis.source.create);
+  await clock.drive(clock.sleep(20_000));
+  Object.assign(knobs, clusters);
+
+  const encrypt: Encrypt = (text, to) => clock.outside(encryptForHub(text, to));
+  const judge = createErrorJudge({ now: clock.now, isFinal: (error) => error instanceof Refused });
+  const agentOf = (role: keyof typeof HUBS): Hub => ({
+    name: HUBS[role],
+    namespace: AGENT_NAMESPACE,
+    kube: apis[role].client(),
+    identity: {
+      ...IDENTITIES[role],
+      decrypt: (text, context) => clock.outside(IDENTITIES[role].decrypt(text, context)),
+    },
+    voucherKeys: () => [GLOBAL_SIGNER.publicKey],
+    onChange: (listener) =>
+      apis[role].onChange(({ metadata }) => listener(metadata.namespace ?? metadata.name)),
+    sightings: new Map<string, string>(),
+    encrypt,
+    judge,
+    clock,
+  });
+  return {
+    ...apis,
+    clock,
+    encrypt,
+    judge,
+    names: Object.keys(clusters),
+    agents: { source: agentOf('source'), target: agentOf('target') },
+    setKnobs(name: string, values: Knobs): void {
+      knobs[name] = values;
+      agenda(name);
+    },
+    oracle: () => ({
+      violations,
+      clusters: Object.fromEntries(
+        [...fleet.klusterlets].map(([name, { hub }]) => [name, hub?.name ?? null]),
+      ),
+    }),
+  };
+}

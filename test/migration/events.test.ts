@@ -1,0 +1,121 @@
+/** Migrations through the gateway, over real HTTP and a real Kafka. Lost and repeated events are in test/fuzz/migration. */
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Producer, stringSerializers } from '@platformatic/kafka';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { encodeMessage } from '../../api/migration/event-codecs.js';
+import { dataPaths } from '../../local/paths.js';
+import { readState } from '../../local/state.js';
+import { historiesOf, record, textOf } from './support/histories.js';
+import { fresh, openStand, reasonsOf, until, type Stand } from './support/stand.js';
+
+let stand: Stand;
+const KAFKA = { transport: 'kafka' } as const;
+
+const ports = async () => (await readState(dataPaths(stand.dataDir).state))?.ports;
+const isOn = (cluster: string, hub: string | null) =>
+  until(
+    () => stand.oracle(),
+    ({ clusters }) => clusters[cluster] === hub,
+  );
+
+describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
+  beforeAll(async () => {
+    stand = await openStand(await mkdtemp(join(tmpdir(), 'events-')), {
+      hubs: { transport: 'http', protocol: 'seed' },
+    });
+  }, 600_000);
+  afterAll(() => stand.close());
+
+  it('clusters move over HTTP, and no kubeconfig is in the history [M9.1] [M9.2] [M9.3]', async () => {
+    const migration = await stand.migrate(await stand.clusters(3));
+    expect((await migration.ended()).status?.phase).toBe('Completed');
+    expect(await migration.audit()).toEqual([]);
+    const history = await textOf([
+      ...(await historiesOf(stand.temporal, await migration.workflowId())).values(),
+    ]);
+    expect(history).toContain('hubReport');
+    expect(history).not.toMatch(/eyJhcGlWZXJzaW9u|eyJhbGci/);
+  });
+
+  describe('over Kafka', () => {
+    beforeAll(() => stand.revive(KAFKA).then(() => undefined), 600_000);
+
+    it('one cluster moves and one comes back, although gateway and agents are killed [M9.2] [M9.8]', async () => {
+      const [[good], [bad]] = await Promise.all([
+        stand.clusters(1),
+        stand.clusters(1, { reconnect: 'never' }),
+      ]);
+      const migration = await stand.migrate([good, bad]);
+      await isOn(good, 'hub-b');
+      await isOn(bad, null);
+      await Promise.all([stand.kill('gateway'), ...stand.names.map((hub) => stand.kill('hubAgent', hub))]);
+      await migration.cancel();
+      await stand.revive(KAFKA);
+      expect(reasonsOf(await migration.ended())).toMatchObject({
+        phase: 'Failed',
+        ResourceRolledBack: 'ResourceRolledBack',
+        ResourceCleaned: 'ResourceCleaned',
+      });
+      // The price of this protocol: the target lets go before the source takes back.
+      expect(await migration.audit()).toEqual([expect.stringMatching(`^${bad} .RolledBack.: stranded`)]);
+      await record(stand.temporal, await migration.workflowId(), 'events');
+    });
+
+    it("a migration completes after the broker was away for longer than the stage's time [M4.6]", async () => {
+      const [cluster] = await stand.clusters(1, { reconnect: 'never' });
+      const migration = await stand.migrate([cluster], { supportedConfigs: { stageTimeout: '10s' } });
+      await isOn(cluster, null);
+      await stand.kill('kafka');
+      await stand.setKnobs([cluster], { reconnect: '0s' });
+      await sleep(15_000);
+      await stand.revive(KAFKA);
+      expect((await migration.ended()).status?.phase).toBe('Completed');
+      expect(await migration.audit()).toEqual([]);
+    });
+
+    it("chunks in snappy are read, and a report on another hub's topic is dropped and counted [M9.1] [M9.2]", async () => {
+      const { kafka, gateway } = (await ports()) ?? {};
+      const { data, ...attributes } = encodeMessage(
+        {
+          kind: 'report',
+          sender: 'hub-b',
+          receiver: 'global-hub',
+          migrationId: 'any',
+          time: Date.now(),
+          stage: 'Registering',
+          findings: { errMessage: 'forged' },
+        },
+        'current',
+      );
+      const part = (value: string, more: object) => ({
+        topic: 'gh-status.hub-a',
+        value,
+        headers: Object.fromEntries(
+          Object.entries({ ...attributes, ...more }).map(([name, text]) => [`ce_${name}`, String(text)]),
+        ),
+      });
+      const text = JSON.stringify(data);
+      const whole = { id: fresh('event'), extsize: text.length };
+      const messages = [
+        part('no JSON', { id: 'other' }),
+        part(text.slice(0, 9), { ...whole, extoffset: 9 }),
+        part(text.slice(9), { ...whole, extoffset: text.length }),
+      ];
+      const producer = new Producer({
+        clientId: 'test',
+        bootstrapBrokers: [`127.0.0.1:${kafka}`],
+        serializers: stringSerializers,
+      });
+      await producer.send({ compression: 'snappy', messages });
+      await producer.close();
+      const metrics = await until(
+        async () => (await fetch(`http://127.0.0.1:${gateway}/metrics`)).text(),
+        (page) => page.includes('fate="wrong_sender"'),
+      );
+      expect(metrics).toMatch(/fate="malformed".*\} 1\n/);
+    });
+  });
+});

@@ -1,0 +1,456 @@
+/**
+ * Migrations with native agents, on real API servers and a real Temporal. Clusters are held by knobs and migrations ended by
+ * cancels, so nothing here depends on speed. Deadlines are tested in test/fuzz/migration, under a clock of its own.
+ */
+import { mkdtemp, readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ANNOTATIONS, LABELS } from '../../api/core/group.js';
+import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
+import { linkOf } from '../../api/migration/hub-link.js';
+import { GLOBAL_HUB_NAMESPACE, MARK, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
+import { conditionOf } from '../../api/migration/run-record.js';
+import { applyDefinitions } from '../../local/apply.js';
+import { thinDefinition } from '../../local/hubs/objects.js';
+import { hubQueues, type MigrationInput } from '../../workflows/migration/contract.js';
+import { createWorkflows } from '../../client/runs/workflows.js';
+import { droverIn } from '../support/drover.js';
+import { historiesOf, record, textOf } from './support/histories.js';
+import {
+  DOOMED,
+  fresh,
+  openStand,
+  reasonsOf,
+  UNADMITTED,
+  until,
+  type Handle,
+  type Stand,
+} from './support/stand.js';
+
+const NIGHTLY = { tags: ['nightly'] };
+let stand: Stand;
+
+beforeAll(async () => {
+  stand = await openStand(await mkdtemp(join(tmpdir(), 'hubs-')));
+  await stand.global.create({
+    ...HUB_KINDS.namespace,
+    metadata: { name: UNADMITTED, labels: { [LABELS.admission]: 'disabled' } },
+  });
+}, 600_000);
+afterAll(() => stand.close());
+
+const drover = (line: string) => droverIn(stand.dataDir, ...line.split(' '));
+const flipped = (...names: string[]) =>
+  until(
+    () => stand.oracle(),
+    ({ clusters }) => names.every((name) => clusters[name] === null),
+  );
+
+/** A migration that stays in Registering, with its one cluster between the hubs. */
+async function held(metadata = {}): Promise<{ cluster: string; migration: Handle }> {
+  const [cluster] = await stand.clusters(1, { reconnect: 'never' });
+  const migration = await stand.migrate([cluster], {}, metadata);
+  await flipped(cluster);
+  return { cluster, migration };
+}
+
+describe('moving', () => {
+  it('moves clusters, leaves nothing behind and shows no secret [M1.1] [M1.6] [M4.8] [M7.1] [M8.1] [M8.3] [M11.1] [M11.3] [M11.6]', async () => {
+    const clusters = await stand.clusters(2, { reconnect: 'never' });
+    const canary = fresh('canary');
+    const key = { ...HUB_KINDS.cluster, name: clusters[0] };
+    await stand.hub('hub-a').patch(key, { metadata: { labels: { canary } } }, { kind: 'merge' });
+    const migration = await stand.migrate(clusters);
+    await flipped(...clusters);
+    const workflowId = await migration.workflowId();
+    expect(await stand.temporal.workflow.getHandle(workflowId).query('progress')).toMatchObject({
+      phase: 'Registering',
+    });
+    type Secret = { data: Record<string, string> };
+    const { token = '' } =
+      (await stand.global.get<Secret>({ ...HUB_KINDS.secret, namespace: 'hub-b', name: migration.name }))
+        ?.data ?? {};
+    const { kubeconfig = '' } =
+      (
+        await stand
+          .hub('hub-a')
+          .get<Secret>({ ...HUB_KINDS.secret, namespace: 'multicluster-engine', name: 'bootstrap-hub-b' })
+      )?.data ?? {};
+    await stand.setKnobs(clusters, { reconnect: '0s' });
+
+    const ended = await migration.ended();
+    expect(reasonsOf(ended)).toMatchObject({
+      phase: 'Completed',
+      MigrationStarted: 'InstanceStarted',
+      ResourceValidated: 'ResourceValidated',
+      ResourceInitialized: 'ResourceInitialized',
+      ResourceDeployed: 'ResourcesDeployed',
+      ClusterRegistered: 'ClusterRegistered',
+      ResourceCleaned: 'ResourceCleaned',
+    });
+    expect(await migration.audit()).toEqual([]);
+    expect((await stand.hub('hub-b').get(key))?.metadata.labels).toMatchObject({ canary });
+    for (const reason of [
+      'MigrationStarted',
+      'Initializing',
+      'Deploying',
+      'Registering',
+      'Cleaning',
+      'Completed',
+    ])
+      await migration.event(reason);
+
+    const histories = await historiesOf(stand.temporal, workflowId);
+    expect([...histories.keys()].map((id) => id.slice(workflowId.length))).toEqual([
+      '',
+      '/deploy/1',
+      '/register/1',
+      '/clean/1',
+    ]);
+    const programs = await Promise.all([
+      stand.processOf('bridge'),
+      stand.processOf('worker'),
+      ...stand.names.map((hub) => stand.processOf('hubAgent', hub)),
+    ]);
+    const history = await textOf([...histories.values()]);
+    expect(history).toContain('"parcel"');
+    expect(history).toContain(hubQueues(workflowId.split('/')[1] ?? '', 'hub-b').waits);
+    const seen = [
+      history,
+      JSON.stringify([ended, await migration.events(), await migration.data()]),
+      ...(await Promise.all(programs.map(({ log }) => readFile(log, 'utf8')))),
+    ].join();
+    expect([token, atob(token), kubeconfig, canary].filter((secret) => seen.includes(secret))).toEqual([]);
+    await record(stand.temporal, workflowId, 'completed');
+  });
+
+  it('keeps the seven of ten that have arrived, and brings three back [M1.7] [M3.6] [M5.3] [M6.1] [M7.2]', async () => {
+    const [good, bad] = await Promise.all([stand.clusters(7), stand.clusters(3, { reconnect: 'never' })]);
+    const migration = await stand.migrate([...good, ...bad]);
+    await migration.says('ClusterRegistered', '7 of 10 clusters registered');
+    expect(await drover(`migration cancel ${migration.name} --yes --watch`)).toMatchObject({
+      code: 2,
+      out: expect.stringMatching(/RolledBack: +c-/),
+    });
+    expect(reasonsOf(await migration.ended())).toMatchObject({
+      phase: 'Failed',
+      ClusterRegistered: 'Cancelled',
+      ResourceRolledBack: 'ResourceRolledBack',
+      ResourceCleaned: 'ResourceCleaned',
+    });
+    expect(await migration.data()).toMatchObject({
+      success: JSON.stringify(good),
+      failure: JSON.stringify(bad),
+      'all-clusters': JSON.stringify([...good, ...bad]),
+    });
+    expect(await migration.audit()).toEqual([]);
+    expect(await migration.event('RegisteringFailed', 3)).toHaveLength(3);
+    await record(stand.temporal, await migration.workflowId(), 'partly-rolled-back');
+    await migration.request('rollback');
+    expect(await migration.event('RequestIgnored')).toEqual([
+      expect.stringContaining('nothing is left to do'),
+    ]);
+  });
+
+  it(
+    'goes on when bridge, worker and both agents are killed (restart fault 1) [M10.1] [M11.4]',
+    NIGHTLY,
+    async () => {
+      const { cluster, migration } = await held();
+      await Promise.all([
+        stand.kill('bridge'),
+        stand.kill('worker'),
+        ...stand.names.map((hub) => stand.kill('hubAgent', hub)),
+      ]);
+      await stand.setKnobs([cluster], { reconnect: '0s' });
+      await stand.revive();
+      expect((await migration.ended()).status?.phase).toBe('Completed');
+      expect(await migration.audit()).toEqual([]);
+    },
+  );
+
+  it('names the agent that takes no task [M8.2]', NIGHTLY, async () => {
+    const clusters = await stand.clusters(1);
+    await stand.kill('hubAgent', 'hub-b');
+    const migration = await stand.migrate(clusters);
+    const waiting = await migration.says('Progressing', 'has taken no task');
+    await stand.revive();
+    expect(conditionOf(waiting, 'Progressing')).toMatchObject({
+      reason: 'AgentUnreachable',
+      message: expect.stringContaining('hub-b'),
+    });
+    expect((await migration.ended()).status?.phase).toBe('Completed');
+  });
+});
+
+describe('the queue', () => {
+  it('runs pairs side by side, and moves on after a failed, a cancelled and a deleted one (restart fault 6) [M2.1] [M2.3] [M2.4] [M6.2]', async () => {
+    const { cluster, migration: first } = await held();
+    const failing = await stand.migrate(['missing'], {}, { name: fresh('a') });
+    const cancelled = await stand.migrate([cluster], {}, { name: fresh('b') });
+    const last = await stand.migrate(await stand.clusters(1), {}, { name: fresh('c') });
+    const opposite = await stand.migrate(await stand.clusters(1, { on: 'hub-b' }), {
+      from: 'hub-b',
+      to: 'hub-a',
+    });
+    expect((await opposite.ended()).status?.phase).toBe('Completed');
+    expect(reasonsOf(await failing.says('MigrationStarted', first.name))).toMatchObject({
+      phase: 'Pending',
+      MigrationStarted: 'Waiting',
+    });
+    await cancelled.cancel();
+    expect(reasonsOf(await cancelled.ended())).toMatchObject({
+      phase: 'Failed',
+      ResourceValidated: 'Cancelled',
+    });
+
+    await stand.global.delete(first.key);
+    await first.gone();
+    expect(reasonsOf(await failing.ended()).ResourceValidated).toBe('ClusterNotFound');
+    expect((await last.ended()).status?.phase).toBe('Completed');
+    expect(await first.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
+    expect([...(await last.audit()), ...(await opposite.audit())]).toEqual([]);
+  });
+
+  it('moves on after a terminated one, which a request rolls back later [M1.2] [M2.5] [M6.4] [M6.5]', async () => {
+    const { cluster, migration } = await held();
+    await migration.says('ClusterRegistered', '0 of 1');
+    await migration.request('rollback');
+    expect(await migration.event('RequestIgnored')).toEqual([expect.stringContaining('is Registering')]);
+    const next = await stand.migrate([cluster]);
+    await stand.temporal.workflow.getHandle(await migration.workflowId()).terminate();
+    expect(conditionOf(await migration.ended(), 'ClusterRegistered')).toMatchObject({
+      reason: 'Error',
+      message: expect.stringMatching(/^RunTerminated.*rollback/),
+    });
+    expect(conditionOf(await next.ended(), 'ResourceValidated')?.message).toContain(
+      `${migration.name} has claimed it`,
+    );
+    expect(await migration.results()).toMatchObject({ [cluster]: { result: 'RollbackPending' } });
+
+    await migration.request('rollback');
+    const ended = await migration.ended();
+    expect(reasonsOf(ended)).toMatchObject({ phase: 'Failed', ResourceRolledBack: 'ResourceRolledBack' });
+    expect(ended.metadata.annotations?.[MIGRATION_ANNOTATIONS.epoch]).toBe('2');
+    expect(await migration.audit()).toEqual([]);
+    await record(stand.temporal, await migration.workflowId(), 'requested-rollback');
+  });
+
+  it('begins nothing while the manager of Global Hub has replicas, and fails what that has begun [M2.6]', async () => {
+    const labels = { app: 'manager' };
+    const manager = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      namespace: UNADMITTED,
+      name: 'multicluster-global-hub-manager',
+    };
+    const { apiVersion, kind, ...metadata } = manager;
+    await stand.global.create({
+      apiVersion,
+      kind,
+      metadata,
+      spec: {
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { containers: [{ name: 'manager', image: 'manager' }] } },
+      },
+    });
+    const migration = await stand.migrate(['any'], {}, { namespace: UNADMITTED });
+    await migration.event('OriginalControllerRunning');
+    expect((await migration.read()).status).toBeUndefined();
+    await stand.global.patch(
+      migration.key,
+      { status: { phase: 'Deploying' } },
+      { kind: 'merge', subresource: 'status' },
+    );
+    await stand.global.delete(manager);
+    expect(conditionOf(await migration.ended(), 'Succeeded')?.message).toMatch(
+      /^AbandonedByPreviousController/,
+    );
+  });
+});
+
+describe('deletion', NIGHTLY, () => {
+  it.each([
+    ['Validating', 'Untouched', 'ResourceValidated'],
+    ['Initializing', 'RolledBack', 'ResourceInitialized'],
+    ['Deploying', 'RolledBack', 'ResourceDeployed'],
+    ['Rollbacking', 'RolledBack', 'ResourceRolledBack'],
+    ['Cleaning', 'Migrated', 'ResourceCleaned'],
+  ] as const)('in %s leaves the cluster %s [M6.2]', async (phase, result, type) => {
+    const [cluster] = await stand.clusters(1, {
+      secure: 'never',
+      return: 'never',
+      reconnect: phase === 'Cleaning' ? '0s' : 'never',
+    });
+    const target = stand.hub('hub-b');
+    const namespace = { ...HUB_KINDS.namespace, name: cluster };
+    if (phase === 'Validating') await stand.kill('hubAgent', 'hub-b');
+    if (phase === 'Initializing') await stand.setKnobs(['hub-b'], { token: 'never' });
+    if (phase === 'Deploying') {
+      await target.create({
+        ...HUB_KINDS.namespace,
+        metadata: { name: cluster, finalizers: ['example.com/held'] },
+      });
+      await target.delete(namespace);
+    }
+    const migration = await stand.migrate([cluster]);
+    if (phase === 'Rollbacking') await flipped(cluster).then(migration.cancel);
+    expect((await migration.says(type, '')).status?.phase).toBe(phase);
+    await stand.global.delete(migration.key);
+    if (phase === 'Deploying') {
+      await migration.says('ResourceRolledBack', '');
+      await target.patch(namespace, { metadata: { finalizers: [] } }, { kind: 'merge' });
+    }
+    await stand.setKnobs([cluster], { secure: '0s', return: '0s' });
+    await migration.gone();
+    await stand.setKnobs(['hub-b'], { token: '0s' });
+    if (phase === 'Validating') await stand.revive();
+    expect(await migration.audit({ [cluster]: { result } })).toEqual([]);
+  });
+
+  it('by force lets the run roll back without its object [M6.2]', async () => {
+    const { cluster, migration } = await held({ annotations: { [ANNOTATIONS.forceDelete]: 'true' } });
+    await stand.global.delete(migration.key);
+    await migration.gone();
+    expect(await migration.event('CompensationIncomplete')).toEqual([expect.stringContaining(cluster)]);
+    await until(migration.locks, (locks) => locks.length === 0);
+    expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
+  });
+
+  it('with its namespace rolls back, and lets the namespace go [M6.2]', async () => {
+    const namespace = { ...HUB_KINDS.namespace, name: DOOMED };
+    await stand.global.create({ ...HUB_KINDS.namespace, metadata: { name: DOOMED } });
+    const { cluster, migration } = await held({ namespace: DOOMED });
+    await stand.global.delete(namespace);
+    await until(
+      () => stand.global.get(namespace),
+      (found) => found === undefined,
+    );
+    expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
+  });
+});
+
+describe('bad input', () => {
+  it('is refused by the definition, or else fails without a run [M1.1] [M1.3] [M2.3]', async () => {
+    const namespace = UNADMITTED;
+    await expect(stand.migrate(undefined, {}, { namespace })).rejects.toThrow('exactly one of');
+    await expect(
+      stand.migrate(['a'], { includedManagedClustersPlacementRef: 'p' }, { namespace }),
+    ).rejects.toThrow('exactly one of');
+    await stand.global.create({
+      ...HUB_KINDS.configMap,
+      metadata: { namespace, name: 'taken' },
+      data: { mine: 'yes' },
+    });
+    const cases = {
+      'spec.to: "hub-a" is also spec.from': await stand.migrate(['a'], { to: 'hub-a' }, { namespace }),
+      RestoredCopy: await stand.migrate(
+        ['a'],
+        {},
+        { namespace, annotations: { [ANNOTATIONS.stamp]: 'another' } },
+      ),
+      'belongs to somebody else': await stand.migrate(['a'], {}, { namespace, name: 'taken' }),
+    };
+    for (const [text, migration] of Object.entries(cases)) {
+      const ended = await migration.ended();
+      expect(conditionOf(ended, 'ResourceValidated')).toMatchObject({
+        reason: 'ResourceInvalid',
+        message: expect.stringContaining(text),
+      });
+      expect(conditionOf(ended, 'RunRecorded')).toBeUndefined();
+    }
+    expect(await cases['belongs to somebody else'].data()).toEqual({ mine: 'yes' });
+  });
+
+  it('in a record is put right where no admission refuses it [M1.2]', async () => {
+    const migration = await stand.migrate(['a'], { to: 'nowhere' }, { namespace: UNADMITTED });
+    const { metadata } = await migration.ended();
+    await migration.annotate({ [MIGRATION_ANNOTATIONS.runId]: 'edited', [ANNOTATIONS.stamp]: 'edited' });
+    const restored = await until(
+      migration.read,
+      (now) => now.metadata.annotations?.[ANNOTATIONS.stamp] !== 'edited',
+    );
+    expect(restored.metadata.annotations).toEqual(metadata.annotations);
+  });
+
+  // Admission fails open after seconds, which a crowded machine can take.
+  it('is refused at admission, which also says who asked [M1.2] [M1.3] [M1.8]', NIGHTLY, async () => {
+    await expect(stand.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
+      'stageTimeout',
+    );
+    const migration = await stand.migrate(['a'], {}, { namespace: GLOBAL_HUB_NAMESPACE });
+    expect((await migration.ended()).metadata.annotations?.[ANNOTATIONS.requestedBy]).toBe('drover:admin');
+    await expect(migration.annotate({ [MIGRATION_ANNOTATIONS.epoch]: '7' })).rejects.toThrow(
+      'cannot be changed',
+    );
+    await expect(
+      stand.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
+    ).rejects.toThrow('cannot change');
+  });
+
+  it('is found by a preflight, which claims nothing [M3.2] [M7.2]', async () => {
+    const [name, other = ''] = await stand.clusters(2);
+    const source = stand.hub('hub-a');
+    const hive = { apiVersion: 'hive.openshift.io/v1', kind: 'ClusterDeployment' };
+    await applyDefinitions(source, [thinDefinition(hive)]);
+    await until(
+      () => source.raw({ method: 'GET', path: '/apis' }),
+      (groups) => JSON.stringify(groups).includes(hive.apiVersion),
+    );
+    await source.raw({
+      method: 'POST',
+      path: `/apis/${hive.apiVersion}/namespaces/${name}/clusterdeployments`,
+      body: { ...hive, metadata: { name } },
+    });
+    expect(await drover(`migration preflight ${name} --from hub-a --to hub-b`)).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/ClusterValidateFailed.*ClusterDeployment/),
+    });
+    expect(await drover(`migration preflight ${other} --from hub-a --to hub-b`)).toMatchObject({ code: 0 });
+    expect(
+      (await source.get({ ...HUB_KINDS.cluster, name: other }))?.metadata.annotations?.[MARK],
+    ).toBeUndefined();
+  });
+});
+
+describe('somebody who reaches only Temporal', () => {
+  it('moves nothing with a stolen or altered voucher, or with none [M8.4]', async () => {
+    const { cluster, migration } = await held();
+    const workflowId = await migration.workflowId();
+    const { runId, taskQueue } = await stand.temporal.workflow.getHandle(workflowId).describe();
+    const { voucher, times } = (await createWorkflows(stand.temporal).input(
+      workflowId,
+      runId,
+    )) as MigrationInput;
+    const forgeries = {
+      stolen: voucher,
+      altered: { ...voucher, value: { ...voucher.value, workflowId: 'altered' } },
+      [`${workflowId}/unsigned`]: { value: voucher.value },
+    };
+    for (const [id, forged] of Object.entries(forgeries)) {
+      const args = [{ voucher: forged, times, batch: { kind: 'withdraw', number: 1, clusters: [cluster] } }];
+      expect(
+        await stand.temporal.workflow.execute('migrationBatch', { workflowId: id, taskQueue, args }),
+      ).toMatchObject({ done: [], failures: { [cluster]: { message: expect.stringContaining('voucher') } } });
+    }
+    expect(await stand.hub('hub-a').get({ ...HUB_KINDS.cluster, name: cluster })).toMatchObject({
+      spec: { hubAcceptsClient: false },
+    });
+    await stand.setKnobs([cluster], { reconnect: '0s' });
+    expect((await migration.ended()).status?.phase).toBe('Completed');
+  });
+
+  it('cannot answer for an agent with another key [M8.2] [M8.4]', NIGHTLY, async () => {
+    const [a, b] = await Promise.all(
+      stand.names.map(async (name) => linkOf(await stand.global.get({ ...HUB_KINDS.cluster, name })).key),
+    );
+    expect(await drover(`migration agents trust hub-b --key=${a} --yes`)).toMatchObject({ code: 0 });
+    const ended = await (await stand.migrate(['any'])).ended();
+    await drover(`migration agents trust hub-b --key=${b} --yes`);
+    expect(conditionOf(ended, 'ResourceValidated')).toMatchObject({
+      reason: 'HubClusterInvalid',
+      message: expect.stringContaining('another key'),
+    });
+  });
+});

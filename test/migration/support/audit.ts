@@ -1,0 +1,84 @@
+/** Holds what a migration says against what the hubs have and the simulator knows. It spells all names out by itself. */
+import type { ClusterResults } from '../../../api/migration/stages.js';
+import type { KubeClient } from '../../../kube/client.js';
+import type { Oracle } from '../../../local/hubs/simulator/run.js';
+import {
+  ADDON_CONFIG,
+  HUB_TYPES,
+  MANAGED_ACCOUNT,
+  type Things,
+} from '../../../local/hubs/simulator/world.js';
+
+type Reader = Pick<KubeClient, 'get'>;
+
+export interface Audited {
+  name: string;
+  from: string;
+  to: string;
+  global: Reader;
+  source: Reader;
+  target: Reader;
+  oracle: Pick<Oracle, 'clusters' | 'violations'>;
+  results: ClusterResults;
+}
+
+const TRACES = /dr\.bkbcs|\/migrating|disable-auto-import|"migration-/;
+const RBAC = 'rbac.authorization.k8s.io/v1';
+
+/** All that is wrong after a migration that should have left nothing pending. */
+export async function audit(audited: Audited): Promise<string[]> {
+  const clusters = await Promise.all(Object.keys(audited.results).map((name) => auditCluster(audited, name)));
+  return [
+    ...(clusters.length === 0 ? ['there are no results'] : clusters.flat()),
+    ...(await leftovers(audited)),
+  ];
+}
+
+async function auditCluster(
+  { from, to, source, target, oracle, results }: Audited,
+  name: string,
+): Promise<string[]> {
+  const result = results[name]?.result ?? '';
+  const [hub, here, there] = result === 'Migrated' ? [to, target, source] : [from, source, target];
+  const cluster = await here.get<Things['cluster']>({ ...HUB_TYPES.cluster, name });
+  const findings = [
+    result.endsWith('Pending') && JSON.stringify(results[name]),
+    oracle.violations[name],
+    oracle.clusters[name] !== hub && `its klusterlet is on ${oracle.clusters[name]}`,
+    cluster?.spec.hubAcceptsClient !== true && `${hub} does not accept it`,
+    (await there.get({ ...HUB_TYPES.cluster, name })) && 'the other hub still has it',
+    !(await here.get({ ...ADDON_CONFIG, namespace: name, name })) && 'its KlusterletAddonConfig is lost',
+    TRACES.test(JSON.stringify(cluster?.metadata.annotations ?? {})) &&
+      `annotations are left: ${JSON.stringify(cluster?.metadata.annotations)}`,
+  ];
+  return findings
+    .filter((finding) => typeof finding === 'string')
+    .map((finding) => `${name} (${result}): ${finding}`);
+}
+
+async function leftovers({ name, to, global, source, target }: Audited): Promise<string[]> {
+  const objects = await Promise.all([
+    global.get({ ...MANAGED_ACCOUNT, namespace: to, name }),
+    source.get({ ...HUB_TYPES.secret, namespace: 'multicluster-engine', name: `bootstrap-${to}` }),
+    source.get({ ...HUB_TYPES.config, name: `migration-${to}` }),
+    target.get({ apiVersion: RBAC, kind: 'ClusterRole', name: `global-hub-migration-${name}-sar` }),
+    ...['sar', 'registration'].map((end) =>
+      target.get({
+        apiVersion: RBAC,
+        kind: 'ClusterRoleBinding',
+        name: `global-hub-migration-${name}-${end}`,
+      }),
+    ),
+  ]);
+  const manager = await target.get<Things['manager']>({ ...HUB_TYPES.manager, name: 'cluster-manager' });
+  const settings = JSON.stringify({
+    ...manager?.spec.registrationConfiguration,
+    ...manager?.metadata.annotations,
+  });
+  return [
+    ...objects.flatMap((object) =>
+      object === undefined ? [] : [`${object.kind} ${object.metadata.name} is left`],
+    ),
+    ...(settings === '{}' ? [] : [`the ClusterManager is left with ${settings}`]),
+  ];
+}
