@@ -25,6 +25,11 @@ jobs:
           - demo:operator
           - test:placement:nightly
           - demo:placement
+          - faults -- migration --sides before
+          - faults -- migration --sides after
+          - faults -- migration --kafka
+          - schedules:migration
+          - bench -- migration-large
           - mutation-check
           - test:big -- --exclude 'test/big/{manual,screenshots,site,terraform,upgrade}/**'
           # Every command of the manual, and its site in a browser: Chrome is there.

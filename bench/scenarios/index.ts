@@ -10,6 +10,7 @@ import { lag } from './lag.js';
 import { latency } from './latency.js';
 import { long } from './long.js';
 import { placement, placementIdle } from './placement.js';
+import { migration, migrationLarge } from './migration.js';
 import { readmission } from './readmission.js';
 import { resume } from './resume.js';
 import { scale } from './scale.js';
@@ -37,6 +38,8 @@ export const SCENARIOS: readonly Scenario[] = [
   commands,
   burst,
   flow,
+  migration,
+  migrationLarge,
   terraform,
   placement,
   placementIdle,

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { makeRoot, removeLeftovers } from '../support/leftovers.js';
 import { openConsole } from './console.js';
 import { mountSmallDisk } from './disk.js';
+import { strikeMigrations } from './migration/main.js';
 import { readSession } from './options.js';
 import { strikePlacement } from './placement/main.js';
 import { runSession } from './session.js';
@@ -17,6 +18,7 @@ const [system, ...rest] = process.argv.slice(process.argv[2] === '--kind' ? 3 : 
 if (system === 'placement') process.exit(await strikePlacement(rest));
 if (system === 'terraform') process.exit(await strikeTerraform(rest));
 if (system === 'flow') process.exit(await strikeFlows(rest));
+if (system === 'migration') process.exit(await strikeMigrations(rest));
 const options = readSession(process.argv.slice(2), process.env);
 if ('help' in options) {
   process.stdout.write(options.help);

@@ -1,0 +1,78 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Client } from '@temporalio/client';
+import { openHubs, type HubControl } from '../../local/hubs/control.js';
+import { hubPaths } from '../../local/hubs/records.js';
+import { down, up, type ChildCommand } from '../../local/index.js';
+import { nodeProgram } from '../../local/node-program.js';
+import { dataPaths } from '../../local/paths.js';
+import { readState, type HubsOptions, type ProcessRecord } from '../../local/state.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import { usageOf } from './processes.js';
+import { sum } from './statistics.js';
+import { connectTemporal } from './system.js';
+
+/** CPU seconds so far, the agents' successful writes, and the larger peak of their memory. */
+type HubUsage = Record<'temporal' | 'bridge and worker' | 'agents' | 'writes' | 'agentPeakMiB', number>;
+
+/** Hubs that are measured. */
+export interface BenchHubs extends HubControl {
+  temporal: Client;
+  usage(): Promise<HubUsage>;
+}
+
+/** Brings up a global hub with hubs for one piece of work. @param env of bridge and worker */
+export async function withHubs<T>(
+  hubs: HubsOptions,
+  env: Record<string, string>,
+  work: (hubs: BenchHubs) => Promise<T>,
+): Promise<T> {
+  const dataDir = await mkdtemp(join(tmpdir(), 'drover-bench-hubs-'));
+  const quietly = { dataDir, progress: () => undefined };
+  const program = (name: 'crd-bridge' | 'worker'): ChildCommand => {
+    const command = nodeProgram(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
+    return { ...command, env: { ...command.env, ...env } };
+  };
+  try {
+    const { endpoints } = await up({
+      ...quietly,
+      hubs,
+      ephemeral: true,
+      crdDir: join(packageRoot(), 'deploy', 'crds'),
+      bridge: program('crd-bridge'),
+      worker: program('worker'),
+    });
+    const { client, connection } = await connectTemporal(endpoints);
+    return await work({
+      ...(await openHubs(dataDir)),
+      temporal: client,
+      usage: () => usageIn(dataDir, hubs.names),
+    }).finally(() => void connection.close());
+  } finally {
+    await down({ ...quietly, graceMs: 0 });
+    await rm(dataDir, { recursive: true, force: true });
+  }
+}
+
+async function usageIn(dataDir: string, names: string[]): Promise<HubUsage> {
+  const paths = dataPaths(dataDir);
+  const { temporal, bridge, worker } = (await readState(paths.state))?.processes ?? {};
+  const hubs = await Promise.all(names.map((name) => readState(hubPaths(paths, name).state)));
+  const agents = hubs.map((hub) => hub?.processes.hubAgent);
+  const read = (records: (ProcessRecord | undefined)[], what: 'cpuSeconds' | 'peakMiB'): Promise<number[]> =>
+    Promise.all(records.map(async (record) => (await usageOf(record?.pid ?? 0))?.[what] ?? Number.NaN));
+  const pages = await Promise.all(
+    hubs.map(async (hub) => (await fetch(`http://127.0.0.1:${hub?.ports.hubAgent}/metrics`)).text()),
+  );
+  const writes = pages
+    .flatMap((page) => page.split('\n'))
+    .filter((line) => /_total\{(?=.*verb="(create|update|delete)")(?=.*code="2)/.test(line));
+  return {
+    temporal: sum(await read([temporal], 'cpuSeconds')),
+    'bridge and worker': sum(await read([bridge, worker], 'cpuSeconds')),
+    agents: sum(await read(agents, 'cpuSeconds')),
+    agentPeakMiB: Math.max(...(await read(agents, 'peakMiB'))),
+    writes: sum(writes.map((line) => Number(line.split(' ').at(-1)))),
+  };
+}

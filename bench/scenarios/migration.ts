@@ -1,0 +1,147 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { GLOBAL_HUB_NAMESPACE, MIGRATION, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
+import { conditionOf } from '../../api/migration/run-record.js';
+import type { Migration } from '../../api/migration/schema.js';
+import { isEndPhase } from '../../api/migration/stages.js';
+import type { Bench, Scenario } from '../lib/bench.js';
+import type { Figure, Unit } from '../lib/figures.js';
+import { withHubs, type BenchHubs } from '../lib/hubs.js';
+import { median } from '../lib/statistics.js';
+
+const TWO_HUBS = ['hub-a', 'hub-b'];
+const THREE_HUBS = [...TWO_HUBS, 'hub-c'];
+const IDLE_MS = 20_000;
+
+const lower = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
+
+/** Migrations of the usual sizes. */
+export const migration: Scenario = {
+  name: 'migration',
+  summary: 'clusters move between two hubs, with klusterlets that have no delay',
+  sizes: {
+    singles: { value: 7, meaning: 'migrations of one cluster' },
+    clusters: { value: 300, meaning: 'clusters of the largest migration' },
+  },
+  needs: 'embedded',
+  once: true,
+  run: (bench) =>
+    withHubs({ names: TWO_HUBS }, {}, async (hubs) => {
+      const singles: number[] = [];
+      for (let index = 0; index < bench.size('singles'); index += 1)
+        singles.push((await (await prepare(hubs, { name: `one${index}`, count: 1 }))()).seconds);
+      const figures = [lower('1 p50', median(singles), 's')];
+      for (const count of new Set([50, bench.size('clusters')]))
+        figures.push(...(await measure(bench, hubs, count)));
+      await sleep(IDLE_MS);
+      const before = await hubs.usage();
+      await sleep(IDLE_MS);
+      return [
+        ...figures,
+        lower(
+          'idle agent',
+          (((await hubs.usage()).agents - before.agents) / TWO_HUBS.length / (IDLE_MS / 1000)) * 100,
+          'CPU %',
+        ),
+      ];
+    }),
+};
+
+/** What takes long, or needs Java. */
+export const migrationLarge: Scenario = {
+  name: 'migration-large',
+  summary: 'the largest migration, one over Kafka, and six pairs of three hubs with either queue',
+  sizes: {
+    most: { value: 2000, meaning: 'clusters with native agents; 1: leave out' },
+    kafka: { value: 300, meaning: 'clusters over Kafka, which needs Java and Maven; 1: leave out' },
+    pair: { value: 5, meaning: 'clusters of each pair, which reconnect after 5 s; 1: leave out' },
+  },
+  needs: 'embedded',
+  once: true,
+  async run(bench) {
+    const figures: Figure[] = [];
+    for (const [size, transport] of [
+      ['most', 'native'],
+      ['kafka', 'kafka'],
+    ] as const) {
+      if (bench.size(size) === 1) continue;
+      const measured = await withHubs({ names: TWO_HUBS, transport }, {}, (hubs) =>
+        measure(bench, hubs, bench.size(size)),
+      );
+      figures.push(...measured.map((figure) => ({ ...figure, name: `${transport} ${figure.name}` })));
+    }
+    if (bench.size('pair') === 1) return figures;
+    const [byPair, global] = [
+      await sixPairs('pair', bench.size('pair')),
+      await sixPairs('global', bench.size('pair')),
+    ];
+    return [
+      ...figures,
+      lower('pairs at once', byPair, 's'),
+      lower('pairs in turn', global, 's'),
+      { name: 'pairs gain', value: global / byPair, unit: 'times', better: 'higher' },
+    ];
+  },
+};
+
+/** Creates the clusters. @returns what moves them */
+async function prepare(
+  hubs: BenchHubs,
+  options: { name: string; count: number; from?: string; to?: string; reconnect?: string },
+): Promise<() => Promise<{ seconds: number; workflowId: string }>> {
+  const { name, count, from = 'hub-a', to = 'hub-b', reconnect } = options;
+  const clusters = Array.from({ length: count }, (_, index) => `${name}-${index}`);
+  await hubs.addClusters(from, clusters, { leaseSeconds: 3600 });
+  if (reconnect !== undefined) await hubs.setKnobs(clusters, { reconnect });
+  const metadata = { namespace: GLOBAL_HUB_NAMESPACE, name };
+  return async () => {
+    const began = performance.now();
+    let now = await hubs.global.create<Migration>({
+      ...MIGRATION,
+      metadata,
+      spec: { from, to, includedManagedClusters: clusters },
+    });
+    while (!isEndPhase(now.status?.phase)) {
+      await sleep(50 + count);
+      now = (await hubs.global.get<Migration>({ ...MIGRATION, ...metadata })) ?? now;
+    }
+    const seconds = (performance.now() - began) / 1000;
+    const oracle = await hubs.oracle();
+    if (
+      conditionOf(now, 'ResourceCleaned')?.status !== 'True' ||
+      clusters.some((cluster) => oracle.clusters[cluster] !== to || cluster in oracle.violations)
+    )
+      throw new Error(
+        `migration ${name} has not moved all its clusters: ${JSON.stringify([now.status, oracle.violations])}`,
+      );
+    return { seconds, workflowId: now.metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId] ?? '' };
+  };
+}
+
+async function measure({ progress }: Bench, hubs: BenchHubs, count: number): Promise<Figure[]> {
+  const move = await prepare(hubs, { name: `of${count}`, count });
+  progress.say(`  moving ${count} clusters`);
+  const before = await hubs.usage();
+  const { seconds, workflowId } = await move();
+  const after = await hubs.usage();
+  const { historyLength, historySize = 0 } = await hubs.temporal.workflow.getHandle(workflowId).describe();
+  return [
+    lower(`${count} time`, seconds, 's'),
+    ...(['temporal', 'bridge and worker', 'agents'] as const).map((who) =>
+      lower(`${count} ${who}`, after[who] - before[who], 'CPU s'),
+    ),
+    lower(`${count} writes a cluster`, (after.writes - before.writes) / count, 'requests'),
+    lower(`${count} agent peak`, after.agentPeakMiB, 'MiB'),
+    lower(`${count} events`, historyLength, 'events'),
+    lower(`${count} history`, historySize / 1024, 'KiB'),
+  ];
+}
+
+/** @returns seconds until all have ended */
+const sixPairs = (queue: string, count: number): Promise<number> =>
+  withHubs({ names: THREE_HUBS }, { DROVER_MIGRATION_QUEUE: queue }, async (hubs) => {
+    const pairs = THREE_HUBS.flatMap((from) =>
+      THREE_HUBS.filter((to) => to !== from).map((to) => ({ from, to, name: `${from}-${to}` })),
+    );
+    const moves = await Promise.all(pairs.map((pair) => prepare(hubs, { ...pair, count, reconnect: '5s' })));
+    return Math.max(...(await Promise.all(moves.map((move) => move()))).map(({ seconds }) => seconds));
+  });

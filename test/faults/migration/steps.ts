@@ -1,0 +1,64 @@
+/** The steps of a migration, each by a write that an API server sees. A step that only reads is known by the write that it waits for. */
+import type { KubeObject } from '../../../kube/object.js';
+
+export interface Write {
+  server: string;
+  operation: string;
+  isStatus: boolean;
+  object: KubeObject & { status?: { phase?: string } };
+}
+
+/** The migration that is struck: one cluster arrives, the other is brought back. */
+export interface Journey {
+  name: string;
+  good: string;
+  bad: string;
+}
+
+type Test = (write: Write, journey: Journey) => boolean;
+
+const is =
+  (server: string, operation: string, kind: string, of: keyof Journey): Test =>
+  (write, journey) =>
+    write.server === server &&
+    write.operation === operation &&
+    write.object.kind === kind &&
+    write.object.metadata.name.includes(journey[of]);
+const marks =
+  (server: string, of: keyof Journey, rank: number): Test =>
+  (write, journey) =>
+    is(server, 'UPDATE', 'ManagedCluster', of)(write, journey) &&
+    !write.isStatus &&
+    write.object.metadata.annotations?.['dr.bkbcs.tencent.com/migration']?.endsWith(`/${rank}`) === true;
+const shows =
+  (phase: string): Test =>
+  (write, journey) =>
+    is('global', 'UPDATE', 'ManagedClusterMigration', 'name')(write, journey) &&
+    write.object.status?.phase === phase;
+/** The klusterlet reports on a work that names no other hub. */
+const applies =
+  (server: string, of: keyof Journey): Test =>
+  (write, journey) =>
+    is(server, 'UPDATE', 'ManifestWork', of)(write, journey) &&
+    write.isStatus &&
+    !JSON.stringify(write.object.spec).includes('bootstrap-hub-b');
+
+export const STEPS: Record<string, Test> = {
+  claim: marks('hub-a', 'good', 1),
+  account: is('global', 'CREATE', 'ManagedServiceAccount', 'name'),
+  rights: is('hub-b', 'CREATE', 'ClusterRoleBinding', 'name'),
+  annotate: marks('hub-a', 'good', 2),
+  collect: shows('Deploying'),
+  apply: is('hub-b', 'CREATE', 'ManagedCluster', 'good'),
+  flip: marks('hub-a', 'good', 4),
+  proven: applies('hub-b', 'good'),
+  secure: marks('hub-b', 'good', 7),
+  restore: marks('hub-a', 'bad', 5),
+  refuse: marks('hub-b', 'bad', 6),
+  revoke: is('global', 'DELETE', 'ManagedServiceAccount', 'name'),
+  back: applies('hub-a', 'bad'),
+  'remove-copy': is('hub-b', 'DELETE', 'ManagedCluster', 'bad'),
+  withdraw: is('hub-b', 'DELETE', 'ClusterRoleBinding', 'name'),
+  delete: is('hub-a', 'DELETE', 'ManagedCluster', 'good'),
+  end: shows('Failed'),
+};

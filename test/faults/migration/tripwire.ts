@@ -1,0 +1,86 @@
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import type { KubeClient } from '../../../kube/client.js';
+import { applyObject } from '../../../local/apply.js';
+import { CertificateAuthority } from '../../../local/certificates.js';
+import type { Write } from './steps.js';
+
+interface Review {
+  request: {
+    uid: string;
+    operation: string;
+    subResource?: string;
+    object: Write['object'] | null;
+    oldObject: Write['object'];
+  };
+}
+
+const RESOURCES = [
+  'managedclusters',
+  'manifestworks/status',
+  'managedserviceaccounts',
+  'clusterrolebindings',
+  'managedclustermigrations/status',
+];
+
+/**
+ * An admission webhook on each API server. It holds a write just before it is stored, so the programs need no hooks for faults.
+ *
+ * @param admit false: the write fails as if the server were unavailable
+ */
+export async function layTripwire(
+  servers: Record<string, KubeClient>,
+  folder: string,
+  admit: (write: Write) => Promise<boolean>,
+): Promise<void> {
+  const authority = await CertificateAuthority.open(folder, 'tripwire-ca');
+  const pair = await authority.issue({
+    name: 'tripwire',
+    commonName: 'tripwire',
+    hosts: ['127.0.0.1'],
+    usage: ['server'],
+  });
+  const listener = createServer(pair, (incoming, response) => {
+    const answer = async (): Promise<void> => {
+      const { uid, operation, subResource, object, oldObject } = ((await json(incoming)) as Review).request;
+      const allowed = await admit({
+        server: incoming.url?.split(/[/?]/)[1] ?? '',
+        operation,
+        isStatus: subResource === 'status',
+        object: object ?? oldObject,
+      });
+      response.setHeader('content-type', 'application/json');
+      response.end(
+        JSON.stringify({
+          apiVersion: 'admission.k8s.io/v1',
+          kind: 'AdmissionReview',
+          response: { uid, allowed, status: { code: 503, message: 'struck' } },
+        }),
+      );
+    };
+    answer().catch(() => response.destroy());
+  });
+  await once(listener.listen(0, '127.0.0.1').unref(), 'listening');
+  for (const [name, kube] of Object.entries(servers)) {
+    await applyObject(kube, {
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind: 'ValidatingWebhookConfiguration',
+      metadata: { name: 'tripwire' },
+      webhooks: [
+        {
+          name: 'tripwire.example.com',
+          clientConfig: {
+            url: `https://127.0.0.1:${(listener.address() as AddressInfo).port}/${name}`,
+            caBundle: btoa(authority.certificate),
+          },
+          rules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: RESOURCES }],
+          timeoutSeconds: 30,
+          sideEffects: 'None',
+          admissionReviewVersions: ['v1'],
+        },
+      ],
+    });
+  }
+}
