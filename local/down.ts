@@ -65,6 +65,7 @@ export async function down(options: DownOptions): Promise<DownResult> {
     if (state.mode.cluster !== 'embedded') await rm(paths.kubeconfig, { force: true });
     if (state.mode.ephemeral) {
       await rm(paths.etcdEphemeral, { recursive: true, force: true });
+      await rm(paths.oceanbaseJournal, { force: true });
       await rm(paths.server.storeEphemeral, { recursive: true, force: true });
     }
     return { known: true, processes };

@@ -78,7 +78,7 @@ export async function startOperator(
     '--port',
     String(ports.oceanbase),
     '--journal',
-    join(paths.root, 'oceanbase.jsonl'),
+    paths.oceanbaseJournal,
   ];
   await allOf([
     startHalf('bridge', 'operatorBridge'),

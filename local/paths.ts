@@ -13,6 +13,8 @@ export interface DataPaths {
   etcd: string;
   /** etcd's data of an ephemeral `up`, apart from the durable data so that throwing it away cannot hurt that. */
   etcdEphemeral: string;
+  /** What the simulator of OceanBase holds. */
+  oceanbaseJournal: string;
   pki: string;
   /** The keys with which bridge and worker seal what they vouch for (mode 0600). */
   sealRing: string;
@@ -50,6 +52,7 @@ export function dataPaths(dataDir: string): DataPaths {
     data,
     etcd: join(data, 'etcd'),
     etcdEphemeral: join(data, 'etcd-ephemeral'),
+    oceanbaseJournal: join(data, 'oceanbase.jsonl'),
     pki: join(data, 'pki'),
     sealRing: join(data, 'seal-ring.json'),
     server: {

@@ -22,7 +22,9 @@ export function createGuard({
   operator,
   temporal: { client },
   workflows,
-}: Pick<HalfParts, 'kube' | 'operator' | 'temporal' | 'workflows'>): Guard {
+}: Pick<HalfParts, 'kube' | 'operator' | 'workflows'> & {
+  temporal: Pick<HalfParts['temporal'], 'client'>;
+}): Guard {
   const firstRunOf = createFirstRuns(workflows);
   return {
     async admit(kind, { namespace, name, uid }) {

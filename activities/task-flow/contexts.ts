@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { isGoing } from '../../api/task-flow/context.js';
 import type { Attempt, Look, Peer, Ref, Step } from '../../api/task-flow/context.js';
 import type { FlowObject, Kind, Resource, ResourceType } from '../../api/task-flow/kind.js';
-import { failed, transient } from '../../api/task-flow/outcomes.js';
+import { failed, TaskError } from '../../api/task-flow/outcomes.js';
 import type { KubeClient } from '../../kube/client.js';
 import { isConflict } from '../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
@@ -83,7 +83,7 @@ function isChild(
 
 /** The context of what has effects. */
 export function createAttempt(
-  { kube, ownerLabel }: Surroundings,
+  { kube, ownerLabel }: Pick<Surroundings, 'kube' | 'ownerLabel'>,
   step: Step,
   { kind, place, beforeEffect }: { kind: Kind; place: Place; beforeEffect: () => Promise<void> },
 ): Attempt {
@@ -106,7 +106,7 @@ export function createAttempt(
       const found = await step.get(type, manifest.metadata.name);
       const called = `${type.kind} "${manifest.metadata.name}"`;
       if (found !== undefined) {
-        if (isGoing(found)) throw transient(`${called} is still being deleted`);
+        if (isGoing(found)) throw new TaskError('pending', 'Waiting', `${called} is still being deleted`);
         if (isChild(found, object, ownerLabel)) return found;
         throw failed(
           'NotOurs',

@@ -57,7 +57,8 @@ export interface Attempt<K extends Kind = Kind, Plan = unknown> extends Step<K, 
   /** Rises with each failure and rescue. */
   readonly round: number;
   /**
-   * Creates an object unless it is there. One that belongs to somebody else fails the task with `NotOurs`.
+   * Creates an object unless it is there. While one of that name is being deleted, the task is pending.
+   * One that belongs to somebody else fails the task with `NotOurs`.
    *
    * @param options.outlives the object gets no owner reference, so it stays when its owner is deleted
    */

@@ -40,7 +40,7 @@ export const goTo = <const Status extends string>(
 /** What {@link failed}, {@link transient} and {@link unreachable} make. */
 export class TaskError extends Error {
   override readonly name = 'TaskError';
-  readonly kind: 'failed' | 'transient' | 'stalled';
+  readonly kind: 'failed' | 'transient' | 'stalled' | 'pending';
   readonly reason: string;
 
   constructor(kind: TaskError['kind'], reason: string, message: string) {

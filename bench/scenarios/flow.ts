@@ -9,7 +9,7 @@ import type { LocalOperator } from '../../local/options.js';
 import type { ProcessName } from '../../local/state.js';
 import { OBCluster, OBParameter } from '../../operators/oceanbase/kinds/cluster.js';
 import oceanbase from '../../operators/oceanbase/operator.js';
-import { createCluster } from '../../scripts/task-flow/oceanbase.js';
+import { createCluster, inject, topologyOf } from '../../scripts/task-flow/oceanbase.js';
 import { Space } from '../../scripts/task-flow/space.js';
 import { cacheOperator, openStand } from '../../scripts/task-flow/stand.js';
 import type { Stand } from '../../scripts/task-flow/stand.js';
@@ -102,7 +102,23 @@ async function measureOceanBase(space: Space): Promise<Figure[]> {
     figure('bootstrap, Temporal', checks.temporal + rest.temporal, 'CPU s'),
     figure('wake to the first effect', firstTask, 'ms'),
     figure('change of a parameter', Date.now() - asked, 'ms'),
+    figure('a bootstrap beside a database that hangs', await slowdownByDeadPeer(space), 'times'),
   ];
+}
+
+async function slowdownByDeadPeer(space: Space): Promise<number> {
+  const bootstrap = (name: string) =>
+    costOf(space.stand, async () => {
+      await createCluster(space, name);
+      await space.ready(OBCluster, name);
+      for (const { metadata, spec } of await space.list(OBParameter))
+        if (spec.clusterName === name) await space.ready(OBParameter, metadata.name);
+    });
+  const alone = await bootstrap('alone');
+  const hang = await inject(space, { mode: 'hold-before', cluster: 'db' });
+  await space.patch(OBCluster, 'db', { spec: { topology: topologyOf(2, 2, 2) } });
+  await hang.hit();
+  return (await bootstrap('beside')).wall / alone.wall;
 }
 
 async function measureCaches(space: Space, bench: Bench): Promise<Figure[]> {

@@ -5,6 +5,7 @@ import { isGoing } from '../../api/task-flow/context.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { isAbandoned, markOf } from '../../api/task-flow/marks.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
+import type { SignalResult } from '../../client/runs/calls.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
 import { createEntityController } from '../core/entity-controller.js';
@@ -68,41 +69,51 @@ export function flowWork(bridge: FlowBridge, served: Served): Work {
       await keepProtection(bridge, served, object);
       await freeIfDone(bridge, served, object);
       const again = await controller.reconcile(object);
-      const sooner = await tell(bridge, served, object, toldOf(object));
-      return sooner ?? again;
+      let isClosed = false;
+      const sooner = await tell(served, object, toldOf(object), async (name) => {
+        if ((await signal(bridge, object, name)) === 'notRunning') isClosed = true;
+      });
+      if (!isClosed) return sooner ?? again;
+      // Its workflow was ended from outside: the controller looks now, not when the silence has lasted.
+      controller.forget(object.metadata.uid ?? '');
+      return 0;
     },
   };
 }
 
-async function signal({ workflows }: FlowBridge, { metadata }: FlowObject, name: string): Promise<void> {
+async function signal(
+  { workflows }: FlowBridge,
+  { metadata }: FlowObject,
+  name: string,
+): Promise<SignalResult | undefined> {
   const recorded = annotatedEpoch(metadata);
-  if (recorded !== undefined) await workflows.signal(recorded.workflowId, name);
+  return recorded && workflows.signal(recorded.workflowId, name);
 }
 
 /** @returns after how many milliseconds a look that was put off is due */
 async function tell(
-  bridge: FlowBridge,
   served: Served,
   object: FlowObject,
   told: Told,
+  send: (signal: string) => Promise<void>,
 ): Promise<number | undefined> {
   const { uid = '', generation, deletionTimestamp, annotations = {} } = object.metadata;
   const digest = statusDigest(object);
-  if ((served.known.get(uid) ?? digest) !== digest) await signal(bridge, object, FLOW_SIGNALS.repair);
+  if ((served.known.get(uid) ?? digest) !== digest) await send(FLOW_SIGNALS.repair);
   served.known.set(uid, digest);
   const own = Object.entries(annotations).filter(([key]) =>
     key.startsWith(`${served.definition.kind.group}/`),
   );
   const wishes = canonicalJson([generation, deletionTimestamp, own]);
   if (told.wishes === undefined ? !showsWishes(served, object) : told.wishes !== wishes)
-    await signal(bridge, object, ENTITY_SIGNALS.desired);
+    await send(ENTITY_SIGNALS.desired);
   told.wishes = wishes;
   if (told.needsLook !== true || isOver(served, object)) return undefined;
   const wait = told.lookedAt + MERGE_MS - Date.now();
   if (wait > 0) return wait;
   told.needsLook = false;
   told.lookedAt = Date.now();
-  await signal(bridge, object, ENTITY_SIGNALS.look);
+  await send(ENTITY_SIGNALS.look);
   return undefined;
 }
 

@@ -1,12 +1,18 @@
 /** The kit on a real API server and Temporal, through the example operator and with its generated roles. */
+import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { historyToJSON } from '@temporalio/common/lib/proto-utils.js';
+import { MockActivityEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
 import { ConfigMap, Pod, refOf } from 'drover/operator';
+import type { Step } from 'drover/operator';
 import { describe, test } from 'vitest';
+import { createAttempt, liveReader } from '../../activities/task-flow/contexts.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import cache, { Cache } from '../../examples/cache-operator/operator.js';
+import { createWorkflows } from '../../client/runs/workflows.js';
+import { createGuard } from '../../operator/guard.js';
 import { compressingConverter } from '../../runtime/compression.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
@@ -287,6 +293,38 @@ describe.concurrent('the cache operator', PATIENT, () => {
       all,
     ))
       expect(error).toBeUndefined();
+  });
+
+  test('[F1.6] [F3.2] only the recorded run is admitted, and a removal never meets a later object of the same name', async ({
+    expect,
+  }) => {
+    const space = await running();
+    const { kube, temporal: client } = stand;
+    const object = await space.ready(Cache, 'c');
+    const { workflowId, runId } = await (await handleOf(space)).describe();
+    const guard = createGuard({
+      kube,
+      operator: cache,
+      temporal: { client },
+      workflows: createWorkflows(client),
+    });
+    const admit = (workflowExecution: { workflowId: string; runId: string }) =>
+      new MockActivityEnvironment({ workflowExecution }).run(() =>
+        guard.admit(Cache, { ...refOf(object), namespace: space.namespace }),
+      );
+    expect(await admit({ workflowId, runId })).toMatchObject({ kind: 'own' });
+    expect(await admit({ workflowId, runId: randomUUID() })).toEqual({ kind: 'foreign' });
+    expect(await admit({ workflowId: workflowId.replace(/1$/, '2'), runId })).toEqual({ kind: 'foreign' });
+    await expect(new MockActivityEnvironment().run(guard.fence)).rejects.toThrow('still wanted');
+
+    const step = { ...liveReader(kube, space.namespace, new AbortController().signal), object } as Step;
+    const attempt = createAttempt({ kube, ownerLabel: 'owner' }, step, {
+      kind: Cache,
+      place: { task: '', key: '', round: 0 },
+      beforeEffect: () => Promise.resolve(),
+    });
+    await attempt.remove(ConfigMap, { name: 'c', uid: randomUUID() });
+    expect(await space.get(ConfigMap, 'c')).toBeDefined();
   });
 
   test('drover generate operator writes CRDs with their descriptions, roles and a picture', async ({
