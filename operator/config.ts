@@ -5,7 +5,7 @@ import { installationName } from '../crd-bridge/task-flow/review.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, Program } from '../runtime/options/option.js';
 import { INSTALLATION, KEYS, probes } from '../runtime/options/shared.js';
-import { count, oneOf } from '../runtime/options/types.js';
+import { count, oneOf, text } from '../runtime/options/types.js';
 
 const PROBES = probes('none');
 
@@ -29,6 +29,10 @@ const OPTIONS = {
     }),
     silence: setting(durationIn(), '2m', {
       means: 'time between two checks that the workflow of an object still runs',
+    }),
+    'lease-namespace': optional(text, {
+      means: 'namespace of the Lease of the operator that this one replaces',
+      otherwise: 'its usual one',
     }),
     'unsealed-steering': setting(oneOf('Stop', 'All'), 'Stop', {
       means: 'what a signal alone may do: cancel a flow, or also retry, skip and reset',

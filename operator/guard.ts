@@ -17,14 +17,18 @@ const MAX_FENCE_MS = 4000;
 const MAX_LEASE_AGE_MS = 5000;
 
 /** The guard of an operator's activities. */
-export function createGuard({
-  kube,
-  operator,
-  temporal: { client },
-  workflows,
-}: Pick<HalfParts, 'kube' | 'operator' | 'workflows'> & {
-  temporal: Pick<HalfParts['temporal'], 'client'>;
-}): Guard {
+export function createGuard(
+  {
+    kube,
+    operator,
+    temporal: { client },
+    workflows,
+  }: Pick<HalfParts, 'kube' | 'operator' | 'workflows'> & {
+    temporal: Pick<HalfParts['temporal'], 'client'>;
+  },
+  leaseNamespace?: string,
+): Guard {
+  const lease = operator.replaces?.lease;
   const firstRunOf = createFirstRuns(workflows);
   return {
     async admit(kind, { namespace, name, uid }) {
@@ -63,7 +67,7 @@ export function createGuard({
           'Temporal does not confirm that this attempt is still wanted',
         );
     },
-    rival: createRival(kube, operator.replaces?.lease),
+    rival: createRival(kube, lease && { ...lease, namespace: leaseNamespace ?? lease.namespace }),
   };
 }
 
@@ -71,27 +75,25 @@ interface Lease extends KubeObject {
   spec?: { holderIdentity?: string; renewTime?: string; leaseDurationSeconds?: number };
 }
 
-function createRival(kube: KubeClient, name: string | undefined): Guard['rival'] {
-  let last: { at: number; holder: string | undefined } | undefined;
+/** One Lease in one namespace: whoever may write it can stop the operator. */
+function createRival(
+  kube: KubeClient,
+  lease: { namespace: string; name: string } | undefined,
+): Guard['rival'] {
+  let last = { at: -Infinity, isHeld: false };
   return async () => {
-    if (name === undefined) return undefined;
-    if (last !== undefined && Date.now() - last.at < MAX_LEASE_AGE_MS) return last.holder;
+    if (lease === undefined) return undefined;
     const at = Date.now();
-    const { items } = await kube.list<Lease>(
-      { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' },
-      { fieldSelector: `metadata.name=${name}` },
-    );
-    const held = items.find(
-      ({ spec }) =>
-        Boolean(spec?.holderIdentity) &&
-        Date.parse(spec?.renewTime ?? '') + (spec?.leaseDurationSeconds ?? 15) * 1000 > kube.now(),
-    );
-    last = {
-      at,
-      holder:
-        held &&
-        `OriginalControllerRunning: another controller holds the Lease ${held.metadata.namespace ?? ''}/${name}; stop it first`,
-    };
-    return last.holder;
+    if (at - last.at >= MAX_LEASE_AGE_MS) {
+      const found = await kube.get<Lease>({ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', ...lease });
+      const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 15 } = found?.spec ?? {};
+      last = {
+        at,
+        isHeld: holderIdentity !== '' && Date.parse(renewTime) + leaseDurationSeconds * 1000 > kube.now(),
+      };
+    }
+    return last.isHeld
+      ? `OriginalControllerRunning: another controller holds the Lease ${lease.namespace}/${lease.name}; stop it first`
+      : undefined;
   };
 }

@@ -66,7 +66,7 @@ async function run(
     tracing,
     workflows: createWorkflows(temporal.client),
   };
-  const parts = { ...connected, guard: createGuard(connected) };
+  const parts = { ...connected, guard: createGuard(connected, config['lease-namespace']) };
   const starts = { bridge: startBridge, worker: startWorker };
   halves = await Promise.all(
     (config.only === undefined ? Object.values(starts) : [starts[config.only]]).map((start) => start(parts)),

@@ -22,7 +22,7 @@ export async function startWorker(parts: HalfParts): Promise<Half> {
     ...parts,
     use: createPeers(operator.peers ?? []),
     ownerLabel: ownerLabelOf(operator),
-    timing: { backoffMs: config.backoff, quietMs: config['take-up-wait'] },
+    timing: { backoffMs: config.backoff, quietMs: config['take-up-wait'], now: () => parts.kube.now() },
     async wake({ metadata }) {
       const recorded = annotatedEpoch(metadata);
       if (recorded !== undefined) await workflows.signal(recorded.workflowId, ENTITY_SIGNALS.look);

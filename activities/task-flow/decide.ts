@@ -3,6 +3,7 @@ import { isGoing } from '../../api/task-flow/context.js';
 import type { Look } from '../../api/task-flow/context.js';
 import { isEnd } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
+import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/marks.js';
 import { failed } from '../../api/task-flow/outcomes.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
 import type { Decision, FlowReply } from '../../workflows/task-flow/contract.js';
@@ -42,6 +43,11 @@ export async function decide(definition: Definition, look: Look, timing: Timing)
     );
   }
   if (isGoing(object)) return decided({ next: 'end', succeeded: false });
+  // The bridge has checked this when it started the workflow, but no worker may have run since.
+  if (run !== undefined && timing.now() - Date.parse(requestedAt(kind, object)) > MAX_REQUEST_AGE_MS) {
+    const message = `it was requested at ${requestedAt(kind, object)} and had to begin within ${MAX_REQUEST_AGE_MS / 1000} s; create a new one`;
+    return decided({ next: 'status', status: run.failed, why: { reason: 'RequestTooOld', message } });
+  }
   const observed = await definition.observe(look);
   const shown = bounded('the status from observe', observed.status);
   const choice = definition.select({ status, spec, facts: observed.facts });

@@ -9,6 +9,8 @@ export interface Timing {
   backoffMs: number;
   /** How long an epoch waits for the attempts of the one before. */
   quietMs: number;
+  /** The clock of the API server. */
+  now: () => number;
 }
 
 const DEFAULT_MAX_RETRY = 32;

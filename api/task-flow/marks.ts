@@ -15,6 +15,8 @@ export type Mark =
   | 'target-uid'
   /** `<kind>/<name>/<uid>` of the run that needs the object to itself. */
   | 'taken-by'
+  /** The uid of a copy, once its old status has been cleared. */
+  | 'begun'
   /** The object's own uid, once a rescue has given it up. */
   | 'abandoned';
 
@@ -31,6 +33,13 @@ export const markOf = (
 /** Whether a rescue has given the object up. A copy of it is not. */
 export const isAbandoned = (kind: { group: string }, object: Resource): boolean =>
   markOf(kind, object, 'abandoned') === object.metadata.uid;
+
+/** A run or a rescue begins within this time of its request, or never. */
+export const MAX_REQUEST_AGE_MS = 900_000;
+
+/** When a run or a rescue was requested. */
+export const requestedAt = (kind: { group: string }, object: Resource): string =>
+  markOf(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
 
 /** The run that has taken an object. */
 export function holderOf(

@@ -12,8 +12,8 @@ export interface Operator {
   peers?: readonly Peer<unknown>[];
   /** For an operator that takes over the objects of another one. */
   replaces?: {
-    /** Nothing is done while somebody renews a Lease of this name, in any namespace. */
-    lease?: string;
+    /** Nothing is done while somebody renews this Lease. `--lease-namespace` names another namespace. */
+    lease?: { namespace: string; name: string };
     /** The label in which children carry the uid of their owner. */
     ownerLabel?: string;
     /** The finalizer of protected objects. */

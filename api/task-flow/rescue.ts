@@ -1,6 +1,5 @@
 /** The kind of object by which people steer flows (F6.7). */
 import { z } from 'zod';
-import { cel } from '../core/schema.js';
 import { defineKind } from './kind.js';
 import type { Kind, ObjectOf } from './kind.js';
 
@@ -8,16 +7,14 @@ export const RESCUE_TYPES = ['retry', 'skip', 'reset', 'cancel', 'delete', 'igno
 
 const name = (description: string) => z.string().max(253).describe(description);
 
-const spec = z
-  .object({
-    type: name(`What to do: ${RESCUE_TYPES.join(', ')}.`),
-    targetKind: name('Kind of the object to steer.'),
-    targetResName: name('Its name, in the namespace of the rescue.'),
-    targetStatus: name('For reset: the status to go to.').optional(),
-    targetGV: name('Its group and version; only those of the operator are allowed.').optional(),
-    namespace: name('Its namespace; only that of the rescue is allowed.').optional(),
-  })
-  .meta(cel({ rule: 'self == oldSelf', message: 'a rescue cannot be changed; create another one' }));
+const spec = z.object({
+  type: name(`What to do: ${RESCUE_TYPES.join(', ')}.`),
+  targetKind: name('Kind of the object to steer.'),
+  targetResName: name('Its name, in the namespace of the rescue.'),
+  targetStatus: name('For reset: the status to go to.').optional(),
+  targetGV: name('Its group and version; only those of the operator are allowed.').optional(),
+  namespace: name('Its namespace; only that of the rescue is allowed.').optional(),
+});
 
 const status = z.object({
   status: z.string().optional().describe('Successful or Failed. Both are final.'),

@@ -1,7 +1,8 @@
 /** What entities ask of the bridge. */
 import { finalizerOf } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import type { BridgeRequest, FlowCall, FlowReply } from '../../workflows/task-flow/contract.js';
+import { KubeError } from '../../kube/error.js';
+import type { BridgeRequest, FlowCall, FlowReply, FlowView } from '../../workflows/task-flow/contract.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import { troubleOf } from '../core/trouble.js';
 import type { FlowBridge, Served } from './parts.js';
@@ -82,10 +83,22 @@ async function mirror(
   request: Extract<BridgeRequest, { op: 'mirror' }>,
 ): Promise<FlowReply> {
   await guard.fence();
-  const result = await writer.status(cache, refOf(object), (current) => {
-    // The entity sends one view at a time. Another status than before the fence may be that of a later view.
-    if (statusDigest(current) !== statusDigest(object)) throw new Error('the status has changed meanwhile');
-    return withView(definition.kind, current, request.view, new Date(kube.now()));
+  const write = (view: FlowView) =>
+    writer.status(cache, refOf(object), (current) => {
+      // The entity sends one view at a time. Another status than before the fence may be that of a later view.
+      if (statusDigest(current) !== statusDigest(object)) throw new Error('the status has changed meanwhile');
+      return withView(definition.kind, current, view, new Date(kube.now()));
+    });
+  const result = await write(request.view).catch((error: unknown) => {
+    if (!(error instanceof KubeError) || ![400, 403, 422].includes(error.code)) throw error;
+    events.record(object, {
+      type: 'Warning',
+      action: 'Flow',
+      reason: 'StatusRefused',
+      message: error.message,
+    });
+    // A field from `observe` that the CRD does not take must not stop the flow.
+    return write({ ...request.view, shown: undefined });
   });
   if (result.kind === 'gone') return result;
   known.set(object.metadata.uid ?? '', statusDigest(result.object));

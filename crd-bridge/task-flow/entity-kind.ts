@@ -3,7 +3,7 @@ import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { isGoing } from '../../api/task-flow/context.js';
 import { finalizerOf, isEnd } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import { isAbandoned } from '../../api/task-flow/marks.js';
+import { isAbandoned, markKey, markOf } from '../../api/task-flow/marks.js';
 import { FLOW_WORKFLOW, flowIdPrefix, operatorQueue } from '../../workflows/task-flow/contract.js';
 import type { FlowCondition } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/conditions.js';
@@ -66,7 +66,7 @@ async function prepareStart(
 ): Promise<EpochDecision> {
   const hasBegun = (one: FlowObject): boolean =>
     !isCopy(one) && (annotatedEpoch(one.metadata) !== undefined || (one.status?.status ?? '') !== '');
-  if (hasBegun(object)) return { kind: 'start' };
+  if (hasBegun(object) || markOf(kind, object, 'begun') === object.metadata.uid) return { kind: 'start' };
   const write = (status: object): Promise<unknown> =>
     writer.status(cache, refOf(object), (current) => (hasBegun(current) ? undefined : status));
   if (run === undefined) {
@@ -78,6 +78,10 @@ async function prepareStart(
         message: 'it is a copy of another object, so it begins as new',
       });
       await write(blankStatus(kind));
+      // The label of a restore stays for good, and the annotation of the workflow may be removed.
+      await writer.metadata(cache, refOf(object), ({ metadata }) => ({
+        annotations: { ...metadata.annotations, [markKey(kind, 'begun')]: metadata.uid ?? '' },
+      }));
     }
     return { kind: 'start' };
   }

@@ -4,10 +4,9 @@ import { ANNOTATIONS } from '../../api/core/group.js';
 import { isObject, parseJson } from '../../api/core/json.js';
 import type { Refusal } from '../../api/core/refusal.js';
 import type { Resource } from '../../api/task-flow/kind.js';
-import { markKey, markOf } from '../../api/task-flow/marks.js';
+import { markKey, markOf, MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/marks.js';
 import { isGitOps, restoreKey } from '../core/foreign-marks.js';
 
-const MAX_AGE_MS = 900_000;
 const MAX_AHEAD_MS = 300_000;
 
 /** Whether an object that no workflow looks after yet is a copy of another one. */
@@ -36,9 +35,9 @@ export function checkFreshness(kind: { group: string }, object: Resource, now: n
   const stated = markOf(kind, object, 'requested-at');
   if (stated === undefined && isGitOps(object.metadata))
     return tooOld('a GitOps tool keeps it, and it does not say when it was requested');
-  const at = stated ?? object.metadata.creationTimestamp ?? '';
+  const at = requestedAt(kind, object);
   const age = now - Date.parse(at);
-  return age <= MAX_AGE_MS && age >= -MAX_AHEAD_MS
+  return age <= MAX_REQUEST_AGE_MS && age >= -MAX_AHEAD_MS
     ? undefined
-    : tooOld(`it was requested at "${at}" and had to begin within ${MAX_AGE_MS / 1000} s of that`);
+    : tooOld(`it was requested at "${at}" and had to begin within ${MAX_REQUEST_AGE_MS / 1000} s of that`);
 }

@@ -111,7 +111,7 @@ function reviewObject(definition: Definition, { object, oldObject }: ReviewReque
   if (canonicalJson(object.spec) === canonicalJson(oldObject.spec)) return allowed();
   if (problems.length > 0) return responseTo(problems);
   if (run !== undefined)
-    return allowed([`a ${kind.kind} keeps the spec that it began with; create a new one`]);
+    return refusedBy({ reason: 'Immutable', message: 'the spec cannot be changed; create another object' });
   const old = checkedSpec(definition, oldObject);
   return responseTo(
     old.problems.length > 0 ? [] : (admission?.validateChange?.(spec, old.spec) ?? []).map(problemOf),
@@ -140,20 +140,23 @@ async function reviewRescue(
   const kind = definitionOf(operator, spec.targetKind)?.kind;
   // The bridge refuses it, in its status.
   if (kind === undefined) return allowed();
-  const verb = spec.type === 'delete' ? 'delete' : 'update';
   const { namespace, user } = request;
-  if (
-    await mayDo(subjectOf(request), {
-      group: kind.group,
-      resource: kind.plural,
-      name: spec.targetResName,
-      namespace,
-      verb,
-    })
-  )
-    return allowed();
-  return refusedBy({
-    reason: 'Forbidden',
-    message: `a rescue of type ${spec.type} needs the right to ${verb} ${kind.kind} "${spec.targetResName}", which ${user} does not have`,
-  });
+  // Abandoning also takes protection and finalizers off.
+  for (const verb of spec.type === 'delete' ? ['delete', 'update'] : ['update']) {
+    if (
+      await mayDo(subjectOf(request), {
+        group: kind.group,
+        resource: kind.plural,
+        name: spec.targetResName,
+        namespace,
+        verb,
+      })
+    )
+      continue;
+    return refusedBy({
+      reason: 'Forbidden',
+      message: `a rescue of type ${spec.type} needs the right to ${verb} ${kind.kind} "${spec.targetResName}", which ${user} does not have`,
+    });
+  }
+  return allowed();
 }

@@ -40,7 +40,7 @@ export async function acquire(
       const status = current.status?.status ?? '';
       if (holder?.uid === uid) return undefined;
       if (holder !== undefined)
-        obstacle = `is taken by ${holder.kind} "${holder.name}"; wait for its end, or delete it`;
+        obstacle = `is taken by ${holder.kind} "${holder.name}"; wait for its end, cancel it, or give it up with "drover flow abandon"`;
       else if (isGoing(current)) obstacle = 'is being deleted';
       else if (!force && !idle.includes(status))
         obstacle = `has the status "${status}"; try again when it is "${idle[0]}"`;

@@ -33,6 +33,13 @@ async function planSize(c: Context) {
   const joining = Array.from({ length }, () => `${c.name}-${randomBytes(3).toString('hex')}`);
   return { joining, leaving: pods.slice(c.spec.replicas).map(refOf) };
 }
+async function planStale(c: Context) {
+  const stale = (await members(c)).filter(
+    ({ metadata, spec }) =>
+      spec.containers[0]?.image !== c.spec.image || metadata.annotations?.restartedAt !== c.spec.restartedAt,
+  );
+  return { leaving: stale.map(refOf) };
+}
 const planAll = async (c: Context) => ({ leaving: (await members(c)).map(refOf) });
 
 const create = task<{ joining: string[] }>('create members', {
@@ -91,8 +98,8 @@ const cache = defineResource(Cache, {
     flow('create', { on: 'new', plan: planSize, tasks: [create, ready, publish] }),
     flow('grow', { on: 'growing', plan: planSize, tasks: [create, ready, publish] }),
     flow('shrink', { on: 'shrinking', plan: planSize, tasks: [publish, remove] }),
-    flow('restart', { on: 'restarting', plan: planAll, tasks: [roll] }),
-    flow('upgrade', { on: 'upgrading', plan: planAll, tasks: [roll], onFailure: { strategy: 'Pause' } }),
+    flow('restart', { on: 'restarting', plan: planStale, tasks: [roll] }),
+    flow('upgrade', { on: 'upgrading', plan: planStale, tasks: [roll], onFailure: { strategy: 'Pause' } }),
     flow('delete', { on: 'deleting', plan: planAll, tasks: [publish, remove] }),
   ],
   deletion: { finalizer: 'cache.example.com/members', status: 'deleting' },

@@ -1,12 +1,17 @@
 import { z } from 'zod';
 import { crd } from '../../api/core/crd.js';
 import type { KindDescriptor, PrinterColumn } from '../../api/core/kind-descriptor.js';
+import { cel } from '../../api/core/schema.js';
 import type { Kind } from '../../api/task-flow/kind.js';
 import { KIT_LABEL } from '../../api/task-flow/marks.js';
 import type { Operator } from '../../api/task-flow/operator.js';
 import { flowStatusSchema } from '../../api/task-flow/status.js';
 import type { TypedObject } from '../../kube/object.js';
 
+const IMMUTABLE = cel({
+  rule: 'self == oldSelf',
+  message: 'the spec cannot be changed; create another object',
+});
 const STATUS: PrinterColumn = {
   name: 'Status',
   type: 'string',
@@ -49,7 +54,11 @@ export function descriptorsOf({ name, definitions, rescue }: Operator): KindDesc
     words: kind.plural,
     scope: 'Namespaced',
     foreign: { system: name },
-    spec: kind.spec.describe('What is wanted.'),
+    spec: kind.spec.meta({
+      description: 'What is wanted.',
+      ...((kind === rescue || definitions.some((one) => one.kind === kind && one.run !== undefined)) &&
+        IMMUTABLE),
+    }),
     status: z
       .object({ ...(kind !== rescue && flowStatusSchema.shape), ...kind.status?.shape })
       .describe('How far it is.'),

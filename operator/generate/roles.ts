@@ -37,7 +37,7 @@ export function rolesOf(operator: Operator, namespace: string): TypedObject[] {
     rule('', ['namespaces'], ['get'], 'kube-system'),
     ...(replaces?.lease === undefined
       ? []
-      : [rule('coordination.k8s.io', ['leases'], ['list'], replaces.lease)]),
+      : [rule('coordination.k8s.io', ['leases'], ['get'], replaces.lease.name)]),
   ];
   const grant = (half: string, kind: 'Role' | 'ClusterRole', rules: object[]): TypedObject[] => {
     const metadata = { name: `${name}-${half}`, ...(kind === 'Role' && { namespace }) };

@@ -20,7 +20,12 @@ const INHERITED = ['mode', 'single-pvc', 'independent-pvc-lifecycle'] as const;
 
 export const annotationOf = (
   { metadata }: Resource,
-  name: (typeof INHERITED)[number] | 'deletion-priority' | 'source-cluster-address' | 'root-secret',
+  name:
+    | (typeof INHERITED)[number]
+    | 'deletion-priority'
+    | 'source-cluster-address'
+    | 'root-secret'
+    | 'ignore-deletion',
 ): string | undefined => metadata.annotations?.[`${API.group}/${name}`];
 
 /** The annotations that pass from a cluster to its zones and servers. */
@@ -52,7 +57,8 @@ export async function isBeforeBootstrap(c: Look): Promise<boolean> {
 /** Whether there is no database left to clean up in (F7.6). */
 export async function isClusterGone(c: Look, name = clusterNameOf(c.object)): Promise<boolean> {
   const cluster = await c.get(OBCluster, name);
-  return cluster === undefined || isGoing(cluster);
+  // A protected cluster goes on serving after it was deleted.
+  return cluster === undefined || (isGoing(cluster) && annotationOf(cluster, 'ignore-deletion') !== 'true');
 }
 
 /** Whether a server counts for its zone (F7.5). */

@@ -15,7 +15,7 @@ export default defineOperator({
   rescue: defineRescue({ ...API, kind: 'OBResourceRescue' }),
   peers: [Database],
   replaces: {
-    lease: 'operator.oceanbase.com',
+    lease: { namespace: 'oceanbase-system', name: 'operator.oceanbase.com' },
     ownerLabel: 'ref-uid',
     protectionFinalizer: 'finalizers.oceanbase.com/ignore-deletion',
   },

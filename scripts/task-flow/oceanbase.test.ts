@@ -46,6 +46,24 @@ test.each([
   });
 });
 
+test.each(['update', 'delete'])(
+  '[F6.8] the right to %s alone is not enough to abandon an object',
+  async (right) => {
+    const object = { metadata, spec: { type: 'delete', targetKind: 'OBCluster', targetResName: 'db' } };
+    const rules = flowRules(oceanbase, (_who, { verb }) => Promise.resolve(verb === right));
+    expect(
+      await rules('/validate', {
+        uid: '',
+        kind: 'OBResourceRescue',
+        operation: 'CREATE',
+        user: 'eve',
+        namespace: 'here',
+        object,
+      }),
+    ).toMatchObject({ allowed: false, message: expect.stringContaining('needs the right') });
+  },
+);
+
 test('[F7.2] admission fills in parameters and the names of Secrets, and keeps fields that it does not know', () => {
   const value = {
     later: true,

@@ -191,6 +191,10 @@ describe.concurrent('side by side', PATIENT, () => {
     await shared.ready(OBTenant, 'shop');
     await shared.create(OBTenant, 'twin', { spec: tenantSpec('shop', 'east') });
     expect(await shared.says(OBTenant, 'twin', 'Failed')).toContain('TenantExists');
+    await operate('of-twin', { type: 'FAILOVER', failover: { standbyTenant: 'twin' } });
+    expect(await reasonOf('of-twin')).toBe('TenantExists');
+    await shared.rescue('reset', OBTenant, 'twin', { targetStatus: 'running' });
+    await shared.says(OBTenant, 'twin', 'TenantExists');
     await shared.remove(OBTenant, 'twin');
     await shared.gone(OBTenant, 'twin');
     await shared.patch(OBTenant, 'shop', { spec: { pools: poolsOf(99), connectWhiteList: '10.%' } });
@@ -315,7 +319,8 @@ describe('one after the other', PATIENT, () => {
     const Lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', plural: 'leases' };
     const handle = stand.temporal.workflow.getHandle(workflowIdOf(await shared.ready(OBCluster, 'west')));
     const zones = (await shared.list(OBZone)).map(refOf);
-    await shared.create(Lease, 'operator.oceanbase.com', {
+    const system = await Space.open(stand, { name: 'oceanbase-system' });
+    await system.create(Lease, 'operator.oceanbase.com', {
       spec: {
         holderIdentity: 'other',
         leaseDurationSeconds: 3600,
@@ -334,7 +339,7 @@ describe('one after the other', PATIENT, () => {
       async () => Math.abs((await handle.describe()).historyLength - historyLength) > 20,
     );
     expect((await shared.list(OBZone)).map(refOf)).toEqual(zones);
-    await shared.remove(Lease, 'operator.oceanbase.com');
+    await system.remove(Lease, 'operator.oceanbase.com');
     expect((await shared.ready(OBCluster, 'west')).status?.obzones).toHaveLength(2);
   });
 });

@@ -2190,6 +2190,9 @@ spec:
               type: object
             spec:
               description: What is wanted.
+              x-kubernetes-validations:
+                - rule: self == oldSelf
+                  message: the spec cannot be changed; create another object
               type: object
               properties:
                 type:
@@ -2440,7 +2443,7 @@ spec:
               description: What is wanted.
               x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: a rescue cannot be changed; create another one
+                  message: the spec cannot be changed; create another object
               type: object
               properties:
                 type:

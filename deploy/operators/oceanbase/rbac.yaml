@@ -31,7 +31,7 @@ rules:
     resourceNames:
       - operator.oceanbase.com
     verbs:
-      - list
+      - get
   - apiGroups:
       - oceanbase.oceanbase.com
     resources:
@@ -190,7 +190,7 @@ rules:
     resourceNames:
       - operator.oceanbase.com
     verbs:
-      - list
+      - get
   - apiGroups:
       - oceanbase.oceanbase.com
     resources:

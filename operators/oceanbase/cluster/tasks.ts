@@ -15,9 +15,15 @@ const differences = async (c: Context): Promise<ZoneDifferences> =>
   zoneDifferences(c.spec, await c.children(OBZone));
 const stayingZones = async (c: Context) => (await c.children(OBZone)).filter((zone) => !isGoing(zone));
 
-export const planDeletion = async (c: Context): Promise<{ delete: Ref[] }> => ({
-  delete: (await differences(c)).surplus.map(refOf),
-});
+/** A zone with a pool could never be emptied. `select` has checked that, but the spec may have changed since. */
+export async function planDeletion(c: Context): Promise<{ delete: Ref[] }> {
+  const inUse = (await (await connect(c, c.name)).list('pools')).map(({ zone }) => zone);
+  return {
+    delete: (await differences(c)).surplus
+      .filter(({ spec }) => !inUse.includes(spec.topology.zone))
+      .map(refOf),
+  };
+}
 
 /** Looks at the servers themselves: a zone says `running` until it has noticed its new spec. */
 async function serversMatch(c: Context): Promise<true | Pending> {

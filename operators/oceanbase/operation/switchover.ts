@@ -27,22 +27,28 @@ interface Notes {
   sent: Partial<Record<Side, number>>;
   /** When something was first found in the way. The time that the operator itself is away is no reason to turn back. */
   hinderedSince?: number;
+  /** Known for certain: no statement has ever left. */
+  untouched?: boolean;
   /** The last refusal. */
   cause?: string;
 }
 
 const tenantOf = ({ spec }: Look<Operation>, side: Side): string => spec.switchover?.[`${side}Tenant`] ?? '';
 
-function notesOf(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp'>, now: number): Notes {
+function notesOf(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, now: number): Notes {
   // Nobody knows what was sent before the operation was taken up.
-  const notes = (c.notes as Notes | undefined) ?? { sent: c.takenUp ? { primary: now, standby: now } : {} };
+  const notes = (c.notes as Notes | undefined) ?? {
+    untouched: !c.takenUp && c.status === 'RUNNING',
+    sent: c.takenUp ? { primary: now, standby: now } : {},
+  };
   const doubt = c.interrupted && notes.sending !== undefined && { [STATEMENTS[notes.sending].side]: now };
   return { ...notes, sent: { ...notes.sent, ...doubt } };
 }
 
 /** A cancel or a deletion turns a switchover back, unless the promotion may have been sent (F8.5). */
-export const afterCut = (c: Pick<Step, 'notes' | 'interrupted' | 'takenUp'>): 'REVERTING' | 'finish' =>
-  notesOf(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish';
+export const afterCut = (
+  c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>,
+): 'REVERTING' | 'finish' => (notesOf(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish');
 
 async function read(c: Look<Operation>, side: Side): Promise<Reading> {
   try {
@@ -96,8 +102,14 @@ export const switchRoles = task('switch tenants role', {
       case 'restore':
         return notes.sending === move
           ? send(c, move, notes, reason)
-          : pending(roles, { notes: { ...notes, sending: move } });
+          : pending(roles, { notes: { ...notes, sending: move, untouched: false } });
       case 'wait':
+        // It would keep the tenants from the failover that is needed.
+        if (notes.untouched === true && primary === 'silent' && (isOverdue || isReverting))
+          return goTo('FAILED', {
+            reason: 'PrimaryUnreachable',
+            message: `${roles}; nothing was changed. If the primary is lost, use FAILOVER`,
+          });
         if (await areClustersGone(c))
           return goTo('FAILED', { reason: 'ClusterNotFound', message: 'both clusters were deleted' });
         return pending(message, { reason, notes: { hinderedSince: now, ...resting } });

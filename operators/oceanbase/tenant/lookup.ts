@@ -40,7 +40,21 @@ export async function findTenant(c: Look, name: string): Promise<Found> {
   const { db, row } = await lookUp(c, object);
   if (row === undefined)
     throw failed('TenantNotFound', `the database has no tenant ${object.spec.tenantName}`);
+  await refuseOthersRow(c, object, row);
   return { object, db, row };
+}
+
+/** @throws the failure `TenantExists` where another OBTenant looks after the row */
+export async function refuseOthersRow(c: Look, object: Tenant, row: TenantRow): Promise<void> {
+  if (isOwnRow(object, row)) return;
+  const owner = (await c.list(OBTenant)).find(
+    (other) =>
+      other.metadata.uid !== object.metadata.uid &&
+      other.spec.obcluster === object.spec.obcluster &&
+      isOwnRow(other, row),
+  );
+  if (owner !== undefined)
+    throw failed('TenantExists', `tenant ${row.name} belongs to OBTenant "${owner.metadata.name}"`);
 }
 
 /** The Secret with the present password of root. */

@@ -3,7 +3,7 @@ import { canLogIn, unless } from '../database/session.js';
 import type { PoolRow, TenantRow } from '../database/statements.js';
 import { annotationOf } from '../family.js';
 import type { OBTenant } from '../kinds/tenant.js';
-import { enter, isOwnRow, lookUp, rootSecretOf } from './lookup.js';
+import { enter, isOwnRow, lookUp, refuseOthersRow, rootSecretOf } from './lookup.js';
 import type { Found } from './lookup.js';
 
 type Shown = ShownOf<typeof OBTenant>;
@@ -15,6 +15,7 @@ export async function observe(
   const { object, db, row } = await lookUp(c, c.object);
   const adopts = c.status === 'running' && !object.status?.tenantRecordInfo?.tenantID;
   if (row === undefined || !(adopts || isOwnRow(object, row))) return { facts: undefined };
+  await refuseOthersRow(c, object, row);
   const pools = (await db.list('pools')).filter(({ name }) => row.pools.includes(name));
   const { id, primaryZone, locality, whiteList, charset } = row;
   return {

@@ -1,6 +1,6 @@
 /** Which servers come and which go. Decided once for a flow, from the objects that exist (F7.4). */
 import { randomInt } from 'node:crypto';
-import { refOf } from 'drover/operator';
+import { failed, refOf } from 'drover/operator';
 import type { Look, ObjectOf, Ref, SpecOf } from 'drover/operator';
 import { annotationOf, isSound, storageClassesOf } from '../family.js';
 import { OBServer } from '../kinds/cluster.js';
@@ -29,6 +29,14 @@ export const isOutdated = (server: Server, zone: SpecOf<typeof OBZone>): boolean
   storageClassesOf(server.spec.observerTemplate) !== storageClassesOf(zone.observerTemplate);
 
 export async function planGrowth(c: Context): Promise<Growth> {
+  const stray = (await c.list(OBServer, { 'ref-obzone': c.name })).find(
+    (server) => isSound(server) && server.metadata.labels?.['ref-uid'] !== c.object.metadata.uid,
+  );
+  if (stray !== undefined)
+    throw failed(
+      'RestoredCopy',
+      `OBServer ${stray.metadata.name} belongs to an earlier OBZone of this name; no empty servers are made beside it`,
+    );
   const length = c.spec.topology.replica - (await c.children(OBServer)).filter(isSound).length;
   return { create: Array.from({ length }, () => drawName(c)) };
 }

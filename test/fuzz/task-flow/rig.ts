@@ -122,7 +122,7 @@ export class Rig {
           takenUp: call.takenUp === true,
           log: { debug: quiet, info: quiet, warn: quiet },
         } as Look;
-        const timing = { backoffMs: 1000, quietMs: 0 };
+        const timing = { backoffMs: 1000, quietMs: 0, now: () => this.now };
         const reply = await perform(
           { ...call, request },
           {

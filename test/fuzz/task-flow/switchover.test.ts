@@ -68,6 +68,7 @@ function openWorld() {
         metadata: { namespace: 'n', name, uid: 'u' },
         spec: { obcluster: name, tenantName: name, userSecrets: {} },
       } as never),
+    list: () => Promise.resolve([]),
     shared: (_key, ask) => ask(),
     beforeEffect: () => Promise.resolve(),
     use() {
@@ -119,6 +120,18 @@ test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with t
     expect.arrayContaining(['STARTING,RUNNING,SUCCESSFUL', 'STARTING,RUNNING,REVERTING,FAILED']),
   );
 }, 600_000);
+
+test('[F8.6] a switchover whose primary is silent from the start makes way for a failover', async () => {
+  const { rig, world } = openWorld();
+  world.silent = 'p';
+  expect((await rig.run(200_000)).reason('Succeeded')).toBe('PrimaryUnreachable');
+});
+
+test('[F1.4] an operation that no worker has seen in time does not begin', async () => {
+  const { rig, roles } = openWorld();
+  rig.object.metadata.creationTimestamp = new Date(rig.now - 901_000).toISOString();
+  expect([(await rig.run()).reason('Succeeded'), roles()]).toEqual(['RequestTooOld', 'PRIMARY,STANDBY']);
+});
 
 test('[F11.2] the simulator refuses a second bootstrap, logs it, and notices two primaries', () => {
   const { database } = openPair();
