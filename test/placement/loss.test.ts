@@ -51,7 +51,7 @@ it(
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'forged').deploy();
-    const attacker = await openAttacker(stand.temporal);
+    const attacker = await openAttacker(stand.temporal, { address: stand.temporalAddress });
     const workflow = await app.workflow();
     const { entity, desired } = await attacker.inputOf<EntityInput<object>>(workflow.workflowId);
     const queues = taskQueues(entity.cluster);

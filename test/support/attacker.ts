@@ -26,12 +26,12 @@ export interface Attacker {
 /** @param options.installs false: the SDK's runtime is there already, as where a replica runs in this process */
 export async function openAttacker(
   temporal: Client,
-  { installs = true }: { installs?: boolean } = {},
+  { installs = true, address = servers.temporal }: { installs?: boolean; address?: string } = {},
 ): Promise<Attacker> {
   const logger = new DefaultLogger('ERROR');
   if (installs) Runtime.install({ logger });
   const taskQueue = `attacker-${randomUUID()}`;
-  const connection = await NativeConnection.connect({ address: servers.temporal });
+  const connection = await NativeConnection.connect({ address });
   const worker = await Worker.create({
     connection,
     namespace: servers.temporalNamespace,

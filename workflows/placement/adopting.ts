@@ -1,18 +1,17 @@
-/** Taking a placement over, and what holds while that is not allowed (P13.3, P13.4). */
+/** Taking a placement over (P13.3). */
 import { parsePlan } from '../../api/placement/recorded-plan.js';
 import { formatToken } from '../../api/placement/token.js';
 import type { RecordedPlan } from './contract.js';
 import type { Observation, VrgFacts, VrgWant } from './contract-activities.js';
-import { adopt, highestFence, inheritedPlan, lostDecision, orphansOf, resumeAt } from './adoption.js';
+import { adopt, highestFence, inheritedPlan, orphansOf } from './adoption.js';
 import type { Adoption, AdoptionContext } from './adoption.js';
-import { answerOf, found, hasFinalSyncFlag, isSecondaryProven, otherOf, workOf } from './facts.js';
+import { answerOf, found, isSecondaryProven, workOf } from './facts.js';
 import {
   clearWait,
   EpochOver,
   isPutBack,
   isRewound,
   learn,
-  noteWait,
   record,
   show,
   tell,
@@ -20,11 +19,11 @@ import {
   write,
 } from './life.js';
 import type { Life } from './life.js';
-import { ANNOTATIONS, atStep, awaitedOf, stepNameOf } from './plan.js';
-import { begin, enter, indexOf, keep, stayAt } from './planning.js';
-import { gateFor, homeOf, isSameWish, wishOf } from './requests.js';
-import type { Paused, PlacementState, RunningPlan, Wish } from './state.js';
-import type { SequenceName } from './terms.js';
+import { showPaused } from './pause.js';
+import { ANNOTATIONS, atStep } from './plan.js';
+import { enter, keep } from './planning.js';
+import { settleAt, takeOverIdle, takeOverRunning } from './resuming.js';
+import type { PlacementState, RunningPlan } from './state.js';
 import { pollAfter } from './waits.js';
 
 /** Takes everything over; gives back whether that is done, else waits a moment. */
@@ -317,273 +316,3 @@ function again(life: Life, running: RunningPlan): void {
   const steps = running.steps.slice(0, -1);
   enter(life, atStep({ ...running, record, steps }, running.index, effects.now()));
 }
-
-const wishOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Wish => ({
-  ...{ generation, action, to: target, dryRun },
-});
-
-/** Whether the object is another than the plan was recorded for: a hub from a backup. Its generations count anew. */
-const isForeign = ({ name }: Life, { uid }: RecordedPlan): boolean => uid !== name.uid;
-
-async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<void> {
-  const { state, effects, obs } = life;
-  if (obs === undefined) return;
-  const now = effects.now();
-  const name = resumeAt(plan, obs);
-  const { desired } = effects;
-  const generation = isForeign(life, plan) ? desired().generation : plan.generation;
-  const own = { ...plan, uid: life.name.uid, fence: state.fence, generation };
-  state.settled = wishOfPlan(own);
-  state.handled = Math.max(state.handled, generation);
-  const wish = wishOf(desired(), state);
-  if (
-    isForeign(life, plan) &&
-    wish !== undefined &&
-    plan.sequence !== 'revert' &&
-    !isSameWish(state.settled, wish)
-  )
-    tell(
-      life,
-      'Warning',
-      'DRPCRequestSuperseded',
-      `the restored spec asks for ${wish.action} to ${wish.to}, which had not begun and does not begin; edit the spec to ask again`,
-    );
-  state.shown = shownOf(life, plan.before.phase === '' ? undefined : plan.before.phase);
-  const running: RunningPlan = {
-    ...{ record: own, sequence: plan.sequence, index: 0, part: 'write', write: 0, since: now },
-    ...{ skipped: [], claimed: claimsOf(life), steps: [] },
-    before: { shown: state.shown },
-  };
-  const lost = lostDecision(plan, name, obs);
-  if (lost !== undefined) await write(life, { kind: 'decision', ...lost }, 'write lost decisions again');
-  state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
-  enter(life, atStep(running, indexOf(plan.sequence, name), now));
-  await record(life, { [ANNOTATIONS.plan]: JSON.stringify(own) });
-}
-
-const claimsOf = ({ obs, state }: Life): string[] =>
-  (state.clusters ?? []).flatMap((cluster) => obs?.hub.clusters[cluster]?.claims ?? []);
-
-const phaseOf = (sequence: SequenceName): string => {
-  switch (sequence) {
-    case 'deploy':
-      return 'Deploying';
-    case 'relocate':
-    case 'relocateHome':
-      return 'Relocating';
-    case 'failover':
-    case 'failoverHome':
-    case 'test':
-    case 'promote':
-    case 'revert':
-      return 'FailingOver';
-  }
-};
-
-/** Status of a placement that rests, as far as the object does not say it. */
-function shownOf(life: Life, phase: string | undefined): PlacementState['shown'] {
-  const { state, effects } = life;
-  const observedGeneration = effects.desired().generation;
-  const shownPhase = phase ?? restPhase(effects.desired().spec.action);
-  return {
-    ...state.shown,
-    phase: shownPhase,
-    progression: 'Completed',
-    available: { status: 'True', reason: shownPhase, message: 'Completed', observedGeneration },
-  };
-}
-
-const restPhase = (action: string | undefined): string => {
-  switch (action) {
-    case 'Failover':
-      return 'FailedOver';
-    case 'Relocate':
-      return 'Relocated';
-    default:
-      return 'Deployed';
-  }
-};
-
-async function takeOverIdle(life: Life, plan: RecordedPlan, paused: Paused | undefined): Promise<void> {
-  const { state, effects } = life;
-  const desired = effects.desired();
-  const home = state.home ?? plan.home;
-  state.settled = plan.done === 'Completed' && plan.sequence !== 'revert' ? wishOfPlan(plan) : undefined;
-  const { lastAction } = plan.before;
-  // A plan that was taken back leaves what was before it.
-  if (state.settled === undefined && plan.done !== 'Abandoned' && lastAction !== undefined)
-    state.settled = { generation: plan.generation, action: lastAction, to: home, dryRun: false };
-  const wish = wishOf(desired, state);
-  const isAsked = wish !== undefined && !isSameWish(state.settled, wish);
-  if (!isForeign(life, plan)) state.handled = Math.max(state.handled, plan.generation);
-  else if (!isAsked) state.handled = desired.generation;
-  else {
-    // An old `action: Failover` in a backup starts nothing (P13.4).
-    state.paused = {
-      answer: 'AllowFailover',
-      message: 'the hub was restored, and the spec asks for what was not done last',
-      generation: paused?.generation ?? desired.generation,
-      word: paused?.word ?? false,
-      since: paused?.since ?? effects.now(),
-    };
-    showPaused(life);
-    return;
-  }
-  await settle(life, home, restPhaseOf(plan));
-}
-
-const restPhaseOf = ({ done, before, action, sequence }: RecordedPlan): string => {
-  const isBack = done === 'Dropped' || sequence === 'revert';
-  return isBack && before.phase !== '' ? before.phase : restPhase(action === 'Deploy' ? undefined : action);
-};
-
-/** The spec and the clusters agree on where it is. */
-async function settleAt(life: Life, home: string): Promise<void> {
-  const { state, effects } = life;
-  const desired = effects.desired();
-  state.home = home;
-  const { action } = desired.spec;
-  state.settled = { generation: desired.generation, action: action ?? 'Deploy', to: home, dryRun: false };
-  state.handled = Math.max(state.handled, desired.generation);
-  await settle(life, home, restPhase(action));
-}
-
-/** It rests at home if nothing is missing; else a plan to stay there brings the rest about. */
-async function settle(life: Life, home: string, phase: string): Promise<void> {
-  const { state, obs, effects } = life;
-  if (obs === undefined || state.clusters === undefined) return;
-  state.home = home;
-  const peer = otherOf(state.clusters, home);
-  const { generation } = effects.desired();
-  state.shown = shownOf(life, phase);
-  const { current, retained } = obs.hub.decision;
-  const isWhole = isSecondaryProven(answerOf(obs, peer)) && current === home && retained.length === 0;
-  if (hasFinalSyncFlag(obs, home)) return stayAt(life, home, 'relocate');
-  if (!isWhole)
-    return stayAt(
-      life,
-      home,
-      phase === 'FailedOver' ? 'failoverHome' : phase === 'Relocated' ? 'relocateHome' : 'deploy',
-    );
-  state.shown = {
-    ...state.shown,
-    peerReady: { status: 'True', reason: 'Success', message: 'Ready', observedGeneration: generation },
-  };
-  state.observed = Math.max(state.observed, state.handled);
-  const now = new Date(effects.now()).toISOString();
-  state.last = {
-    ...{ uid: life.name.uid, fence: state.fence, plan: state.plan, generation, dryRun: false },
-    action: phase === 'FailedOver' ? 'Failover' : phase === 'Relocated' ? 'Relocate' : 'Deploy',
-    sequence: phase === 'FailedOver' ? 'failover' : phase === 'Relocated' ? 'relocate' : 'deploy',
-    ...{ home, target: home, clusters: state.clusters, startedAt: now, done: 'Completed' },
-    decision: { current: home, retained: [] },
-    before: { phase },
-  };
-  await record(life, {
-    [ANNOTATIONS.plan]: JSON.stringify(state.last),
-    [ANNOTATIONS.lastCluster]: home,
-    [ANNOTATIONS.appNamespace]: obs.hub.vrgNamespace,
-  });
-}
-
-function showPaused(life: Life): void {
-  const { state, effects } = life;
-  if (state.paused === undefined) return;
-  const { answer, message, reason, since } = state.paused;
-  const observedGeneration = effects.desired().generation;
-  state.observed = Math.max(state.observed, observedGeneration);
-  const isAllowed = answer === 'AllowFailover';
-  const status = isAllowed ? 'True' : 'False';
-  state.shown = {
-    ...state.shown,
-    ...(isAllowed && { phase: 'WaitForUser' }),
-    progression: 'Paused',
-    available: { status, reason: isAllowed ? 'WaitForUser' : 'Paused', message, observedGeneration },
-    peerReady: { status, reason: 'Paused', message, observedGeneration },
-  };
-  if (reason === undefined) delete state.stuck;
-  else {
-    const waiting = { reason, awaited: 'somebody decides', seen: message, bound: 'none' as const, since };
-    noteWait(life, { ...waiting, step: 'pause', plan: state.plan, isFinal: true }, 0);
-  }
-  show(life);
-}
-
-/** Waits for a person, or for clusters to say something else (P13.4). */
-export async function pausedTurn(life: Life): Promise<void> {
-  const { state, effects } = life;
-  const { paused } = state;
-  if (paused === undefined) return;
-  const desired = effects.desired();
-  const wish = wishOf(desired, state);
-  if (wish?.action === 'Failover' && (paused.word || desired.generation > paused.generation)) {
-    if (await failoverAfterPause(life, wish)) return;
-  }
-  const isSuperseded = paused.reason === 'Superseded' && !paused.word;
-  showPaused(life);
-  await effects.rest(state, false);
-  await effects.wait(timesFor(life).repair);
-  // A plan of a higher fence is left alone until a person says otherwise.
-  if (!isSuperseded) life.mustAdopt = true;
-}
-
-async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
-  const { state, effects } = life;
-  const { clusters } = state;
-  if (clusters?.includes(wish.to) !== true) return false;
-  const obs = await effects.observe(
-    {
-      ...{ clusters: 'both', fresh: 'both', awaited: awaitedOf(state, clusters), pace: 'fast' },
-      judge: { deployed: true },
-    },
-    `ask ${wish.to}`,
-  );
-  learn(life, obs);
-  const context = { state, desired: effects.desired(), obs, retiring: false };
-  const isAccepted = obs.hub.judgement === undefined || obs.hub.judgement.kind === 'Accepted';
-  const home = homeOf(context, wish.to);
-  if (
-    isAccepted &&
-    !wish.dryRun &&
-    hasFinalSyncFlag(obs, wish.to) &&
-    isSecondaryProven(answerOf(obs, home))
-  ) {
-    // The request stays open, and is carried out where the application then is.
-    delete state.paused;
-    state.home = wish.to;
-    await stayAt(life, wish.to, 'relocate');
-    return true;
-  }
-  if (!isAccepted || hasFinalSyncFlag(obs, wish.to) || !gateFor(context, wish, home).ok) return false;
-  delete state.paused;
-  clearWait(life);
-  const sequence = wish.dryRun ? 'test' : 'failover';
-  await begin(life, { sequence, wish, home });
-  return true;
-}
-
-/** Another writes under a higher fence: adopt again, or, the second time in a while, stop (P13.4). */
-export function giveWay(life: Life): void {
-  const { state, effects } = life;
-  const now = effects.now();
-  const times = timesFor(life);
-  const isSecond = state.raisedAt !== undefined && now - state.raisedAt < times.superseded;
-  state.raisedAt = now;
-  if (!isSecond) {
-    life.mustAdopt = true;
-    return;
-  }
-  state.paused = {
-    ...{ answer: 'Stop', reason: 'Superseded', message: 'another controller writes under a higher number' },
-    ...{ generation: effects.desired().generation, word: false, since: now },
-  };
-  if (state.running !== undefined) keep(life, state.running, 'Abandoned');
-  delete state.running;
-  showPaused(life);
-}
-
-/** Whether a step is of those that the way back holds. */
-export const isHeldBack = (plan: RunningPlan): boolean => {
-  const name = stepNameOf(plan);
-  return plan.isBack === true && (name === 'F8' || name === 'F9' || name === 'F10');
-};

@@ -13,7 +13,7 @@ interface Hub {
   /** Clusters whose decision went, and that were not promoted since. */
   unplaced: Set<string>;
   tokens: Record<string, string | undefined>;
-  plan?: { action: string; sequence: string; home: string; target: string; done?: string };
+  plan?: { uid: string; action: string; sequence: string; home: string; target: string; done?: string };
   /** A failover is open, or was given up: the old home may still say primary. */
   mayHaveTwo: boolean;
 }
@@ -128,7 +128,8 @@ function* planWritten(hub: Hub, { object }: Version): Generator<string> {
   if (text?.endsWith('}') !== true || text === JSON.stringify(hub.plan)) return;
   const plan = (hub.plan = JSON.parse(text) as NonNullable<Hub['plan']>);
   if (plan.done === undefined && ['failover', 'promote'].includes(plan.sequence)) hub.mayHaveTwo = true;
-  if (plan.done !== 'Completed') return;
+  // One of another object has come with a backup.
+  if (plan.done !== 'Completed' || plan.uid !== object?.metadata.uid) return;
   hub.mayHaveTwo = false;
   const end = plan.sequence === 'revert' ? plan.home : plan.target;
   const isWhole =

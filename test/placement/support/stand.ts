@@ -31,6 +31,7 @@ export interface Stand {
   patienceMs: number;
   hub: KubeClient;
   temporal: Client;
+  temporalAddress: string;
   history: HubHistory;
   east: SiteHandle;
   west: SiteHandle;
@@ -95,6 +96,7 @@ export async function startStand(
     east,
     west,
     history,
+    temporalAddress: endpoints.temporal,
     temporal: new Client({ connection, dataConverter: compressingConverter() }),
     async kill(...parts) {
       const state = await readState(dataPaths(dataDir).state);

@@ -1,0 +1,44 @@
+/** A long wait, on a clock that runs a thousand times as fast. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it, onTestFinished } from 'vitest';
+import { dataPaths } from '../../local/paths.js';
+import { Application } from './support/application.js';
+import { startStand } from './support/stand.js';
+
+const DAY_MS = 86_400;
+
+it(
+  'an old home that is away for a day costs few polls, a short history and no error (Ramen 175) [P6.1] [P11.1]',
+  { tags: ['nightly'], timeout: 600_000 },
+  async () => {
+    const stand = await startStand({ bridge: { DROVER_PLACEMENT_MINUTE: '60ms' } });
+    onTestFinished(() => stand.close());
+    const app = await new Application(stand, 'day').deploy();
+    await stand.east.kill();
+    await app.failOver('west');
+    await app.says('Progressing', 'WaitingForOldHome');
+    await sleep(DAY_MS);
+    expect(app.trace().slice(-2)).toEqual(['FailedOver UpdatedPlacement TF', 'FailedOver Cleaning Up TF']);
+    await stand.heal();
+    await app.restsOn('west');
+
+    const { workflowId } = await app.workflow();
+    const histories = [];
+    for await (const { runId } of stand.temporal.workflow.list({ query: `WorkflowId = '${workflowId}'` }))
+      histories.push(
+        (await stand.temporal.workflow.getHandle(workflowId, runId).fetchHistory()).events ?? [],
+      );
+    const polls = histories.flat().filter((event) => event.timerFiredEventAttributes).length;
+    expect(polls).toBeGreaterThan(10);
+    expect(polls).toBeLessThanOrEqual(300);
+    expect(Math.max(...histories.map(({ length }) => length))).toBeLessThanOrEqual(2500);
+    for (const program of ['bridge', 'worker'])
+      expect(
+        (await readFile(join(dataPaths(stand.dataDir).logs, `${program}.log`), 'utf8')).match(
+          /^.*"level":[56]0.*$/gm,
+        ),
+      ).toBeNull();
+  },
+);

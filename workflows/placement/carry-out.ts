@@ -1,0 +1,199 @@
+/** A running plan, step by step (P4.2). */
+import type { Observation } from './contract-activities.js';
+import { clearWait, record, tell, waitFor, write } from './life.js';
+import type { Life } from './life.js';
+import { isPrimary, answerOf, otherOf, found } from './facts.js';
+import { giveWay } from './pause.js';
+import { boundOf, checkOf, next, stepNameOf, summaryOf, worded, written } from './plan.js';
+import { end, enter, shows } from './planning.js';
+import { showsOurs } from './checks.js';
+import type { RunningPlan } from './state.js';
+import { stepOf } from './steps.js';
+
+/** Where a plan is: an observation counts only for the place that it was made at. */
+export const placeOf = ({ record: { plan }, index, part, write: n }: RunningPlan): string =>
+  `${plan}/${index}/${part}/${n}`;
+
+/** Whether a step is of those that the way back holds. */
+export const isHeldBack = (plan: RunningPlan): boolean => {
+  const name = stepNameOf(plan);
+  return plan.isBack === true && (name === 'F8' || name === 'F9' || name === 'F10');
+};
+
+/** The plan's steps, until something has to be looked at or waited for. */
+export async function carryOut(life: Life): Promise<void> {
+  const { state, effects } = life;
+  for (;;) {
+    const plan = state.running;
+    const { obs } = life;
+    if (plan === undefined || obs === undefined) return;
+    if (isHeldBack(plan)) return holdBack(life, plan);
+    if (checkOf(plan) !== undefined && life.lookedFor !== placeOf(plan)) return;
+    const context = { plan, state, obs, ...(life.store !== undefined && { store: life.store }) };
+    const step = next(context, effects.now());
+    switch (step.kind) {
+      case 'move':
+        if (stepNameOf(step.plan) !== stepNameOf(plan) || step.plan.part === 'end')
+          moveOn(life, plan, step.plan);
+        else moveIn(life, plan, step.plan);
+        break;
+      case 'store':
+        life.store = await effects.store(`ask the stores: ${summaryOf(stepNameOf(plan) ?? 'F3', plan)}`);
+        break;
+      case 'proven':
+        proven(life, plan, step.plan);
+        break;
+      case 'done':
+        end(life);
+        await effects.rest(state, true);
+        return;
+      case 'wait':
+        return waitStep(life, plan, step);
+      case 'record':
+        if (isUnjudged(life)) return;
+        state.last = step.record.done === undefined ? state.last : step.record;
+        if (state.last === undefined) delete state.last;
+        await record(life, step.annotations);
+        state.running = written(plan);
+        break;
+      case 'write': {
+        if (isUnjudged(life)) return;
+        const name = stepNameOf(plan);
+        const summary = name === undefined ? 'write' : summaryOf(name, plan);
+        const result = await write(life, step.mutation, summary);
+        if (result.kind === 'done') state.running = written(plan, step.mutation);
+        else if (result.kind === 'adopt') return giveWay(life);
+        else {
+          const waiting = { reason: result.reason, awaited: 'the hub takes it', seen: result.message };
+          await waitFor(life, {
+            ...{ ...waiting, since: plan.since, step: name ?? '', plan: plan.record.plan },
+            ...{ bound: 'answer', isFinal: result.reason === 'Forbidden' },
+          });
+          return;
+        }
+      }
+    }
+  }
+}
+
+/** A newer spec, or a deletion, is judged before anything else is written (P4.2). */
+const isUnjudged = ({ effects, judged, state }: Life): boolean =>
+  effects.desired().generation > Math.max(judged, state.handled);
+
+function moveIn(life: Life, before: RunningPlan, after: RunningPlan): void {
+  life.state.running = after;
+  if (before.part === 'gate') clearWait(life);
+  if (before.part === 'write' && after.part === 'proof') shows(life, after, 'written');
+}
+
+function moveOn(life: Life, before: RunningPlan, after: RunningPlan): void {
+  const { effects } = life;
+  const last = before.steps.at(-1);
+  const name = stepNameOf(before);
+  if (last !== undefined && name !== undefined) {
+    life.ended.push({
+      action: before.record.dryRun ? 'Test' : before.record.action,
+      step: name,
+      seconds: (effects.now() - Date.parse(last.startedAt)) / 1000,
+    });
+  }
+  enter(life, after);
+}
+
+/** What a proof tells. */
+function proven(life: Life, before: RunningPlan, after: RunningPlan): void {
+  const { state, obs } = life;
+  const name = stepNameOf(before);
+  const { home, target, dryRun } = before.record;
+  state.running = after;
+  clearWait(life);
+  switch (name) {
+    case 'D2':
+    case 'R6':
+      state.home = target;
+      break;
+    case 'F6':
+      if (before.sequence !== 'test') state.home = target;
+      break;
+    case 'F2':
+      if (obs !== undefined && !dryRun) tellOfOldHome(life, obs, home);
+      break;
+    default:
+      break;
+  }
+  shows(life, before, 'seen');
+  shows(life, before, 'proven');
+}
+
+function tellOfOldHome(life: Life, obs: Observation, home: string): void {
+  if (isPrimary(answerOf(obs, home)))
+    tell(
+      life,
+      'Warning',
+      'OldHomeReachable',
+      `${home} answers and is primary: what it writes from now on is lost`,
+    );
+  const synced =
+    found(obs, home)?.vrg.lastGroupSyncTime ?? life.state.running?.record.before.lastGroupSyncTime;
+  const message =
+    synced === undefined
+      ? `${home} has not synced since it was last promoted`
+      : `data of ${home} up to ${synced}`;
+  tell(life, 'Normal', 'DRPCFailingOver', message);
+}
+
+async function waitStep(
+  life: Life,
+  plan: RunningPlan,
+  {
+    verdict,
+    awaited,
+  }: {
+    verdict: {
+      reason: Parameters<typeof waitFor>[1]['reason'];
+      cluster?: string;
+      seen: string;
+      endless?: true;
+    };
+    awaited: string;
+  },
+): Promise<void> {
+  const name = stepNameOf(plan);
+  const { obs } = life;
+  const shown = lastWrittenOf(plan);
+  if (
+    plan.part === 'proof' &&
+    obs !== undefined &&
+    shown !== undefined &&
+    showsOurs({ state: life.state, obs }, shown)
+  )
+    shows(life, plan, 'seen');
+  await waitFor(life, {
+    ...{ reason: verdict.reason, cluster: verdict.cluster, awaited, seen: verdict.seen },
+    ...{ bound: boundOf(plan), since: plan.since, step: name ?? '', plan: plan.record.plan },
+    ...(verdict.endless === true && { endless: true }),
+  });
+  // What the stores say may have changed by the next look.
+  delete life.store;
+}
+
+/** The cluster whose manifest a step has written. */
+function lastWrittenOf(plan: RunningPlan): string | undefined {
+  const name = stepNameOf(plan);
+  if (name === undefined) return undefined;
+  const write = stepOf(name).writes.findLast(({ kind }) => kind === 'vrg' || kind === 'refresh');
+  if (write === undefined || !('on' in write)) return undefined;
+  return worded(`{${write.on}}`, plan);
+}
+
+/** F8 and F9 are held: home is waited for (P9). */
+async function holdBack(life: Life, plan: RunningPlan): Promise<void> {
+  const { clusters, target, home } = plan.record;
+  const old = otherOf(clusters, target);
+  await waitFor(life, {
+    ...{ reason: 'ClusterUnreachable', cluster: old, bound: 'none', endless: true },
+    awaited: `${home} answers, Secondary or primary, so that it can take over again`,
+    seen: life.request?.until ?? 'nothing',
+    ...{ since: plan.since, step: 'F1', plan: plan.record.plan },
+  });
+}

@@ -1,0 +1,186 @@
+/** Going on from what an earlier epoch, hub or controller has left (P13.3). */
+import type { RecordedPlan } from './contract.js';
+import { lostDecision, resumeAt } from './adoption.js';
+import { answerOf, hasFinalSyncFlag, isSecondaryProven, otherOf } from './facts.js';
+import { record, tell, write } from './life.js';
+import type { Life } from './life.js';
+import { showPaused } from './pause.js';
+import { ANNOTATIONS, atStep } from './plan.js';
+import { enter, indexOf, stayAt } from './planning.js';
+import { isSameWish, wishOf } from './requests.js';
+import type { Paused, PlacementState, RunningPlan, Wish } from './state.js';
+import type { SequenceName } from './terms.js';
+
+const wishOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Wish => ({
+  ...{ generation, action, to: target, dryRun },
+});
+
+/** Whether the object is another than the plan was recorded for: a hub from a backup. Its generations count anew. */
+const isForeign = ({ name }: Life, { uid }: RecordedPlan): boolean => uid !== name.uid;
+
+/** Goes on with a recorded plan at the step that the clusters bear out. */
+export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<void> {
+  const { state, effects, obs } = life;
+  if (obs === undefined) return;
+  const now = effects.now();
+  const name = resumeAt(plan, obs);
+  const { desired } = effects;
+  const generation = isForeign(life, plan) ? desired().generation : plan.generation;
+  const own = { ...plan, uid: life.name.uid, fence: state.fence, generation };
+  state.settled = wishOfPlan(own);
+  state.handled = Math.max(state.handled, generation);
+  const wish = wishOf(desired(), state);
+  if (
+    isForeign(life, plan) &&
+    wish !== undefined &&
+    plan.sequence !== 'revert' &&
+    !isSameWish(state.settled, wish)
+  )
+    tell(
+      life,
+      'Warning',
+      'DRPCRequestSuperseded',
+      `the restored spec asks for ${wish.action} to ${wish.to}, which had not begun and does not begin; edit the spec to ask again`,
+    );
+  state.shown = shownOf(life, plan.before.phase === '' ? undefined : plan.before.phase);
+  const running: RunningPlan = {
+    ...{ record: own, sequence: plan.sequence, index: 0, part: 'write', write: 0, since: now },
+    ...{ skipped: [], claimed: claimsOf(life), steps: [] },
+    before: { shown: state.shown },
+  };
+  const lost = lostDecision(plan, name, obs);
+  if (lost !== undefined) await write(life, { kind: 'decision', ...lost }, 'write lost decisions again');
+  state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
+  enter(life, atStep(running, indexOf(plan.sequence, name), now));
+  await record(life, { [ANNOTATIONS.plan]: JSON.stringify(own) });
+}
+
+const claimsOf = ({ obs, state }: Life): string[] =>
+  (state.clusters ?? []).flatMap((cluster) => obs?.hub.clusters[cluster]?.claims ?? []);
+
+const phaseOf = (sequence: SequenceName): string => {
+  switch (sequence) {
+    case 'deploy':
+      return 'Deploying';
+    case 'relocate':
+    case 'relocateHome':
+      return 'Relocating';
+    case 'failover':
+    case 'failoverHome':
+    case 'test':
+    case 'promote':
+    case 'revert':
+      return 'FailingOver';
+  }
+};
+
+/** Status of a placement that rests, as far as the object does not say it. */
+function shownOf(life: Life, phase: string | undefined): PlacementState['shown'] {
+  const { state, effects } = life;
+  const observedGeneration = effects.desired().generation;
+  const shownPhase = phase ?? restPhase(effects.desired().spec.action);
+  return {
+    ...state.shown,
+    phase: shownPhase,
+    progression: 'Completed',
+    available: { status: 'True', reason: shownPhase, message: 'Completed', observedGeneration },
+  };
+}
+
+const restPhase = (action: string | undefined): string => {
+  switch (action) {
+    case 'Failover':
+      return 'FailedOver';
+    case 'Relocate':
+      return 'Relocated';
+    default:
+      return 'Deployed';
+  }
+};
+
+/** Rests where a recorded plan has ended; pauses where a restored spec asks for more. */
+export async function takeOverIdle(
+  life: Life,
+  plan: RecordedPlan,
+  paused: Paused | undefined,
+): Promise<void> {
+  const { state, effects } = life;
+  const desired = effects.desired();
+  const home = state.home ?? plan.home;
+  state.settled = plan.done === 'Completed' && plan.sequence !== 'revert' ? wishOfPlan(plan) : undefined;
+  const { lastAction } = plan.before;
+  // A plan that was taken back leaves what was before it.
+  if (state.settled === undefined && plan.done !== 'Abandoned' && lastAction !== undefined)
+    state.settled = { generation: plan.generation, action: lastAction, to: home, dryRun: false };
+  const wish = wishOf(desired, state);
+  const isAsked = wish !== undefined && !isSameWish(state.settled, wish);
+  if (!isForeign(life, plan)) state.handled = Math.max(state.handled, plan.generation);
+  else if (!isAsked) state.handled = desired.generation;
+  else {
+    // An old `action: Failover` in a backup starts nothing (P13.4).
+    state.paused = {
+      answer: 'AllowFailover',
+      message: 'the hub was restored, and the spec asks for what was not done last',
+      generation: paused?.generation ?? desired.generation,
+      word: paused?.word ?? false,
+      since: paused?.since ?? effects.now(),
+    };
+    showPaused(life);
+    return;
+  }
+  await settle(life, home, restPhaseOf(plan));
+}
+
+const restPhaseOf = ({ done, before, action, sequence }: RecordedPlan): string => {
+  const isBack = done === 'Dropped' || sequence === 'revert';
+  return isBack && before.phase !== '' ? before.phase : restPhase(action === 'Deploy' ? undefined : action);
+};
+
+/** The spec and the clusters agree on where it is. */
+export async function settleAt(life: Life, home: string): Promise<void> {
+  const { state, effects } = life;
+  const desired = effects.desired();
+  state.home = home;
+  const { action } = desired.spec;
+  state.settled = { generation: desired.generation, action: action ?? 'Deploy', to: home, dryRun: false };
+  state.handled = Math.max(state.handled, desired.generation);
+  await settle(life, home, restPhase(action));
+}
+
+/** It rests at home if nothing is missing; else a plan to stay there brings the rest about. */
+async function settle(life: Life, home: string, phase: string): Promise<void> {
+  const { state, obs, effects } = life;
+  if (obs === undefined || state.clusters === undefined) return;
+  state.home = home;
+  const peer = otherOf(state.clusters, home);
+  const { generation } = effects.desired();
+  state.shown = shownOf(life, phase);
+  const { current, retained } = obs.hub.decision;
+  const isWhole = isSecondaryProven(answerOf(obs, peer)) && current === home && retained.length === 0;
+  if (hasFinalSyncFlag(obs, home)) return stayAt(life, home, 'relocate');
+  if (!isWhole)
+    return stayAt(
+      life,
+      home,
+      phase === 'FailedOver' ? 'failoverHome' : phase === 'Relocated' ? 'relocateHome' : 'deploy',
+    );
+  state.shown = {
+    ...state.shown,
+    peerReady: { status: 'True', reason: 'Success', message: 'Ready', observedGeneration: generation },
+  };
+  state.observed = Math.max(state.observed, state.handled);
+  const now = new Date(effects.now()).toISOString();
+  state.last = {
+    ...{ uid: life.name.uid, fence: state.fence, plan: state.plan, generation, dryRun: false },
+    action: phase === 'FailedOver' ? 'Failover' : phase === 'Relocated' ? 'Relocate' : 'Deploy',
+    sequence: phase === 'FailedOver' ? 'failover' : phase === 'Relocated' ? 'relocate' : 'deploy',
+    ...{ home, target: home, clusters: state.clusters, startedAt: now, done: 'Completed' },
+    decision: { current: home, retained: [] },
+    before: { phase },
+  };
+  await record(life, {
+    [ANNOTATIONS.plan]: JSON.stringify(state.last),
+    [ANNOTATIONS.lastCluster]: home,
+    [ANNOTATIONS.appNamespace]: obs.hub.vrgNamespace,
+  });
+}
