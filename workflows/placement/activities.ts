@@ -11,14 +11,6 @@ import { cutSummary } from '../core/text.js';
 import type { PlacementActivities } from './contract-activities.js';
 
 const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
-const TIMES: Record<keyof PlacementActivities, number> = {
-  'placement.observe': 15_000,
-  'placement.observeCluster': 15_000,
-  'placement.store': 15_000,
-  'placement.write': 30_000,
-  'placement.remove': 30_000,
-  'placement.vouchResolve': 10_000,
-};
 
 /** One of them, for one call. */
 export function placementActivity<Name extends keyof PlacementActivities>(
@@ -28,7 +20,8 @@ export function placementActivity<Name extends keyof PlacementActivities>(
 ): PlacementActivities[Name] {
   const activities = proxyActivities<PlacementActivities>({
     taskQueue: taskQueues(cluster).worker,
-    startToCloseTimeout: TIMES[name],
+    // A dead worker is noticed by its heartbeats. A hub that is slow because everything fails over must not be asked twice.
+    startToCloseTimeout: '1m',
     heartbeatTimeout: '5s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: RETRY,
