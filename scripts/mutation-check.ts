@@ -535,7 +535,7 @@ async function build(root: string): Promise<void> {
 async function notices(root: string, guard: Guard): Promise<boolean> {
   switch (guard.kind) {
     case 'tests':
-      return (await run(root, bin('vitest'), ['run', ...guard.files])) !== 0;
+      return (await run(root, bin('vitest'), ['run', '--bail', '1', ...guard.files])) !== 0;
     case 'servers':
       await build(root);
       return (

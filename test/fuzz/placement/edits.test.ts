@@ -63,6 +63,22 @@ it('a claim on a MaintenanceMode that goes missing is made again [P14.3]', async
     expect(standing(driver.world), at).toEqual(wholeOn('west'));
 });
 
+it.each(Object.entries(SCENES))(
+  'a %s waits for agents that are slow [P4.3] [P4.4]',
+  async (_, { open, end }) => {
+    const driver = await open();
+    const { meanwhile } = driver;
+    let effects = 0;
+    driver.meanwhile = (what) => {
+      effects += 1;
+      for (const cluster of Object.values(driver.world.clusters)) cluster.lazy = effects % 12 !== 0;
+      meanwhile(what);
+    };
+    await settle(driver);
+    expect(standing(driver.world)).toEqual(wholeOn(end));
+  },
+);
+
 it('a retained decision stays while the target is not Ready now [P4.3]', async () => {
   const driver = await SCENES.failover.open();
   await driver.until('F8', () => driver.step() === 'F8');
