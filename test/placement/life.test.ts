@@ -86,7 +86,6 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     expect(control.status?.phase).toBe('Deployed');
     for (const type of ['Available', 'PeerReady', 'Protected'])
       expect(conditionOf(control, type)).toMatchObject({ status: 'True', observedGeneration: 3 });
-    await stand.record('test', (await app.workflow()).workflowId);
     await app.remove();
   });
 

@@ -1,9 +1,7 @@
 /** A hub with two managed clusters, in a data dir of its own: placements leave workflows open, and are served by no other stack. */
-import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Client, Connection } from '@temporalio/client';
 import type { KubeClient } from '../../../kube/client.js';
 import { applyObject, readObjects } from '../../../local/apply.js';
@@ -17,6 +15,7 @@ import { stopProcess } from '../../../local/processes.js';
 import { readState, type ProcessName } from '../../../local/state.js';
 import { compressingConverter } from '../../../runtime/compression.js';
 import { followHub, type HubHistory } from './hub-history.js';
+import { recordRuns } from './record-runs.js';
 
 export {
   lost,
@@ -88,6 +87,7 @@ export async function startStand(
     await applyObject(hub, object);
   const [east, west] = [await openSite(dataDir, 'east'), await openSite(dataDir, 'west')];
   const connection = Connection.lazy({ address: endpoints.temporal });
+  const temporal = new Client({ connection, dataConverter: compressingConverter() });
   const history = await followHub(dataDir);
   return {
     dataDir,
@@ -97,7 +97,7 @@ export async function startStand(
     west,
     history,
     temporalAddress: endpoints.temporal,
-    temporal: new Client({ connection, dataConverter: compressingConverter() }),
+    temporal,
     async kill(...parts) {
       const state = await readState(dataPaths(dataDir).state);
       for (const part of parts) await stopProcess(state?.processes[part], 0);
@@ -107,19 +107,7 @@ export async function startStand(
       await start();
       await Promise.all([east, west].map((site) => site.knobs({ ...DEFAULT_KNOBS, ...KNOBS })));
     },
-    async record(name, workflowId) {
-      if (process.env.DROVER_RECORD === undefined) return;
-      const { version } = JSON.parse(await readFile('package.json', 'utf8')) as { version: string };
-      const asked = ['workflow', 'show', '-o', 'json', '-w', workflowId, '--address', endpoints.temporal];
-      const { stdout } = await promisify(execFile)(endpoints.temporalCli ?? 'temporal', asked, {
-        maxBuffer: 64 << 20,
-      });
-      // Without what tells of the machine.
-      const json = JSON.stringify(JSON.parse(stdout), (key, value: unknown) =>
-        key === 'identity' || key === 'stackTrace' ? undefined : value,
-      );
-      await writeFile(`test/replay/histories/${version}/placement-${name}.json`, `${json}\n`);
-    },
+    record: (name, workflowId) => recordRuns({ temporal, endpoints }, name, workflowId),
     async close() {
       await history.close();
       await connection.close();
