@@ -143,6 +143,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   const cluster: ControlPlane | UserCluster =
     userCluster ?? (await layOutControlPlane({ paths, ports, programs, ephemeral: mode.ephemeral }));
   const temporal = options.temporal ?? `127.0.0.1:${ports.temporal}`;
+  const beside: string[] = [];
   try {
     // Before anything is changed in a cluster: what the user named must answer.
     if (options.temporal !== undefined) await useTemporal(temporal, namespace, progress);
@@ -159,7 +160,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
               programs: { ...programs, ...stand },
               ocmHubPort: ports.ocmHub,
               hubReady: planeReady,
-            }),
+            }).then((names) => void beside.push(...names)),
           ]
         : []),
       ...(options.temporal === undefined
@@ -207,7 +208,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     hubs:
       state.hubs &&
       Object.fromEntries(state.hubs.names.map((name) => [name, hubPaths(paths, name).kubeconfig])),
-    started: runner.started,
+    started: [...runner.started, ...beside],
   };
 }
 

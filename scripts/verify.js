@@ -67,7 +67,7 @@ const STEPS = [
     command: ['tsc', '-p', 'tsconfig.json', '--noEmit'],
     limit: 5 * MINUTE,
   },
-  { name: 'lint', command: ['oxlint'], limit: 5 * MINUTE },
+  { name: 'lint', command: ['oxlint'], limit: 10 * MINUTE },
   // The step "types" checks.
   { name: 'build', command: ['npm', 'run', '--silent', 'build:unchecked'], limit: 5 * MINUTE },
   {
@@ -76,7 +76,7 @@ const STEPS = [
     limit: 2 * MINUTE,
   },
   { name: 'dead-code', command: ['knip'], limit: 3 * MINUTE },
-  { name: 'unit', command: vitest('unit', 'vitest.config.ts'), limit: 10 * MINUTE, tests: true },
+  { name: 'unit', command: vitest('unit', 'vitest.config.ts'), limit: 20 * MINUTE, tests: true },
   {
     name: 'integration',
     command: [

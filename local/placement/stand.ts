@@ -26,6 +26,8 @@ const LEASE_MS = 10_000;
 /**
  * Brings up two managed clusters beside a hub that is up, each a control plane, a store and simulated agents, and puts into
  * the hub what they need. What runs is left alone.
+ *
+ * @returns what was started of the two, such as `east: etcd`
  */
 export async function startStand(options: {
   admin: KubeClient;
@@ -38,7 +40,7 @@ export async function startStand(options: {
   placement: PlacementOptions;
   /** Resolves when the hub's API server serves. */
   hubReady: Promise<unknown>;
-}): Promise<void> {
+}): Promise<string[]> {
   const { admin, runner, paths, programs, progress, signal, placement } = options;
   const { ephemeral } = runner.state.mode;
   const { leaseMs = LEASE_MS, knobs = {} } = placement;
@@ -57,6 +59,7 @@ export async function startStand(options: {
       await runner.ensure(await hubSpec(paths, options.ocmHubPort, leaseMs));
     }),
   ]);
+  return sites.flatMap((site) => site.runner.started.map((name) => `${site.name}: ${name}`));
 }
 
 async function putIntoHub(admin: KubeClient, stores: Parameters<typeof hubObjects>[1]): Promise<void> {

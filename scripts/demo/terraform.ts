@@ -2,7 +2,7 @@
  * The life of Terraform runs: a plan, a gate that fails and is overridden, an approval, an apply, a run that follows, drift, a
  * worker that is killed in the middle of an apply, an apply of unknown end and how it is settled. Each step is read back.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeObject } from '../../kube/object.js';
 import { applyFolder, killApply, killWorker } from './terraform-crash.js';

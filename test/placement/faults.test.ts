@@ -13,6 +13,7 @@ it(
       seed: 1,
       faults: 40,
       journeys: 8,
+      seconds: 600,
       log: () => undefined,
       signal,
     });

@@ -232,7 +232,7 @@ it(
     expect(await doomed.says('Stuck', 'ClusterUnreachable')).toContain('placement abandon app');
     await doomed.annotate('abandon', 'east');
     await doomed.gone();
-    await stand.heal();
+    expect(await stand.heal()).toEqual(['east: s3', 'east: agents']);
     await app.restsOn('west');
     await expect.poll(() => stand.hub.get(doomed.workKey('east')), { timeout: 60_000 }).toBeUndefined();
     await Promise.all([app.remove(), doomed.remove()]);

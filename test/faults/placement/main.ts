@@ -31,17 +31,15 @@ export async function strikePlacement(argv: readonly string[]): Promise<number> 
     process.stdout.write(read.kind === 'help' ? read.text : `${read.problems.join('\n')}\ntry --help\n`);
     return read.kind === 'help' ? 0 : 2;
   }
-  const { seconds, ...values } = read.values;
+  const { values } = read;
   const { log, signal } = openConsole();
   log('bringing up a hub and two clusters');
   const stand = await startStand({ isDurable: true, patienceMs: 900_000 });
-  const late = new AbortController();
-  setTimeout(() => late.abort(), seconds * 1000).unref();
   try {
     const { struck, moves, violations } = await runPlacementSession(stand, {
       ...values,
       log,
-      signal: AbortSignal.any([signal, late.signal]),
+      signal,
     });
     process.stdout.write(
       `\nFaults by step: before its proof was awaited + while it was\n\n${tableOf(struck)}\n\n`,

@@ -28,6 +28,8 @@ export interface PlacementSession {
   seed: number;
   faults: number;
   journeys: number;
+  /** No fault strikes later than that. */
+  seconds: number;
   log: (line: string) => void;
   /** No fault strikes after it has aborted. */
   signal: AbortSignal;
@@ -44,7 +46,9 @@ export async function runPlacementSession(
 ): Promise<PlacementOutcome> {
   const outcome: PlacementOutcome = { struck: [], moves: [], violations: [] };
   const over = new AbortController();
-  const signal = AbortSignal.any([over.signal, session.signal]);
+  const { signal } = over;
+  session.signal.addEventListener('abort', () => over.abort());
+  setTimeout(() => over.abort(), session.signal.aborted ? 0 : session.seconds * 1000).unref();
   const journeys = Array.from({ length: session.journeys }, async (_, index) => {
     const random = createRandom(session.seed * 1000 + index);
     await sleep(index * 1000);

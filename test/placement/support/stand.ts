@@ -36,8 +36,8 @@ export interface Stand {
   west: SiteHandle;
   /** Kills parts of the hub. */
   kill(...parts: ProcessName[]): Promise<void>;
-  /** Starts again what was killed. */
-  heal(): Promise<void>;
+  /** Starts again what was killed. @returns the names of that */
+  heal(): Promise<string[]>;
   /** The same, and all knobs are as at first. */
   reset(): Promise<void>;
   /** With DROVER_RECORD set, keeps the history of a workflow for the test of replays. */
@@ -71,17 +71,17 @@ export async function startStand(
     args: [`dist/programs/${name}.js`],
     env,
   });
-  const start = () =>
+  const start = (crdDir?: string) =>
     up({
       dataDir,
       ephemeral: options.isDurable !== true,
-      crdDir: 'deploy/crds',
+      crdDir,
       bridge: program('crd-bridge', { ...BRIDGE, ...options.bridge }),
       worker: program('worker', { DROVER_PLACEMENT_SERVICE_ACCOUNT: 'drover-system/drover-placement' }),
       placement: { knobs: KNOBS, leaseMs: 2500 },
       progress: () => undefined,
     });
-  const { endpoints, kubeconfig } = await start();
+  const { endpoints, kubeconfig } = await start('deploy/crds');
   const hub = await openOwnCluster(kubeconfig);
   for (const object of [...(await readObjects('deploy/placement')), ...samplePolicies()])
     await applyObject(hub, object);
@@ -102,7 +102,7 @@ export async function startStand(
       const state = await readState(dataPaths(dataDir).state);
       for (const part of parts) await stopProcess(state?.processes[part], 0);
     },
-    heal: async () => void (await start()),
+    heal: async () => (await start()).started,
     async reset() {
       await start();
       await Promise.all([east, west].map((site) => site.knobs({ ...DEFAULT_KNOBS, ...KNOBS })));
