@@ -171,4 +171,17 @@ export const TARGETS: readonly Target[] = [
   },
   { scenario: 'placement-idle', figure: 'new events', must: { atMost: 0 } },
   { scenario: 'placement-idle', figure: 'writes after a restart', must: { atMost: 0 } },
+  { scenario: 'migration', figure: '1 p50', must: { atMost: 3 }, stretch: 2 },
+  { scenario: 'migration', figure: '50 time', must: { atMost: 15 } },
+  { scenario: 'migration', figure: '300 time', must: { atMost: 90 }, stretch: 60 },
+  { scenario: 'migration', figure: '300 temporal', must: { atMost: 8 } },
+  { scenario: 'migration', figure: '300 bridge and worker', must: { atMost: 6 } },
+  { scenario: 'migration', figure: '300 agents', must: { atMost: 20 } },
+  // Nine for each cluster, and twelve for the whole migration.
+  { scenario: 'migration', figure: '300 writes a cluster', must: { atMost: 9.04 } },
+  { scenario: 'migration', figure: 'idle agent', must: { atMost: 1 } },
+  { scenario: 'migration-large', figure: 'native 2000 events', must: { atMost: 6000 } },
+  { scenario: 'migration-large', figure: 'native 2000 history', must: { atMost: 5120 } },
+  { scenario: 'migration-large', figure: 'native 2000 agent peak', must: { atMost: 250 } },
+  { scenario: 'migration-large', figure: 'pairs gain', must: { atLeast: 3 } },
 ];
