@@ -38,7 +38,7 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
     expect(cloud.created).toEqual([]);
     await iac.annotate('TerraformRun', run, { 'iac.drover.dev/approve': planDigest });
     expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 2 });
-    expect((await tf('logs', run)).toLowerCase()).toContain(`${engine} 1.`);
+    expect((await tf('logs', run)).toLowerCase()).toContain(`${engine} has been successfully initialized`);
 
     cloud.things.get('thing-1')!.value = 'changed by hand';
     cloud.things.delete('thing-2');
