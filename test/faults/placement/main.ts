@@ -34,7 +34,12 @@ export async function strikePlacement(argv: readonly string[]): Promise<number> 
   const { values } = read;
   const { log, signal } = openConsole();
   log('bringing up a hub and two clusters');
-  const stand = await startStand({ isDurable: true, patienceMs: 900_000 });
+  const stand = await startStand({
+    isDurable: true,
+    patienceMs: 900_000,
+    // Every sync keeps three API servers busy.
+    knobs: { timeScale: 1 / 5, write: 1000 },
+  });
   try {
     const { struck, moves, violations } = await runPlacementSession(stand, {
       ...values,

@@ -36,8 +36,8 @@ export interface PlacementSession {
 }
 
 /** How long a fault lasts, and how long it waits at most for steps that it has not met. */
-const FAULT_MS = 2000;
-const AIM_MS = 5000;
+const FAULT_MS = 1500;
+const AIM_MS = 3000;
 
 /** Strikes until enough faults are counted or one promise is broken, and lets every application come to its end. */
 export async function runPlacementSession(
@@ -51,7 +51,7 @@ export async function runPlacementSession(
   setTimeout(() => over.abort(), session.signal.aborted ? 0 : session.seconds * 1000).unref();
   const journeys = Array.from({ length: session.journeys }, async (_, index) => {
     const random = createRandom(session.seed * 1000 + index);
-    await sleep(index * 1000);
+    await sleep(index * 2000);
     while (!signal.aborted) {
       const app = new Application(stand, 'struck');
       await travel(app, { random, signal, done: (move) => void outcome.moves.push(move) }).catch(
@@ -88,7 +88,7 @@ async function strike(
       // Faults without a break would only ever meet the same steps.
       while (!signal.aborted && !hasMoved()) await sleep(100);
       const end = Date.now() + AIM_MS;
-      while (Date.now() < end && placesOf(stand).filter(isNew).length < (end - Date.now()) / 500)
+      while (Date.now() < end && placesOf(stand).filter(isNew).length < (end - Date.now()) / 300)
         await sleep(50);
       if (signal.aborted || struck.length >= faults) return;
       const places = placesOf(stand);

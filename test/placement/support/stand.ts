@@ -63,9 +63,15 @@ const BRIDGE = {
  * @param options.bridge further settings of the bridge
  */
 export async function startStand(
-  options: { isDurable?: boolean; patienceMs?: number; bridge?: Record<string, string> } = {},
+  options: {
+    isDurable?: boolean;
+    patienceMs?: number;
+    knobs?: Partial<Knobs>;
+    bridge?: Record<string, string>;
+  } = {},
 ): Promise<Stand> {
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-hub-'));
+  const knobs = { ...KNOBS, ...options.knobs };
   const program = (name: string, env: Record<string, string>) => ({
     command: process.execPath,
     args: [`dist/programs/${name}.js`],
@@ -78,7 +84,7 @@ export async function startStand(
       crdDir,
       bridge: program('crd-bridge', { ...BRIDGE, ...options.bridge }),
       worker: program('worker', { DROVER_PLACEMENT_SERVICE_ACCOUNT: 'drover-system/drover-placement' }),
-      placement: { knobs: KNOBS, leaseMs: 2500 },
+      placement: { knobs, leaseMs: 2500 },
       progress: () => undefined,
     });
   const { endpoints, kubeconfig } = await start('deploy/crds');
@@ -105,7 +111,7 @@ export async function startStand(
     heal: async () => (await start()).started,
     async reset() {
       await start();
-      await Promise.all([east, west].map((site) => site.knobs({ ...DEFAULT_KNOBS, ...KNOBS })));
+      await Promise.all([east, west].map((site) => site.knobs({ ...DEFAULT_KNOBS, ...knobs })));
     },
     record: (name, workflowId) => recordRuns({ temporal, endpoints }, name, workflowId),
     async close() {
