@@ -60,7 +60,8 @@ export function childSpec(
     },
     log: join(context.paths.logs, `${name}.log`),
     ready: () => answersOk(`http://127.0.0.1:${healthPort}/readyz`),
-    readyTimeoutMs: 60_000,
+    // After a restore of etcd or Temporal they wait up to 90 s for the claim on the cluster's id (S6.18).
+    readyTimeoutMs: 150_000,
   };
 }
 

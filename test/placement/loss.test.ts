@@ -215,8 +215,7 @@ it(
     await Promise.all(SITES.map((site) => stand[site].kill('agents')));
     await rm(etcd, { recursive: true });
     await cp(`${etcd}.snapshot`, etcd, { recursive: true });
-    // The claim on the cluster's id is an old one too, and takes longer to renew than one start waits (S6.18).
-    await stand.heal().catch(() => stand.heal());
+    await stand.heal();
     await app.event('HubPutBack');
     await app.says('Progressing', 'Paused');
     expect((await stand.west.kube.get<Vrg>({ ...app.key, ...KINDS.vrg }))?.spec.replicationState).toBe(
