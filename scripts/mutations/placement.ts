@@ -1,0 +1,78 @@
+import type { Mutation } from './mutation.js';
+
+/** Promises of placements. */
+export const OF_PLACEMENT: readonly Mutation[] = [
+  {
+    name: 'pl-token',
+    breaks: 'a manifest is overwritten with an older token',
+    edits: [
+      {
+        file: 'activities/placement/works.ts',
+        from: "> 0) return { kind: 'Superseded', token: there };\n  return undefined;",
+        to: "> 1e9) return { kind: 'Superseded', token: there };\n  return undefined;",
+      },
+    ],
+    guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'] }],
+  },
+  {
+    name: 'pl-decision',
+    breaks: 'a decision is overwritten with an older token',
+    edits: [
+      {
+        file: 'activities/placement/decision.ts',
+        from: 'compareTokens(current, token) > 0',
+        to: 'compareTokens(current, token) > 1e9',
+      },
+    ],
+    guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'] }],
+  },
+  {
+    name: 'pl-fresh',
+    breaks: 'an old view is taken for a fresh answer',
+    edits: [
+      {
+        file: 'activities/placement/cluster-answer.ts',
+        from: 'fresh: options.isNew || isAwaited',
+        to: 'fresh: true',
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['activities/placement'] }],
+  },
+  {
+    name: 'pl-ready',
+    breaks: 'the workload is placed before its target is Ready',
+    edits: [
+      {
+        file: 'workflows/placement/checks.ts',
+        from: 'isOurs && isReady(answerOf(context.obs, target))',
+        to: 'isOurs',
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
+  },
+  {
+    name: 'pl-flag',
+    breaks: 'the decision is cleared before home shows the flag of the final sync',
+    edits: [
+      { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsPrepared'", to: "proof: 'nothing'" },
+      { file: 'workflows/placement/steps.ts', from: "    gate: 'bothStillThere',\n", to: '' },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
+  },
+  {
+    name: 'pl-repromote',
+    breaks: 'a cluster is promoted before home is proven Secondary',
+    edits: [
+      { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsSecondary'", to: "proof: 'nothing'" },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
+  },
+  {
+    name: 'pl-retained',
+    breaks: 'the retained decision goes although the target is not Ready now',
+    edits: [
+      { file: 'workflows/placement/checks.ts', from: 'isReady(target) && isPrimary(target)', to: 'true' },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
+  },
+];

@@ -1,0 +1,97 @@
+import type { Mutation } from './mutation.js';
+
+/** Promises of task flows. */
+export const OF_TASK_FLOW: readonly Mutation[] = [
+  {
+    name: 'flow-round',
+    breaks: 'an attempt without an answer is followed by another key',
+    edits: [
+      {
+        file: 'workflows/task-flow/replies.ts',
+        from: 'state.interrupted = true;',
+        to: 'state.interrupted = true; run.round += 1;',
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/interpreter.test.ts'] }],
+  },
+  {
+    name: 'flow-plan',
+    breaks: 'a start-over draws its plan again',
+    edits: [
+      {
+        file: 'workflows/task-flow/progress.ts',
+        from: 'if (run.plannedFor !== state.generation) delete',
+        to: 'delete',
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/interpreter.test.ts'] }],
+  },
+  {
+    name: 'flow-status',
+    breaks: 'a flow that fails falls back to an idle status',
+    edits: [
+      {
+        file: 'activities/task-flow/outline.ts',
+        from: ' && !definition.idle.includes(failureStatus)',
+        to: '',
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/interpreter.test.ts'] }],
+  },
+  {
+    name: 'flow-prove',
+    breaks: 'a standby is promoted while the primary is silent',
+    edits: [
+      {
+        file: 'operators/oceanbase/operation/switch-table.ts',
+        from: "primary === 'STANDBY' ? 'promote' : 'wait'",
+        to: "'promote'",
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/switchover.test.ts'] }],
+  },
+  {
+    name: 'flow-sent',
+    breaks: 'a statement without an answer is taken for not sent',
+    edits: [
+      {
+        file: 'operators/oceanbase/operation/switchover.ts',
+        from: '{ ...notes.sent, ...doubt }',
+        to: '{ ...notes.sent }',
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/switchover.test.ts'] }],
+  },
+  {
+    name: 'flow-uid',
+    breaks: 'an object is deleted by its name alone',
+    edits: [
+      {
+        file: 'activities/task-flow/contexts.ts',
+        from: '{ uid: ref.uid, propagationPolicy',
+        to: '{ propagationPolicy',
+      },
+    ],
+    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'] }],
+  },
+  {
+    name: 'flow-epoch',
+    breaks: 'a workflow of any epoch may act',
+    edits: [
+      {
+        file: 'operator/guard.ts',
+        from: 'recorded?.workflowId !== caller.workflowId',
+        to: 'recorded === undefined',
+      },
+    ],
+    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'] }],
+  },
+  {
+    name: 'flow-run',
+    breaks: 'any run under the recorded workflow id may act',
+    edits: [
+      { file: 'operator/guard.ts', from: 'recorded.firstRunId === caller.runId', to: "caller.runId !== ''" },
+    ],
+    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'] }],
+  },
+];
