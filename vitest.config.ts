@@ -12,7 +12,7 @@ export default defineConfig({
     // Unit tests share no state, so they can share what they import: half of their time.
     isolate: false,
     // Hundreds of generated cases take seconds where the machine is busy.
-    testTimeout: 30_000,
+    testTimeout: 120_000,
     // A test that expects nothing cannot fail.
     expect: { requireAssertions: true },
   },

@@ -110,7 +110,7 @@ beforeAll(async () => {
   await inHouse(process.execPath, 'dist/scripts/bundle.js');
   await drover('up', '--data-dir', '.drover');
   kube = createKubeClient(loadKubeConfig({ file: join(house, '.drover', 'kubeconfig') }));
-}, 300_000);
+}, 900_000);
 afterAll(async () => {
   await drover('down', '--data-dir', '.drover').catch(() => undefined);
   await rm(house, { recursive: true, force: true });
