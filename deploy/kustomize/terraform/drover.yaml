@@ -1282,6 +1282,44 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.global-hub.open-cluster-management.io
+    failurePolicy: Ignore
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - global-hub.open-cluster-management.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - managedclustermigrations
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow-id" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow-id"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow-id" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow-id"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/run-id" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/run-id"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/run-id" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/run-id"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/temporal" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/temporal"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/temporal" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/temporal"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/epoch" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/epoch"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/epoch" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/epoch"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "")'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
 
 ---
 apiVersion: admissionregistration.k8s.io/v1
