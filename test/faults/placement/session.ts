@@ -96,7 +96,8 @@ async function strike(
       struck.push(...places.map((place) => ({ ...place, fault })));
       log(`${struck.length}/${faults} ${fault} at ${places.map(({ step }) => step).join(' ')}`);
       await sleep(FAULT_MS);
-      await stand.reset();
+      // On a busy machine an API server may miss the time that one start allows.
+      await stand.reset().catch(() => stand.reset());
     }
 }
 
