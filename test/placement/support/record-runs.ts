@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { promisify } from 'node:util';
 import type { Client } from '@temporalio/client';
 import type { Endpoints } from '../../../local/endpoints.js';
@@ -34,7 +35,7 @@ export async function recordRuns(
     // Without what tells of the machine.
     const json = JSON.stringify(JSON.parse(stdout), (key, value: unknown) =>
       key === 'identity' || key === 'stackTrace' ? undefined : value,
-    );
+    ).replaceAll(new RegExp(`\\d+@${hostname()}`, 'g'), 'worker');
     await writeFile(`test/replay/histories/${version}/placement-${name}-${index + 1}.json`, `${json}\n`);
   }
 }
