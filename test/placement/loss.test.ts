@@ -211,7 +211,7 @@ it(
     await app.relocate('east');
     await app.restsOn('east');
 
-    await stand.kill('bridge', 'apiserver', 'etcd');
+    await stand.kill('bridge', 'worker', 'apiserver', 'etcd');
     await Promise.all(SITES.map((site) => stand[site].kill('agents')));
     await rm(etcd, { recursive: true });
     await cp(`${etcd}.snapshot`, etcd, { recursive: true });
