@@ -83,7 +83,6 @@ async function oneByOne(
   { names, action, cluster }: { names: string[]; action: 'Failover' | 'Relocate'; cluster: string },
 ): Promise<Figure[]> {
   const prefix = action.toLowerCase();
-  const events = await eventsOf(hub, names);
   const times: Awaited<ReturnType<Hub['move']>>[] = [];
   const { figures } = await during(bench.progress, `${prefix}, one by one`, () =>
     measured(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
@@ -99,12 +98,6 @@ async function oneByOne(
       `${prefix} completed`,
       times.map(({ completed }) => completed),
     ),
-    {
-      name: `${prefix} history`,
-      value: ((await eventsOf(hub, names)) - events) / names.length,
-      unit: 'events',
-      better: 'lower',
-    },
     ...figures,
   ];
 }
