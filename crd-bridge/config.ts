@@ -262,6 +262,9 @@ const IAC = group('Terraform runs', {
       otherwise: 'none',
     },
   ),
+  'iac-host-silence': setting(duration, '1m', {
+    means: 'a run whose host says nothing for so long shows HostSilent',
+  }),
   'iac-kill-after': setting(duration, '1m', {
     means:
       'time from the interrupt of an engine to the earliest kill, in which it saves what it knows; a plan is killed then by itself',

@@ -29,6 +29,8 @@ export interface WorkspaceRow {
   lastVersion: number;
   /** Number of the newest final version. */
   final?: number;
+  /** Number of the newest late version (T7.5). */
+  late?: number;
   /** The run whose apply began last: its snapshot and plan are kept for ever (T5.1). */
   lastApply?: string;
   /** A person has said that it does without the state of a former workspace of its name (T9.6). */

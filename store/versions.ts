@@ -227,7 +227,12 @@ async function add(
   const n = row.lastVersion + 1;
   const added: VersionRow = { ...version, n, turn: row.turn };
   await documents.put(keyOf(added), added);
-  await documents.putWorkspace({ ...row, lastVersion: n, ...(version.kind === 'final' && { final: n }) });
+  await documents.putWorkspace({
+    ...row,
+    lastVersion: n,
+    ...(version.kind === 'late' && { late: n }),
+    ...(version.kind === 'final' && { final: n }),
+  });
   return added;
 }
 

@@ -163,6 +163,8 @@ export interface SlotView {
   locked?: { reason: string; since: string };
   /** Of the newest final state. */
   state?: { version: number; lineage: string; serial: number; turn: number; resourceCount: number };
+  /** Version of a state that a released runner has brought since the newest final one (T7.5). */
+  late?: number;
   /** The server has not been told the name of the workspace yet. */
   isUnnamed?: true;
   /** It has no state, and a former workspace of its name has left resources (T9.6). */

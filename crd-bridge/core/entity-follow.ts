@@ -32,7 +32,8 @@ export async function followEntity<T extends Cacheable>(
       : mismatch(context, object, recorded);
   await tell(context, epochs, object, view);
   await deliver(context, object, view);
-  const wait = memory.lookAt + (view.isIdle === true ? IDLE_SILENCES * silenceMs : 0) - now();
+  const idleMs = view.isIdle === true && !view.deleting ? IDLE_SILENCES * silenceMs : 0;
+  const wait = memory.lookAt + idleMs - now();
   if (wait > 0) return view.deleting ? Math.min(wait, POLL_WHILE_DELETING_MS) : wait;
   const found = await workflows.describe(recorded.workflowId);
   // Somebody else's workflow under the same id speaks for nobody.
@@ -42,7 +43,7 @@ export async function followEntity<T extends Cacheable>(
     delete memory.signalled;
     delete memory.retireSent;
     memory.lookAt = now() + (view.deleting ? POLL_WHILE_DELETING_MS : silenceMs);
-    return memory.lookAt - now();
+    return memory.lookAt + idleMs - now();
   }
   if (isOwn && found.state === 'Completed') {
     const end = endOf(await workflows.result(recorded.workflowId));

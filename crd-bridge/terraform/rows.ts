@@ -104,6 +104,9 @@ function dependencies(services: Services): IacDeps {
 function workspaceRow(services: Services, deps: IacDeps, review: () => KindReview): Row {
   const cache: Informer<Workspace> = deps.caches.workspaces;
   const looks = createWorkspaceLooks(deps);
+  cache.onChange(({ kind, object }) => {
+    if (kind === 'gone') looks.forget(object.metadata.uid ?? '');
+  });
   const vouch = (said: MirrorEnvelope): Promise<void> =>
     row.mirror?.vouch(said) ?? Promise.reject(new Error('workspaces have no mirror'));
   const row: Row = entityRow<Workspace>(services, {

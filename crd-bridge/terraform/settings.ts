@@ -13,6 +13,7 @@ export function iacSettings(config: BridgeConfig): IacSettings {
     isVerified: config['webhook-port'] !== undefined,
     allowUnverified: config['unverified-approvals'],
     killAfterMs: config['iac-kill-after'],
+    hostSilenceMs: config['iac-host-silence'],
     mirror: { debounceMs: config['mirror-debounce'], intervalMs: config['mirror-interval'] },
   };
 }

@@ -33,6 +33,8 @@ export interface IacSettings {
   allowUnverified: boolean;
   /** From the interrupt of an engine to its kill (T15.2, T15.3). */
   killAfterMs: number;
+  /** Until a run says that its host is silent (T7.5). */
+  hostSilenceMs: number;
   mirror: MirrorOptions;
 }
 

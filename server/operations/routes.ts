@@ -165,6 +165,9 @@ async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promi
   });
   if (executionMode !== pin.executionMode)
     throw new Refusal('Forbidden', `the run is pinned to mode ${pin.executionMode}, not ${executionMode}`);
+  // Whoever reaches Temporal can send the start to any queue, also to that of the workers.
+  if (executionMode === 'agent' && caller.purpose !== 'pool')
+    throw new Refusal('Forbidden', `the run is pinned to pool ${pin.agentPool}`);
   if (isOver) throw new Refusal('Ended', `run ${run} is over`);
   const known = await store.operations.ofRun(run);
   const isNew = !known.some((each) => each.id === id);

@@ -194,6 +194,7 @@ export async function slotView(
   return {
     turn,
     ...(row.object === undefined && { isUnnamed: true }),
+    ...((row.late ?? 0) > (row.final ?? 0) && { late: row.late }),
     ...(former !== undefined && { former }),
     ...(held !== undefined && { held: heldView(held) }),
     ...(locked !== undefined && { locked }),

@@ -143,9 +143,9 @@ it('a plan that dies at any request is lost or revoked, and leaves no engine [T7
   }
 });
 
-it('a state of 60 MB is mirrored and becomes final, and the runner stays small [T8.4]', async () => {
+it('a state of almost 256 MiB is mirrored and becomes final, and the runner stays small [T8.4]', async () => {
   const apply = await rig.planned({
-    files: `variable "pad" { default = "" }\n${noting('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join("", [for i in range(30) : var.pad])\n}\n${noting('last', { seconds: 2, after: 'large' })}`,
+    files: `variable "pad" { default = "" }\n${noting('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join("", [for i in range(130) : var.pad])\n}\n${noting('last', { seconds: 2, after: 'large' })}`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
   });
   const pid = await apply.start();
@@ -157,9 +157,10 @@ it('a state of 60 MB is mirrored and becomes final, and the runner stays small [
     return record.state === 'ended' ? record.result : undefined;
   });
   expect(verdictOf(result)).toEqual({ phase: 'applied' });
-  expect((await rig.state())!.bytes.length).toBeGreaterThan(60_000_000);
+  expect((await rig.state())!.bytes.length).toBeGreaterThan(260_000_000);
   tell(`runner: ${Math.round(largest / 1024)} MB at most, ${apply.seen().states.length} contents stored`);
   expect(largest).toBeGreaterThan(0);
+  expect(largest).toBeLessThan(200 * 1024);
 });
 
 it('a line of 9 MB is cut and says so [T1.6]', async () => {

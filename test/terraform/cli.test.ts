@@ -85,7 +85,7 @@ describe('drover tf', () => {
   });
 
   it('shows what the engine has written, and what a plan alone would do', async () => {
-    const log = await ends(0, 'logs', 'first');
+    const log = await ends(0, 'logs', 'first', '-f');
     expect(log).toContain('terraform_data.net["a b"]: Creation complete');
     expect(await ends(0, 'logs', 'first', '--operation', 'apply', '--raw')).toContain(
       '"type":"apply_complete"',
@@ -135,6 +135,9 @@ describe('drover tf', () => {
       serial: number;
     }[];
     const before = all.find(({ kind, serial }) => kind === 'final' && serial === pulled.serial);
+    expect(JSON.parse(await ends(0, 'state', 'pull', 'network', '--at', String(before?.version)))).toEqual(
+      pulled,
+    );
     await ends(0, 'state', 'rollback', 'network', '--to', String(before?.version), '--yes');
     const after = await ends(0, 'state', 'pull', 'network');
     expect(JSON.parse(after)).toMatchObject({ serial: (all[0]?.serial ?? 0) + 1 });

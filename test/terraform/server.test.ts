@@ -142,6 +142,7 @@ describe('tokens [T2.3] [T2.6]', () => {
     expect(await reasonOf(server.as({ purpose: 'pool', id: 'south' })('POST', path, asked))).toBe(
       'Forbidden',
     );
+    expect(await reasonOf(server.worker('POST', path, asked))).toBe('Forbidden');
     expect(await reasonOf(server.as({ purpose: 'pool', id: 'north' })('POST', path, asked))).toBe('done');
     expect(await reasonOf(server.worker('POST', path, { ...asked, executionMode: 'local' }))).toBe(
       'Forbidden',

@@ -47,15 +47,7 @@ it('a record that nobody has sealed cancels no run, before its start or after [T
   const waiting = await start({});
   await reaches(waiting, 'apply_pending');
   await iac.annotate('TerraformRun', waiting, annotations);
-  await poll(
-    () =>
-      stack.kube.list<{ reason?: string; regarding?: { name?: string } }>(
-        { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
-        { namespace: stack.namespace },
-      ),
-    ({ items }) =>
-      items.some(({ reason, regarding }) => reason === 'Unverified' && regarding?.name === waiting),
-  );
+  await iac.event(waiting, 'Unverified');
   expect((await iac.get<TerraformRun>('TerraformRun', waiting))?.status?.phase).toBe('apply_pending');
 });
 

@@ -5,6 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace, WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
+import { REQUEST_UPDATE } from '../../workflows/terraform/contract.js';
+import { drover } from '../support/drover.js';
 import { historyTexts } from '../support/histories.js';
 import { startRecorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -85,8 +87,13 @@ it('a run is created, waits, is approved by an annotation, and is applied [T4.1]
       (status) => status?.state === 'waiting_apply',
     ),
   ).toMatchObject({ currentRun: name, lock: { kind: 'run' } });
-  await approve(name);
-  const applied = await reaches(name, 'applied');
+  const kubectl = async (...args: string[]) => (await drover('kubectl', ...args, '-n', stack.namespace)).out;
+  expect(await kubectl('get', 'tfr', name)).toMatch(/PHASE[^]*apply_pending/);
+  await kubectl('annotate', 'tfr', name, `iac.drover.dev/approve=${waiting?.planDigest}`);
+  expect(await kubectl('wait', `tfr/${name}`, '--for=condition=Finished', '--timeout=150s')).toContain(
+    'condition met',
+  );
+  const applied = await run(name);
   expect(applied?.answers).toMatchObject([{ answer: 'approve', user: 'drover:admin' }]);
   expect(applied?.resources?.map(({ applyStatus }) => applyStatus)).toEqual(['completed', 'completed']);
   expect(applied?.outputs).toEqual({ revision: '"one"' });
@@ -96,6 +103,19 @@ it('a run is created, waits, is approved by an annotation, and is applied [T4.1]
     (status) => status?.lock === undefined && status?.state === 'completed',
   );
   expect(after?.stateVersion).toMatchObject({ resourceCount: 2, turn: 1 });
+});
+
+it('a second approval of one person does not count, nor does an Update made by hand [T6.4] [T1.8]', async () => {
+  const name = await start(await workspace({ approval: { quorum: 2 } }));
+  await approve(name);
+  await approve(name);
+  await iac.event(name, 'AlreadyAnswered');
+  const handle = stack.temporal.workflow.getHandle((await run(name))?.temporal?.workflowId ?? '');
+  expect(await handle.executeUpdate(REQUEST_UPDATE, { args: [{ id: 'forged' }] })).toMatchObject({
+    reason: 'Unverified',
+  });
+  expect((await run(name))?.phase).toBe('apply_pending');
+  await iac.annotate('TerraformRun', name, { 'iac.drover.dev/cancel': 'true' });
 });
 
 it('nothing to change ends a run, and one that only plans holds nothing [T6.1] [T3.2]', async () => {

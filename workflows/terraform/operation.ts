@@ -60,7 +60,7 @@ async function startSomewhere(
         await condition(() => false, times.hostQueue, { summary: 'waits for a host' });
         teller.waits({
           reason: 'NoHost',
-          message: `no worker takes what is on queue "${startQueue(input.cluster, place)}"; it goes on as soon as one does`,
+          message: `no worker takes what is on queue "${startQueue(input.cluster, place)}"; it goes on as soon as one does${place.mode === 'local' ? '. A worker runs engines itself only with --iac-local-execution; or use executionMode agent or k8s' : ''}`,
         });
       })
       .catch(() => undefined);

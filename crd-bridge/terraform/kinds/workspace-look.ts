@@ -33,6 +33,8 @@ interface Memory {
   /** Facts that the server has been told. */
   told?: string;
   blocked?: Refusal;
+  /** The late version that people have been told of. */
+  late?: number;
   /** Whether it was found that it may go. */
   mayGo?: true;
 }
@@ -83,6 +85,8 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
       if (blocked !== undefined) memory.blocked = blocked;
       else if (workspace.metadata.deletionTimestamp !== undefined) memory.mayGo = true;
       await show(deps, workspace, { ...found, blocked });
+      if (found.slot?.late !== memory.late) tellOfLateState(deps, workspace, found.slot?.late);
+      memory.late = found.slot?.late;
       if (found.slot === undefined) return deps.server === undefined ? undefined : RETRY_MS;
       // What a person does about it happens at the server, which wakes nobody.
       return checkState(workspace, found.slot) === undefined ? undefined : RETRY_MS;
@@ -92,6 +96,12 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
       memories.delete(uid);
     },
   };
+}
+
+function tellOfLateState({ events }: IacDeps, workspace: Workspace, version: number | undefined): void {
+  if (version === undefined) return;
+  const message = `a runner that was given up has brought a state after all. It is kept aside for 30 days, and may have resources that the newest state lacks: drover tf state pull ${workspace.metadata.name} --at ${version}`;
+  events.record(workspace, { type: 'Warning', reason: 'LateState', action: 'Look', message, key: message });
 }
 
 function factsOf({ metadata, spec }: Workspace): WorkspaceFacts {
@@ -234,10 +244,7 @@ export function withSlot(
   };
 }
 
-/** Reasons of runs that say that no run of the workspace can be carried out. */
-const OF_WORKSPACE: ReadonlySet<string> = new Set(['EngineNotFound', 'LocalExecutionNotAllowed']);
-
-/** As the newest run has found. */
+/** The newest run has found that no run of the workspace can be carried out. */
 function lastFound({ runIndex }: IacDeps, { metadata }: Workspace): Refusal | undefined {
   const own = runIndex
     .of(metadata.namespace, metadata.name)
@@ -247,7 +254,7 @@ function lastFound({ runIndex }: IacDeps, { metadata }: Workspace): Refusal | un
     undefined,
   );
   const { reason = '' } = newest?.status ?? {};
-  return OF_WORKSPACE.has(reason)
+  return reason === 'EngineNotFound'
     ? { reason, message: `run "${newest?.metadata.name ?? ''}" has found so: see its message` }
     : undefined;
 }

@@ -6,6 +6,7 @@ import {
   WORKSPACE_REQUEST_VERBS,
 } from '../../../api/terraform/annotations.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
+import { isEnd } from '../../../api/terraform/run-ends.js';
 import { WORKSPACE_STATES } from '../../../api/terraform/schema/workspace.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
@@ -94,6 +95,12 @@ export function createWorkspaceKind(
         held: metadata.finalizers?.includes(IAC_FINALIZERS.workspace) ?? false,
         ...(status?.observedGeneration !== undefined && { observed: status.observedGeneration }),
         forceRelease: isForced,
+        isIdle:
+          !isGoing &&
+          status?.observedGeneration === metadata.generation &&
+          status?.lock === undefined &&
+          asked.length === 0 &&
+          deps.runIndex.of(metadata.namespace, metadata.name).every((run) => isEnd(run.status?.phase)),
         deliveries: requestDeliveries(deps.workflows, REQUEST_UPDATE, asked),
       };
     },

@@ -118,7 +118,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     ...{ cluster, object, type: typeOf(run.spec), isReconcile: run.spec.reconcile === true },
     workspace: { name: workspace.metadata.name, uid: workspace.metadata.uid ?? '' },
     ...{ createdAt: creationTimestamp, mirror: deps.settings.mirror },
-    times: { kill: deps.settings.killAfterMs },
+    times: { kill: deps.settings.killAfterMs, hostSilent: deps.settings.hostSilenceMs },
   };
   const taskQueue = taskQueues(cluster).worker;
   const requester = requesterOf(deps, run)?.user;

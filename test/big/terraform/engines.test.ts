@@ -1,14 +1,13 @@
 /** Both engines through the whole stack, with a real provider. */
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { spawnSync } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
 import { startCounter, thing, type Counter } from '../../iac/counter.js';
 import { prepareEngines } from '../../iac/prepare.js';
 import { drover } from '../../support/drover.js';
-import { dataPaths } from '../../../local/paths.js';
 import { createAccount } from '../../support/accounts.js';
 import { historyTexts } from '../../support/histories.js';
+import { heal, stop } from '../../support/parts.js';
 import { servers } from '../../support/servers.js';
 import { openStack, poll, condition, unique, type Stack } from '../../support/stack.js';
 import { workspacesOf, type Workspaces } from '../../terraform/support/workspaces.js';
@@ -31,7 +30,7 @@ const tf = async (...args: string[]): Promise<string> =>
   (await drover('tf', ...args, '-n', stack.namespace)).out;
 
 describe.each(ENGINE_NAMES)('%s', (engine) => {
-  it('applies what was approved, finds true drift, repairs it, and destroys [T2.4] [T13.3]', async () => {
+  it('applies what was approved, finds true drift, repairs it, and destroys [T2.4] [T13.3] [T18.1]', async () => {
     const name = await iac.workspace(cloud.header + thing('a') + thing('b', { after: 'a' }), { engine });
     const run = await iac.start(name, { autoApply: false });
     const { planDigest = '' } = await iac.until(run, ({ phase }) => phase === 'apply_pending');
@@ -102,13 +101,19 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
     expect(failed.message).toContain('is not allowed');
     expect((await tf('state', 'pull', name)).length).toBeGreaterThan(8 * 1024 ** 2);
 
-    const { logs } = dataPaths(servers.dataDir);
     const shown = {
       status: failed,
       events: await kube.list({ apiVersion: 'v1', kind: 'Event' }, { namespace }),
       history: await historyTexts(stack.temporal, failed.temporal?.workflowId ?? ''),
       output: await tf('logs', run),
-      logs: await Promise.all((await readdir(logs)).map((file) => readFile(join(logs, file), 'utf8'))),
+      // Logs, the store, Temporal's database: all but the folders of operations, and etcd, which has the Secret.
+      files: spawnSync('grep', [
+        '-raoF',
+        '--exclude-dir=ops',
+        '--exclude-dir=etcd',
+        canary,
+        servers.dataDir,
+      ]).stdout.toString(),
     };
     const leaks = Object.entries(shown).filter(([, value]) => JSON.stringify(value).includes(canary));
     expect(leaks.map(([place]) => place)).toEqual([]);
@@ -116,13 +121,18 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
 });
 
 describe('a runner that falls silent', () => {
-  async function silent() {
+  beforeAll(async () => {
+    await stop('bridge');
+    await heal({ DROVER_IAC_HOST_SILENCE: '10s', DROVER_IAC_KILL_AFTER: '1s', DROVER_SILENCE: '3s' });
+  });
+
+  async function silent(file: 'runner.lock' | 'engine.json' = 'runner.lock') {
     const name = await iac.workspace(cloud.header + thing('slow') + thing('last', { after: 'slow' }));
     const run = await iac.start(name);
     await iac.until(run, ({ resources = [] }) =>
       resources.some(({ applyStatus }) => applyStatus === 'applying'),
     );
-    const runner = await iac.pidOf(run, 'runner.lock');
+    const runner = await iac.pidOf(run, file);
     process.kill(runner, 'SIGSTOP');
     return { name, run, comeBack: () => process.kill(runner, 'SIGCONT') };
   }
@@ -141,7 +151,7 @@ describe('a runner that falls silent', () => {
 
   it('and is released interrupts its engine when it comes back, and its late state is kept [T7.5]', async () => {
     const { name, run, comeBack } = await silent();
-    await iac.annotate('TerraformRun', run, { 'iac.drover.dev/release': 'the host is gone' });
+    await tf('release', run, '--reason', 'the host is gone', '--yes');
     expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown' });
     comeBack();
     await iac.interrupted(run);
@@ -151,5 +161,19 @@ describe('a runner that falls silent', () => {
       (table) => /late +\d+ +1 /.test(table),
     );
     expect(cloud.created).toEqual(['slow']);
+    expect(await iac.event(name, 'LateState')).toContain(`state pull ${name} --at`);
+  });
+
+  it('or whose engine does, which is killed only after an interrupt [T15.3]', async () => {
+    const { run } = await silent('engine.json');
+    await iac.annotate('TerraformRun', run, { 'iac.drover.dev/kill': 'too early' });
+    await iac.event(run, 'InterruptFirst');
+    await tf('cancel', run, '--interrupt', '--yes');
+    await iac.interrupted(run);
+    await poll(
+      () => drover('tf', 'kill', run, '--reason', 'it hangs', '--yes', '-n', stack.namespace),
+      ({ code }) => code === 0,
+    );
+    expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
   });
 });

@@ -4,6 +4,7 @@ import type { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js'
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { poll } from '../../support/poll.js';
 
 type Kind = keyof typeof TERRAFORM_KIND_NAMES;
 
@@ -15,6 +16,8 @@ export interface IacObjects {
   /** Merges into the spec. */
   change: (kind: Kind, name: string, spec: object) => Promise<KubeObject>;
   delete: (kind: Kind, name: string) => Promise<boolean>;
+  /** Waits for an Event of an object. @returns its message */
+  event: (name: string, reason: string) => Promise<string | undefined>;
 }
 
 /** @param kube a client of the person */
@@ -33,6 +36,15 @@ export function iacObjects(kube: KubeClient, namespace: string): IacObjects {
       kube.patch(key(kind, name), { metadata: { annotations } }, { kind: 'merge' }),
     change: (kind, name, spec) => kube.patch(key(kind, name), { spec }, { kind: 'merge' }),
     delete: (kind, name) => kube.delete(key(kind, name)),
+    async event(name, reason) {
+      const fieldSelector = `involvedObject.name=${name},reason=${reason}`;
+      const found = await poll(
+        () =>
+          kube.list<{ message: string }>({ apiVersion: 'v1', kind: 'Event' }, { namespace, fieldSelector }),
+        ({ items }) => items.length > 0,
+      );
+      return found.items[0]?.message;
+    },
   };
 }
 

@@ -39,7 +39,7 @@ export function addTfState(tf: Command, perform: Perform): void {
   addExamples(
     add('pull', 'write the newest state, or an earlier one', 'Writes a state, as its bytes are.', (command) =>
       command
-        .option('--version <n>', 'an earlier one, by its number', versionNumber)
+        .option('--at <version>', 'an earlier one, by its number', versionNumber)
         .option('--file <file>', 'write it into this file, for its owner only (default: standard output)'),
     ),
     [['tf state pull network --file network.tfstate', 'the newest state, into a file']],

@@ -17,7 +17,7 @@ import { diffStates, type StateChange } from '../state/state-diff.js';
 
 /** Options of `drover tf state …`. */
 export interface StateOptions extends ServerOptions {
-  version?: number;
+  at?: number;
   file?: string;
   from?: number;
   to?: number;
@@ -62,7 +62,7 @@ export async function state(
 }
 
 async function pull({ context, states, name, options }: Work): Promise<void> {
-  const bytes = await states.read(options.version);
+  const bytes = await states.read(options.at);
   if (bytes.length === 0) throw new CliError(`workspace "${name}" has no state`);
   if (options.file === undefined) {
     context.terminal.out(bytes.toString('utf8').trimEnd());
