@@ -4,21 +4,34 @@
 export const MOMENTS = [
   'created',
   'fetching',
+  'pre_plan_run_tasks',
   'plan-runner',
   'plan-result',
+  'post_plan_run_tasks',
   'apply_pending',
+  'pre_apply_run_tasks',
   'apply-runner',
   'begin',
   'applying',
   'half-applied',
   'apply-result',
   'saving_state',
+  'post_apply_run_tasks',
 ] as const;
 /** One of {@link MOMENTS}. */
 export type Moment = (typeof MOMENTS)[number];
 
-/** Who is killed. */
-export const VICTIMS = ['worker', 'runner', 'engine', 'server', 'bridge', 'temporal', 'apiserver'] as const;
+/** Who is killed. A store in files is part of the server. */
+export const VICTIMS = [
+  'worker',
+  'runner',
+  'engine',
+  'server',
+  'store',
+  'bridge',
+  'temporal',
+  'apiserver',
+] as const;
 /** One of {@link VICTIMS}. */
 export type Victim = (typeof VICTIMS)[number];
 

@@ -1,6 +1,7 @@
 /** The way of one workspace: run after run, each of which makes all its resources anew. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
+import { TASK_STAGES } from '../../../api/terraform/schema/common.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { CONFIGURATION } from './ledger.js';
@@ -13,12 +14,14 @@ export const NAMESPACE = 'faults-iac';
 
 const OVER = ['success', 'planned_and_finished', 'applied', 'failed', 'cancelled', 'apply_unknown'];
 /** Nothing may take longer, faults and their mending included. */
-const RUN_MS = 240_000;
+const RUN_MS = 600_000;
 
 /** One workspace. */
 export interface Journey {
   workspace: string;
   ledger: string;
+  /** URL of the task that every stage has to pass. */
+  gate: string;
   /** Whether a person approves its plans. */
   isApproved: boolean;
   /** Names of its runs that have ended, with their phase and reason. */
@@ -56,12 +59,20 @@ async function ensure(kube: KubeClient, object: Parameters<KubeClient['create']>
 export async function begin(kube: KubeClient, journey: Journey): Promise<void> {
   await ensure(kube, {
     apiVersion: IAC_API,
+    kind: 'RunTask',
+    metadata: { namespace: NAMESPACE, name: journey.workspace },
+    spec: { endpointUrl: journey.gate },
+  });
+  await ensure(kube, {
+    apiVersion: IAC_API,
     kind: 'Workspace',
     metadata: { namespace: NAMESPACE, name: journey.workspace },
     spec: {
       configuration: { files: { 'main.tf': CONFIGURATION } },
       serviceAccountName: 'default',
       autoApply: !journey.isApproved,
+      runTasks: [{ name: journey.workspace, stages: TASK_STAGES, enforcementLevel: 'mandatory' }],
+      historyLimit: 1000,
       driftCheckEnabled: false,
       variables: [
         { key: 'revision', value: 'none' },

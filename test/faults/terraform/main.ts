@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { group, optional, setting } from '../../../runtime/options/option.js';
 import type { Program } from '../../../runtime/options/option.js';
 import { readOptions } from '../../../runtime/options/read-options.js';
-import { count, path } from '../../../runtime/options/types.js';
+import { count, oneOf, path } from '../../../runtime/options/types.js';
 import { makeRoot, removeLeftovers } from '../../support/leftovers.js';
 import { openConsole } from '../console.js';
+import { markdownTable } from '../markdown-table.js';
 import { MOMENTS, VICTIMS } from './cells.js';
 import { runTerraformSession, type TerraformOutcome } from './session.js';
 
@@ -15,6 +16,7 @@ const OPTIONS = group('Faults', {
   faults: setting(count({ min: 1 }), '200', { means: 'faults in all' }),
   journeys: setting(count(), '4', { means: 'workspaces on their way at once' }),
   seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
+  store: setting(oneOf('postgres', 'files'), 'postgres', { means: 'where drover-server keeps states' }),
   'data-dir': optional(path, { means: 'where it is kept while it runs', otherwise: 'a temporary one' }),
 });
 
@@ -60,17 +62,14 @@ function reportOf(
     return here.length === 0 ? '–' : `${first}+${here.length - first}`;
   };
   const rows = [
-    ['', ...VICTIMS],
+    ['Moment', ...VICTIMS],
     ...MOMENTS.map((moment) => [moment, ...VICTIMS.map((victim) => cell(moment, victim))]),
   ];
-  const lines = rows.map((row) =>
-    row.map((text, n) => (n === 0 ? text.padEnd(14) : text.padStart(10))).join(''),
-  );
   const total = Object.values(ends).reduce((sum, each) => sum + each, 0);
   return [
     '',
     'kill -9, by moment and process: at once + a moment later',
-    ...lines,
+    markdownTable(rows),
     '',
     `runs: ${Object.entries(ends)
       .map(([name, number]) => `${number} ${name}`)

@@ -8,6 +8,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { createInformer } from '../../../kube/informer.js';
 import { createRandom } from '../random.js';
 import { allCells, type Cell } from './cells.js';
+import { startGate } from './gate.js';
 import { begin, IAC_API, insist, isOver, NAMESPACE, takeRun, type Journey } from './journey.js';
 import { KEYS, readLedger } from './ledger.js';
 import { openSite, type Site } from './site.js';
@@ -16,6 +17,7 @@ import { createStriker, type Struck } from './striker.js';
 /** What a session is told. */
 export interface TerraformSession {
   dataDir: string;
+  store: 'files' | 'postgres';
   seed: number;
   faults: number;
   /** Workspaces on their way at once. */
@@ -40,7 +42,7 @@ export async function runTerraformSession(
   abort: AbortSignal,
 ): Promise<TerraformOutcome> {
   const random = createRandom(session.seed);
-  const site = await openSite(session.dataDir);
+  const site = await openSite(session);
   const stop = new AbortController();
   const violations: string[] = [];
   try {
@@ -59,14 +61,16 @@ export async function runTerraformSession(
     const striker = createStriker({
       ...{ site, random, log, runs: () => informer.list(), cells: every.slice(0, session.faults) },
     });
-    const striking = striker.run(stop.signal);
-    const deadline = Date.now() + session.seconds * 1000;
+    const timeUp = AbortSignal.timeout(session.seconds * 1000);
+    const striking = striker.run(AbortSignal.any([stop.signal, timeUp, abort]));
     const isOpen = (): boolean =>
-      striker.pending.length > 0 && Date.now() < deadline && !abort.aborted && violations.length === 0;
+      striker.pending.length > 0 && !timeUp.aborted && !abort.aborted && violations.length === 0;
     await mkdir(join(session.dataDir, 'ledgers'), { recursive: true });
+    const gate = await startGate(stop.signal);
     const journeys = Array.from({ length: session.journeys }, (_, n): Journey => ({
       workspace: `way-${n}`,
       ledger: join(session.dataDir, 'ledgers', `way-${n}`),
+      gate,
       isApproved: n % 2 === 0,
       ended: [],
     }));
@@ -123,11 +127,16 @@ async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journ
   const own = runs.items.filter(({ spec }) => spec.workspaceRef.name === workspace);
   for (const run of own) if (!isOver(run)) violations.push(`${run.metadata.name} never ended`);
   // Made, and made again under another plan although nobody said that it was in doubt: the state had forgotten it.
-  const doubted = new Set(own.flatMap(({ status }) => (status?.inDoubt ?? []).map(({ address }) => address)));
+  const doubted = new Set(
+    own.flatMap(({ metadata, status }) => {
+      const [revision] = metadata.name.slice(workspace.length + 1).split('-');
+      return (status?.inDoubt ?? []).map(({ address }) => `${revision} ${address}`);
+    }),
+  );
   const done = new Map<string, string>();
   for (const { plan, revision, key, isDone } of creations) {
     const thing = `${revision} ${key}`;
-    if (done.has(thing) && !doubted.has(`terraform_data.thing[${JSON.stringify(key)}]`))
+    if (done.has(thing) && !doubted.has(`${revision} terraform_data.thing[${JSON.stringify(key)}]`))
       violations.push(
         `${workspace}: ${thing} was made by plan ${done.get(thing)} and forgotten before ${plan}`,
       );
@@ -137,6 +146,11 @@ async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journ
     const approved = run.status?.answers?.some(({ answer }) => answer === 'approve') === true;
     if (isApproved && run.status?.phase === 'applied' && !approved)
       violations.push(`${run.metadata.name} was applied without an approval`);
+    const passed = run.status?.taskResults?.filter(
+      ({ stage, status }) => stage !== 'post_apply' && status === 'passed',
+    );
+    if (run.status?.phase === 'applied' && passed?.length !== 3)
+      violations.push(`${run.metadata.name} was applied without its gates`);
   }
   violations.push(...(await judgeState(site, workspace, ended.length)));
   return violations;

@@ -8,6 +8,7 @@ import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { down, up } from '../../../local/index.js';
 import { dataPaths } from '../../../local/paths.js';
 import { isAlive, readState } from '../../../local/state.js';
+import { startPostgres } from '../../terraform/support/own-postgres.js';
 import type { Victim } from './cells.js';
 
 /** What an operation's folder shows. */
@@ -41,8 +42,19 @@ const BRIDGE_ENV = {
   DROVER_ORPHAN_CONFIRM: '5s',
 };
 
+/** PostgreSQL starts only once the sessions of the one that was killed have ended. */
+const STORE_AWAY_MS = 1500;
+
 /** Brings a system up. */
-export async function openSite(dataDir: string): Promise<Site> {
+export async function openSite({
+  dataDir,
+  store,
+}: {
+  dataDir: string;
+  store: 'files' | 'postgres';
+}): Promise<Site> {
+  const postgres = store === 'postgres' ? await startPostgres() : undefined;
+  const database = postgres && { DROVER_STORE_URL: await postgres.database() };
   const program = (name: string, env: Record<string, string> = {}) => ({
     command: process.execPath,
     args: [`dist/programs/${name}.js`],
@@ -54,7 +66,7 @@ export async function openSite(dataDir: string): Promise<Site> {
       crdDir: 'deploy/crds',
       bridge: program('crd-bridge', BRIDGE_ENV),
       worker: program('worker'),
-      server: program('drover-server'),
+      server: program('drover-server', database),
       progress: () => undefined,
     });
   const { kubeconfig, endpoints } = await start();
@@ -68,7 +80,12 @@ export async function openSite(dataDir: string): Promise<Site> {
     },
     operations: () => operationsIn(join(paths.server.work, 'ops')),
     async kill(victim) {
-      const record = (await readState(paths.state))?.processes[victim];
+      if (victim === 'store' && postgres !== undefined) {
+        await postgres.kill();
+        healing = healing.then(() => sleep(STORE_AWAY_MS)).then(postgres.start);
+        return true;
+      }
+      const record = (await readState(paths.state))?.processes[victim === 'store' ? 'server' : victim];
       if (record === undefined || !kill(record.pid)) return false;
       // What is started again while its forerunner is only about to go finds it running.
       while (await isAlive(record)) await sleep(20);
@@ -82,6 +99,7 @@ export async function openSite(dataDir: string): Promise<Site> {
     async close() {
       await healing;
       await down({ dataDir, progress: () => undefined, graceMs: 5000 });
+      await postgres?.close();
     },
   };
 }

@@ -1,5 +1,6 @@
 /** Strikes where runs have just come to: looks at them many times a second, and kills what the next cell says. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TASK_STAGES } from '../../../api/terraform/schema/common.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Random } from '../random.js';
 import { nameOf, type Cell, type Moment } from './cells.js';
@@ -23,7 +24,7 @@ const LOOK_MS = 30;
 /** What is told after a step takes about as long as this. */
 const MOMENT_LATER_MS = 250;
 /** Between two strikes, so that what one has left is seen before the next. */
-const REST_MS = 1500;
+const REST_MS = 500;
 
 /** @param options.cells in the order in which they are wanted; each strikes once */
 export function createStriker(options: {
@@ -95,10 +96,11 @@ function momentsOf(run: TerraformRun, operations: readonly OperationSeen[]): Mom
   const apply = operations.find(({ id }) => id === `${uid}-apply`);
   const isHalf = run.status?.resources?.some(({ applyStatus }) => applyStatus === 'completed') === true;
   const moments: [Moment, boolean][] = [
-    ['created', true],
+    ['created', stage === '' || stage === 'pending'],
+    ...TASK_STAGES.map((task): [Moment, boolean] => [`${task}_run_tasks`, stage === `${task}_run_tasks`]),
     ['fetching', stage === 'fetching'],
     ['plan-runner', plan?.runner !== undefined && !plan.hasResult],
-    ['plan-result', plan?.hasResult === true],
+    ['plan-result', plan?.hasResult === true && phase !== 'apply_pending' && apply === undefined],
     ['apply_pending', phase === 'apply_pending'],
     ['apply-runner', apply?.runner !== undefined && !apply.hasResult],
     ['begin', apply?.hasBegun === true && !apply.hasResult],
