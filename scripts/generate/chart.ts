@@ -74,7 +74,7 @@ export function chartFiles(
 
 const isServed = (system: string): string =>
   `(contains "${system}" ($.Values.bridge.settings.systems | default ""))`;
-const WEBHOOK = /^ {2}- name: (.+)\n(?: {4}.*\n)+/gm;
+const WEBHOOK = /^ {2}- (?:.*\n {4})*?name: (.+)\n(?: {4}.*\n)+/gm;
 
 /** The webhook of another project's kind is there only where its system is served. */
 function whereServed(webhook: string, name: string): string {

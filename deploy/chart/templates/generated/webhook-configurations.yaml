@@ -512,6 +512,7 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+{{- if (contains "placement" ($.Values.bridge.settings.systems | default "")) }}
   - timeoutSeconds: 3
     name: stamp.ramendr.openshift.io
     failurePolicy: Ignore
@@ -548,6 +549,8 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+{{- end }}
+{{- if (contains "migration" ($.Values.bridge.settings.systems | default "")) }}
   - timeoutSeconds: 3
     name: stamp.global-hub.open-cluster-management.io
     failurePolicy: Ignore
@@ -586,4 +589,5 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+{{- end }}
 {{- end }}
