@@ -9,6 +9,7 @@ import type { Database } from './database.js';
 import { FAULT_MODES, faultSchema, isWithin } from './faults.js';
 import type { Faults } from './faults.js';
 import type { Call } from './model.js';
+import { PAGE } from './page.js';
 
 interface Parts {
   database: Database;
@@ -26,6 +27,7 @@ const withoutSecrets = (key: string, value: unknown): unknown =>
 /** A server that does not listen yet. */
 export const createSimulator = (parts: Parts): Server =>
   createServer({ keepAliveTimeout: 300_000 }, (request, response) => {
+    if (request.url === '/') return void response.writeHead(200, { 'content-type': 'text/html' }).end(PAGE);
     void route(parts, request)
       .catch((error: unknown): Response => ({
         code: 400,
@@ -60,7 +62,6 @@ async function route(parts: Parts, request: IncomingMessage): Promise<Response> 
     case 'DELETE /faults':
       faults.clear(searchParams.has('id') ? Number(searchParams.get('id')) : undefined);
       return { body: faults.list() };
-    case 'GET /':
     case 'GET /readyz':
       return { body: { modes: FAULT_MODES, faults: faults.list() } };
     default:

@@ -75,6 +75,9 @@ export function describeFlow(flow: Described, options: Options): string[] {
       : [
           '',
           'Next:',
+          ...(progressing?.reason === 'NoPrimary'
+            ? ['  # reset only if the standby is dead for certain, or there may be two primaries']
+            : []),
           ...verbs.map((verb) => `  ${say(`flow ${verb.replace(/^\w+/, (word) => `${word} ${target}`)}`)}`),
         ]),
   ];

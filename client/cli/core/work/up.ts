@@ -72,7 +72,7 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
   };
   const interrupt = onInterrupt();
   const result = await upUnlessInterrupted(context, options, interrupt);
-  if (flags.output === undefined) tell(context, result);
+  if (flags.output === undefined) tell(context, result, flags);
   else
     await printValue(
       terminal,
@@ -130,7 +130,18 @@ function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'
   return nodeProgram(room, main);
 }
 
-function tell(context: CommandContext, result: UpResult): void {
+/** What to try first with what was brought up. */
+function firstSteps(flags: UpFlags): string[] {
+  if (flags.with === 'oceanbase') return ['kubectl apply -f examples/oceanbase', 'flow watch obcluster/east'];
+  if (flags.placement === true)
+    return [
+      'kubectl apply -f examples/placement/00-policy.yaml -f examples/placement/10-shop.yaml',
+      'placement watch shop -n retail',
+    ];
+  return ['kubectl apply -f examples/minimal/plan.yaml', 'run hello --watch'];
+}
+
+function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
   const { terminal } = context;
   const { endpoints, kubeconfig, sites, started, elapsedSeconds } = result;
   const style = terminal.outStyle;
@@ -153,7 +164,6 @@ function tell(context: CommandContext, result: UpResult): void {
   );
   for (const line of lines) terminal.out(`  ${line}`);
   terminal.out('Next:');
-  terminal.out(`  ${context.say('kubectl apply -f examples/minimal/plan.yaml')}`);
-  terminal.out(`  ${context.say('run hello --watch')}`);
+  for (const step of firstSteps(flags)) terminal.out(`  ${context.say(step)}`);
   terminal.out(`  export KUBECONFIG=${kubeconfig}   # for kubectl itself`);
 }

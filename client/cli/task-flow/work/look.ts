@@ -107,9 +107,7 @@ export async function watch(context: CommandContext, target: string): Promise<nu
     const line =
       object === undefined
         ? 'gone'
-        : [...cellsOf(object), oneLine(object.status?.operationContext?.message ?? '')]
-            .filter(Boolean)
-            .join('  ');
+        : [...cellsOf(object), oneLine(waitOf(object))].filter(Boolean).join('  ');
     if (line !== last)
       terminal.out(`${terminal.outStyle.dim(new Date().toISOString().slice(11, 19))}  ${line}`);
     last = line;
@@ -132,4 +130,10 @@ function exitCodeOf({ metadata, status = {} }: FlowObject): number | undefined {
   return WAITS_FOR_A_PERSON.includes(conditionOf(status, 'Progressing')?.reason ?? '')
     ? EXIT.waits
     : undefined;
+}
+
+/** What its task waits for; without a flow, why it is not ready. */
+function waitOf({ status = {} }: FlowObject): string {
+  const ready = conditionOf(status, 'Ready');
+  return (status.operationContext ?? (ready?.status === 'True' ? undefined : ready))?.message ?? '';
 }

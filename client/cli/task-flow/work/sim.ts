@@ -49,7 +49,9 @@ export async function sim(
   }
   await printValue(
     terminal,
-    what === 'state' ? await simulator.clusters(flags.cluster) : { faults: await simulator.faults() },
+    what === 'state'
+      ? await simulator.clusters(flags.cluster)
+      : { faults: await simulator.faults(), page: `http://127.0.0.1:${state?.ports.oceanbase}/` },
     'yaml',
   );
   return EXIT.ok;
