@@ -1,5 +1,6 @@
 import type { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
+import { createSharedReads } from '../runtime/shared-reads.js';
 import { createIdentityCheck } from '../activities/core/identity.js';
 import { createEgressPolicy, type EgressPolicy } from '../activities/core/egress.js';
 import { createNotes } from '../activities/core/notes.js';
@@ -70,6 +71,7 @@ export async function assemble(
           ...{ kube, controllerIdentity, sealer, log },
           confirmIdentity: createIdentityCheck(),
           firstRunOf: firstRunsIn(client),
+          share: createSharedReads(),
           ramenNamespace: config['ramen-namespace'],
           gitopsNamespaces: config['gitops-namespaces'],
           ...(account !== undefined && { account }),

@@ -28,11 +28,7 @@ export function modeIn(work: ManifestWork): { targetID: string; storageProvision
 
 /** The ManifestWorks of MaintenanceModes of a cluster. */
 export async function maintenanceWorks(hub: Hub, cluster: string): Promise<ManifestWork[]> {
-  const works = await hub.list<ManifestWork>(
-    { apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
-    { namespace: cluster, labelSelector: RAMEN_LABELS.maintenanceModes },
-  );
-  return works.filter((work) => modeIn(work) !== undefined);
+  return (await hub.modeWorks(cluster)).filter((work) => modeIn(work) !== undefined);
 }
 
 /** Uids of DRPlacementControls that claim a mode. */

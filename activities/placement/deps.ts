@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import type { Sealer } from '../../api/core/seal.js';
 import type { KubeClient } from '../../kube/client.js';
+import type { SharedRead } from '../../runtime/shared-reads.js';
 import type { ConfirmIdentity } from '../core/identity.js';
 
 /** What activities of placements are made with. */
@@ -20,5 +21,7 @@ export interface PlacementDeps {
   sealer: Pick<Sealer, 'verify'>;
   /** The run that a workflow's chain of runs began with, as Temporal states it. */
   firstRunOf: (run: { workflowId: string; runId: string }) => Promise<string | undefined>;
+  /** For what all placements read: in a disaster they move at once. */
+  share: SharedRead;
   log: Logger;
 }

@@ -67,7 +67,7 @@ function framed<T>(
   const signal = context.cancellationSignal;
   const type =
     authority.entity.kind === DRPC.kind ? PLACEMENT_WORKFLOWS.placement : PLACEMENT_WORKFLOWS.cluster;
-  return withSignsOfLife(context, async () => {
+  const attempt = async (): Promise<T | Refused> => {
     try {
       return (
         (await refuseUnsealed(deps, authority, type)) ?? (await work({ hub: openHub(deps, signal), signal }))
@@ -77,5 +77,6 @@ function framed<T>(
         return { kind: 'Forbidden', message: error.message };
       throw error;
     }
-  });
+  };
+  return context.info.isLocal ? attempt() : withSignsOfLife(context, attempt);
 }

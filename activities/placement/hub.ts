@@ -37,8 +37,9 @@ export interface Hub {
   /** Of a kind that may not be installed: then there are none. */
   list<T>(
     type: { apiVersion: string; kind: string },
-    options?: { namespace?: string; labelSelector?: string },
+    options?: { namespace?: string; labelSelector?: string; fieldSelector?: string },
   ): Promise<T[]>;
+  /** Read once for each activity. */
   drpc(place: { namespace: string; name: string }): Promise<DRPlacementControl | undefined>;
   policy(name: string): Promise<DRPolicy | undefined>;
   drCluster(name: string): Promise<DRCluster | undefined>;
@@ -48,6 +49,8 @@ export interface Hub {
   managedCluster(name: string): Promise<ManagedCluster | undefined>;
   work(cluster: string, name: string): Promise<ManifestWork | undefined>;
   view(cluster: string, name: string): Promise<ManagedClusterView | undefined>;
+  /** The ManifestWorks of a cluster that are labelled as those of MaintenanceModes. */
+  modeWorks(cluster: string): Promise<ManifestWork[]>;
   /** Whether the original holds its Lease, and when it last did (P1.4). */
   lease(): Promise<{ isHeld: boolean; renewedAt: string | undefined }>;
 }
@@ -102,21 +105,22 @@ const CALL_MS = 5000;
  * @throws KubeError `NoServiceAccount` where there is nobody to act as
  */
 export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
-  const kube = actingKube(deps, signal);
-  const options = { timeoutMs: CALL_MS, signal };
-  const get = <T>(key: ObjectKey): Promise<T | undefined> => absentKind(() => kube.get<T>(key, options));
-  const list: Hub['list'] = async <T>(
-    type: { apiVersion: string; kind: string },
-    selection = {},
-  ): Promise<T[]> =>
-    (await absentKind(async () => (await kube.list<T>(type, { ...selection, ...options })).items)) ?? [];
-  const ofRamen = <T>(kind: string, name: string): Promise<T | undefined> =>
-    get<T>({ apiVersion: RAMEN_API, kind, name });
+  const { kube, get, list } = readsOf(deps, signal);
+  // A read that others share does not end with the activity that began it.
+  const common = readsOf(deps, new AbortController().signal);
+  const getCommon = <T>(key: ObjectKey): Promise<T | undefined> =>
+    deps.share(`${key.kind}/${key.name}`, () => common.get<T>(key));
+  const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
   return {
     ...{ kube, get, list, ramenNamespace: deps.ramenNamespace, gitopsNamespaces: deps.gitopsNamespaces },
-    drpc: (place) => get(KEYS.drpc(place)),
-    policy: (name) => ofRamen('DRPolicy', name),
-    drCluster: (name) => ofRamen('DRCluster', name),
+    drpc(place) {
+      const key = `${place.namespace}/${place.name}`;
+      const control = controls.get(key) ?? get<DRPlacementControl>(KEYS.drpc(place));
+      controls.set(key, control);
+      return control;
+    },
+    policy: (name) => getCommon({ apiVersion: RAMEN_API, kind: 'DRPolicy', name }),
+    drCluster: (name) => getCommon({ apiVersion: RAMEN_API, kind: 'DRCluster', name }),
     placement: (place) => get(KEYS.placement(place)),
     decisions: async ({ namespace, name }) =>
       (
@@ -125,13 +129,31 @@ export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
           { namespace, labelSelector: `${RAMEN_LABELS.placement}=${name}` },
         )
       ).sort((a, b) => a.metadata.name.localeCompare(b.metadata.name)),
-    managedCluster: (name) => get({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }),
+    managedCluster: (name) => getCommon({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }),
     work: (cluster, name) => get(KEYS.work(cluster, name)),
     view: (cluster, name) => get(KEYS.view(cluster, name)),
+    modeWorks: (cluster) =>
+      deps.share(`modes/${cluster}`, () =>
+        common.list<ManifestWork>(
+          { apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+          { namespace: cluster, labelSelector: RAMEN_LABELS.maintenanceModes },
+        ),
+      ),
     async lease() {
-      const lease = await get<Lease>(leaseKey(deps.ramenNamespace));
+      const lease = await getCommon<Lease>(leaseKey(deps.ramenNamespace));
       return { isHeld: isHeld(lease, kube.now()), renewedAt: lease?.spec?.renewTime };
     },
+  };
+}
+
+function readsOf(deps: PlacementDeps, signal: AbortSignal) {
+  const kube = actingKube(deps, signal);
+  const options = { timeoutMs: CALL_MS, signal };
+  return {
+    kube,
+    get: <T>(key: ObjectKey): Promise<T | undefined> => absentKind(() => kube.get<T>(key, options)),
+    list: async <T>(type: { apiVersion: string; kind: string }, selection = {}): Promise<T[]> =>
+      (await absentKind(async () => (await kube.list<T>(type, { ...selection, ...options })).items)) ?? [],
   };
 }
 

@@ -1,5 +1,5 @@
 /** Judges a DRPlacementControl by what the hub holds (P2). */
-import { RAMEN_API } from '../../api/placement/names.js';
+import { DRPC, RAMEN_API } from '../../api/placement/names.js';
 import { judgeSpec, neighboursOf, type Neighbour } from '../../api/placement/judge.js';
 import type {
   DRPlacementControl,
@@ -40,8 +40,10 @@ export async function judge(
   if (drpc === undefined) return undefined;
   const [hasPlacementRule, neighbours, opsNamespace] = await Promise.all([
     placement === undefined && isPlacementRule(hub, drpc),
-    // All of a hub are many, and the name of a VRG that is ours cannot come into conflict any more.
-    deployed && drpc.spec.protectedNamespaces === undefined ? [] : readNeighbours(hub, drpc),
+    // The name of a VRG that is ours cannot come into conflict any more.
+    deployed && drpc.spec.protectedNamespaces === undefined
+      ? []
+      : readNeighbours(hub, drpc, names.vrgNamespace),
     opsNamespaceOf(hub),
   ]);
   const findings = judgeSpec(drpc, {
@@ -91,13 +93,25 @@ async function opsNamespaceOf(
   return { kind: 'read', ...(opsNamespace !== undefined && { name: opsNamespace }) };
 }
 
-/** The others of the hub. Anybody can write a namespace into a new one: it counts where an ApplicationSet would. */
-async function readNeighbours(hub: Hub, self: DRPlacementControl): Promise<Neighbour[]> {
+/** Those that it may be in conflict with. Anybody can write a namespace into a new one: it counts where an ApplicationSet would. */
+async function readNeighbours(
+  hub: Hub,
+  self: DRPlacementControl,
+  vrgNamespace: string,
+): Promise<Neighbour[]> {
+  // All of a hub are many. Only one whose name begins like that of our ManifestWork can have the same.
+  const parts = `${self.metadata.name}-${vrgNamespace}`.split('-');
+  const selections =
+    self.spec.protectedNamespaces === undefined
+      ? parts
+          .slice(1)
+          .map((_, index) => ({ fieldSelector: `metadata.name=${parts.slice(0, index + 1).join('-')}` }))
+      : [{}];
   const [controls, policies] = await Promise.all([
-    hub.list<DRPlacementControl>({ apiVersion: RAMEN_API, kind: 'DRPlacementControl' }),
+    Promise.all(selections.map((selection) => hub.list<DRPlacementControl>(DRPC, selection))),
     hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   ]);
-  return neighboursOf(self, controls, policies).map((other) =>
+  return neighboursOf(self, controls.flat(), policies).map((other) =>
     hub.gitopsNamespaces.includes(other.namespace) ? other : { ...other, vrgNamespace: other.namespace },
   );
 }

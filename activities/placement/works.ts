@@ -134,8 +134,8 @@ export async function adoptVrg(
     !isHeard(await hub.managedCluster(cluster))
   )
     return { kind: 'Missing', message: `${cluster} shows no VolumeReplicationGroup that could be adopted` };
-  const higher = vrg.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
-  if (compareTokens(higher, token) > 0) return { kind: 'Superseded', token: higher ?? '' };
+  const late = refuseOlder(vrg, token);
+  if (late !== undefined) return late;
   const { name, namespace, labels, annotations } = vrg.metadata;
   const adopted: VolumeReplicationGroup = {
     ...{ apiVersion: vrg.apiVersion ?? '', kind: 'VolumeReplicationGroup' },
@@ -156,8 +156,8 @@ export async function adoptVrg(
     if (other !== undefined)
       return { kind: 'Invalid', message: `ManifestWork ${cluster}/${names.work} is that of ${other}` };
     const before = vrgInWork(found);
-    const there = before?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
-    if (there !== undefined && compareTokens(there, token) > 0) return { kind: 'Superseded', token: there };
+    const refused = refuseOlder(before, token);
+    if (refused !== undefined) return refused;
     if (before !== undefined && isSameManifest(adopted, before)) return { kind: 'Unchanged' };
     return put(hub, workOf({ cluster, name: names.work, names, manifests: [adopted] }), found);
   });
@@ -169,10 +169,15 @@ function refuseWrite(
 ): WriteResult | undefined {
   if (found === undefined) return undefined;
   if (found.metadata.deletionTimestamp !== undefined) return deleting(cluster, names.work);
-  const annotations = vrgInWork(found)?.metadata.annotations;
-  const owner = annotations?.[RAMEN_ANNOTATIONS.drpcUid];
+  const vrg = vrgInWork(found);
+  const owner = vrg?.metadata.annotations?.[RAMEN_ANNOTATIONS.drpcUid];
   if (owner !== undefined && owner !== uid) return { kind: 'OtherOwner', uid: owner };
-  const there = annotations?.[PLACEMENT_ANNOTATIONS.token];
+  return refuseOlder(vrg, token);
+}
+
+/** The fence: nothing is written over a higher token (P3.2). */
+function refuseOlder(vrg: VolumeReplicationGroup | undefined, token: string): WriteResult | undefined {
+  const there = vrg?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
   if (there !== undefined && compareTokens(there, token) > 0) return { kind: 'Superseded', token: there };
   return undefined;
 }

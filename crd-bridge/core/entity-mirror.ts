@@ -85,22 +85,20 @@ export function createEntityMirror<T extends Cacheable>(
     return current === object ? undefined : current.status;
   }
 
-  const contentOf = (said: MirrorEnvelope): MirrorEnvelope => ({
-    ...said,
-    update: (said.update as EntitySaid).content,
-  });
   const batch = createBatches<MirrorEnvelope>({
     mutex,
-    write: async (updates) => {
-      await writeStatus(options, updates.map(contentOf), project);
-    },
+    write: (updates) => writeStatus(options, updates, project),
   });
+  const inOrder = async (updates: readonly MirrorEnvelope[]): Promise<void> => {
+    for (const said of updates) await batch(keyOf(said), said);
+  };
 
   return {
     kind: cache.kind,
     vouch: (said) => vouch(said).then(() => projection.admit?.()),
-    mirror: (said) => batch(keyOf(said), said),
+    mirror: (said) => inOrder([...earlierOf(said), contentOf(said)]),
     async record(said) {
+      await inOrder(earlierOf(said));
       const { labels, annotations, status } = contentOf(said).update as RecordUpdate;
       await mutex.run(keyOf(said), async () => {
         if (labels !== undefined || annotations !== undefined) {
@@ -131,6 +129,14 @@ export function createEntityMirror<T extends Cacheable>(
       }),
   };
 }
+
+const contentOf = (said: MirrorEnvelope): MirrorEnvelope => ({
+  ...said,
+  update: (said.update as EntitySaid).content,
+});
+
+const earlierOf = (said: MirrorEnvelope): MirrorEnvelope[] =>
+  ((said.update as EntitySaid).earlier ?? []).map(({ sequence, update }) => ({ ...said, sequence, update }));
 
 /** Writes updates of one object, and tells the kind of them. */
 async function writeStatus<T extends Cacheable>(

@@ -1,6 +1,7 @@
 /** DRPlacementControls: each has a workflow for as long as it lives (P16). */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { conditionOf, isAtRest } from '../../api/placement/control.js';
+import { leaseKey } from '../../api/placement/lease.js';
 import { DRPC, RAMEN_FINALIZERS, RECORDED_ANNOTATIONS } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { SIGNALS, taskQueues } from '../../workflows/core/contract.js';
@@ -19,6 +20,7 @@ import { controlLooks, ownerKeys, whenClusterChanges } from './control-looks.js'
 import { sequenceOf, stating, withProtection, withUpdate } from './control-status.js';
 import { timesOf, type PlacementDeps } from './deps.js';
 import { createPlacementMetrics } from './metrics.js';
+import { createPacing } from './pacing.js';
 import {
   digestOf,
   labelForBackup,
@@ -34,12 +36,13 @@ import { createControlReview } from './review.js';
 export function controlRow(deps: PlacementDeps): Row {
   const { caches, writer } = deps;
   const requests = createRequests(deps);
+  const pacing = createPacing(() => deps.kube.get(leaseKey(deps.config['ramen-namespace'])));
   return entityRow(deps, {
     cache: caches.controls,
     kind: controlKind(deps, requests),
     projection: controlProjection(deps),
     async around(control, reconcile) {
-      if (deps.isOriginalRunning()) return undefined;
+      if (deps.isOriginalRunning() || !pacing.admits(control)) return undefined;
       await followPlacement(deps, control);
       await writer.status(caches.controls, refOf(control), (current) =>
         sequenceOf(current, Date.now()) === undefined
@@ -51,6 +54,7 @@ export function controlRow(deps: PlacementDeps): Row {
       return again;
     },
     wakes: [
+      pacing,
       whenOriginalStops(deps, caches.controls),
       whenClusterChanges(caches),
       wakeOn(caches.views, ({ object }) => ownerKeys(object)),

@@ -3,6 +3,7 @@ import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Agent, Surroundings } from './agent.js';
 import { createCache, partsOf } from './cache.js';
+import { canonical } from './canonical.js';
 import { conditionOf, KINDS, setCondition, type Condition, type View } from './kinds.js';
 import { createQueue } from './queue.js';
 
@@ -51,8 +52,8 @@ async function answer({ hub, own, knobs }: Surroundings, view: View): Promise<vo
     ...(result !== undefined && { result }),
   });
   if (
-    JSON.stringify(status.conditions) === JSON.stringify(view.status?.conditions) &&
-    (result === undefined || JSON.stringify(result) === JSON.stringify(view.status?.result))
+    canonical(status.conditions) === canonical(view.status?.conditions) &&
+    (result === undefined || canonical(result) === canonical(view.status?.result))
   )
     return;
   const { name, namespace = '', resourceVersion } = view.metadata;

@@ -1,6 +1,7 @@
 /** The VRG agent: what Ramen's operator does in a managed cluster (internal/controller/vrg_volrep.go, vrg_vrgobject.go). */
 import { Delays, type Agent, type Surroundings } from './agent.js';
 import { createCache, partsOf } from './cache.js';
+import { canonical } from './canonical.js';
 import { dropFinalizer, type Usage } from './claims.js';
 import { KINDS, setCondition, type Condition, type Vrg, type VrgStatus } from './kinds.js';
 import { archiveVrg, emptyStores, release, selectedBy } from './protect.js';
@@ -88,14 +89,6 @@ async function archive(at: Surroundings, archived: Map<string, string>, vrg: Vrg
   if (archived.get(uid) === version) return;
   if ((await archiveVrg(at, { ...vrg, ...KINDS.vrg })) === undefined) archived.set(uid, version);
 }
-
-/** JSON with its keys in order. */
-const canonical = (value: unknown): string =>
-  JSON.stringify(value, (_key, item: unknown) =>
-    item !== null && typeof item === 'object' && !Array.isArray(item)
-      ? Object.fromEntries(Object.entries(item).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : item,
-  );
 
 /** A VRG is deleted: protection ends. Whoever says primary takes what is in the stores with it. */
 async function finish(at: Surroundings, vrg: Vrg): Promise<undefined> {

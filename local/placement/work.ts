@@ -3,6 +3,7 @@ import type { KubeMeta, KubeObject, ObjectKey, TypedObject } from '../../kube/ob
 import { KubeError } from '../../kube/error.js';
 import { Delays, type Agent, type Surroundings } from './agent.js';
 import { createCache, partsOf } from './cache.js';
+import { canonical } from './canonical.js';
 import { KINDS, setCondition, type ManifestWork } from './kinds.js';
 import { createQueue } from './queue.js';
 
@@ -146,7 +147,7 @@ async function applyOne(
       annotations: { ...present.metadata.annotations, ...metadata.annotations },
     };
     const next = { ...present, ...content, metadata: merged };
-    if (JSON.stringify(next) === JSON.stringify(present)) return undefined;
+    if (canonical(next) === canonical(present)) return undefined;
     await own.replace(next, { fieldManager: 'work-agent' });
     return undefined;
   } catch (error) {
@@ -173,7 +174,7 @@ async function track({ own }: Surroundings, name: string, manifests: (KubeObject
     await own.create({ ...KINDS.appliedWork, metadata: { name }, spec: { manifestWorkName: name } });
   const status = { appliedResources: resources, evictionStartTime: null };
   if (
-    JSON.stringify(present?.status?.appliedResources) !== JSON.stringify(resources) ||
+    canonical(present?.status?.appliedResources) !== canonical(resources) ||
     present?.status?.evictionStartTime !== undefined
   )
     await own.patch(key, { status }, { kind: 'merge', subresource: 'status' });

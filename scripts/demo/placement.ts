@@ -77,7 +77,9 @@ async function goBack(demo: Demo): Promise<void> {
   const written = await retail.written('shop', 'west');
   const missing = lost(written, await retail.lines('shop', 'east'));
   report([check('every line that west has written is on east', missing.length === 0, missing)]);
-  out(`  relocate: available after ${available}, protected after ${since()}`);
+  const whole = since();
+  await placement(demo, 'describe', 'shop');
+  out(`  relocate: available after ${available}, protected after ${whole}`);
   out(
     `  lines: ${written.length} written on west, ${written.length - missing.length} replicated, ${missing.length} lost`,
   );

@@ -22,6 +22,9 @@ it(
     await sleep(DAY_MS);
     expect(app.trace().slice(-2)).toEqual(['FailedOver UpdatedPlacement TF', 'FailedOver Cleaning Up TF']);
     await stand.heal();
+    const back = Date.now();
+    await app.until(({ status }) => status?.progression === 'Completed');
+    process.stdout.write(`Completed ${Date.now() - back} ms after the old home's return\n`);
     await app.restsOn('west');
 
     const { workflowId } = await app.workflow();

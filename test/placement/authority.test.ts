@@ -82,6 +82,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
         gitopsNamespaces: [],
         confirmIdentity: unused,
         firstRunOf: unused,
+        share: (_key, read) => read(),
         sealer: { verify: unused },
         log: pino({ enabled: false }),
       },
@@ -95,8 +96,13 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
       runFinalSync: false,
       dryRun: false,
     } as const;
+    const scene = await readScene(hub, place, {});
+    const drpc = scene.drpc && { ...scene.drpc, metadata: { ...scene.drpc.metadata, uid: 'another' } };
+    expect(await writeVrg(hub, { ...scene, drpc }, { cluster: 'west', want, token: '9.9.9' })).toMatchObject({
+      kind: 'OtherOwner',
+    });
     expect([
-      await writeVrg(hub, await readScene(hub, place, {}), { cluster: 'west', want, token }),
+      await writeVrg(hub, scene, { cluster: 'west', want, token }),
       await writeDecision(hub, place, { wanted: { current: 'west', retained: [] }, token }),
     ]).toMatchObject([{ kind: 'Superseded' }, { kind: 'Superseded' }]);
     await app.restsOn('east');

@@ -89,6 +89,17 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.remove();
   });
 
+  it('the command line keeps a test [P8.2]', { tags: ['nightly'] }, async ({ expect }) => {
+    const app = await new Application(stand, 'keep').deploy();
+    await app.test('west');
+    await app.keepsOnly('west');
+    expect(
+      await droverIn(stand.dataDir, 'placement', 'promote', 'app', '--yes', '-n', app.namespace),
+    ).toMatchObject({ code: 0 });
+    await app.restsOn('west');
+    await app.remove();
+  });
+
   it('admission refuses a wrong cluster, and guards what is recorded; without it the workflow refuses (Ramen 1047, 1070) [P1.2] [P1.5] [P1.6] [P2.4]', async ({
     expect,
   }) => {
@@ -230,7 +241,9 @@ it(
       );
 
     expect(await doomed.says('Stuck', 'ClusterUnreachable')).toContain('placement abandon app');
-    await doomed.annotate('abandon', 'east');
+    expect(
+      await droverIn(stand.dataDir, 'placement', 'abandon', 'app', 'east', '--yes', '-n', doomed.namespace),
+    ).toMatchObject({ code: 0 });
     await doomed.gone();
     expect(await stand.heal()).toEqual(['east: s3', 'east: agents']);
     await app.restsOn('west');

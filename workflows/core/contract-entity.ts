@@ -71,6 +71,8 @@ export type EntityEnd =
 export interface EntitySaid<U = unknown> {
   entity: EntityIdentity;
   content: U;
+  /** Updates of status that come before it, oldest first. Each is written by itself. */
+  earlier?: { sequence: number; update: unknown }[];
 }
 
 /** What `record` writes, and answers only once it is written. */

@@ -42,8 +42,8 @@ export interface Entity<S, C, U> {
   news: (ms: number | undefined, also?: () => boolean) => Promise<void>;
   /** Drops the looks that have come: for who is about to look anyway. */
   forgetLooks: () => void;
-  /** An envelope for what the kind asks of the bridge itself. */
-  say: <T>(content: T) => MirrorEnvelope<EntitySaid<T>>;
+  /** An envelope for what the kind asks of the bridge itself. `earlier`: updates that are to be written before. */
+  say: <T>(content: T, earlier?: readonly U[]) => MirrorEnvelope<EntitySaid<T>>;
   /** Says that there is something to mirror. */
   touch: () => void;
   /** Writes metadata and status, and resolves once they are written. */
@@ -88,12 +88,13 @@ export async function openEntity<S, C, U>(
   if (!isVouched)
     throw ApplicationFailure.nonRetryable(`nobody vouches for ${entity.workflowId}`, 'NotSealed');
   let last = carried?.sequence ?? 0;
-  const say = <T>(content: T): MirrorEnvelope<EntitySaid<T>> => {
+  // By the clock, so that a run which was reset speaks with numbers that its status has not seen.
+  const next = (): number => (last = Math.max(last + 1, Date.now()));
+  const say = <T>(content: T, updates: readonly U[] = []): MirrorEnvelope<EntitySaid<T>> => {
     const { kind, namespace, name, uid, epoch } = entity;
-    // By the clock, so that a run which was reset speaks with numbers that its status has not seen.
-    last = Math.max(last + 1, Date.now());
-    const object = { namespace, name, uid };
-    return { kind, object, epoch, speaker: SPEAKER, sequence: last, update: { entity, content } };
+    const earlier = updates.map((update) => ({ sequence: next(), update }));
+    const update = { entity, content, ...(earlier.length > 0 && { earlier }) };
+    return { kind, object: { namespace, name, uid }, epoch, speaker: SPEAKER, sequence: next(), update };
   };
   // Nothing is done before the bridge has recorded the epoch. A stranger's copy ends here, also one that a workflow of his own
   // has handed something on to.

@@ -8,7 +8,7 @@ import {
 } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
 import { cutSummary } from '../core/text.js';
-import type { PlacementActivities } from './contract-activities.js';
+import type { Observation, ObserveTask, PlacementActivities } from './contract-activities.js';
 
 const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 
@@ -17,6 +17,7 @@ export function placementActivity<Name extends keyof PlacementActivities>(
   { cluster }: { cluster: string },
   name: Name,
   summary: string,
+  limit?: { maximumAttempts: number },
 ): PlacementActivities[Name] {
   const activities = proxyActivities<PlacementActivities>({
     taskQueue: taskQueues(cluster).worker,
@@ -24,10 +25,34 @@ export function placementActivity<Name extends keyof PlacementActivities>(
     startToCloseTimeout: '1m',
     heartbeatTimeout: '5s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
-    retry: RETRY,
+    retry: { ...RETRY, ...limit },
     summary: cutSummary(summary),
   });
   return activities[name];
+}
+
+/**
+ * Looks at the hub. A look that waits for no cluster takes milliseconds and may be repeated, so it is tried as a local activity
+ * first, which costs Temporal a tenth. Whatever keeps that from ending is left to the activity proper.
+ *
+ * @param options.onSlow called before a look that may take long
+ */
+export async function observeHub(
+  task: ObserveTask,
+  { summary, onSlow }: { summary: string; onSlow: () => void },
+): Promise<Observation> {
+  const patiently = (): Promise<Observation> => {
+    onSlow();
+    return placementActivity(task.authority.entity, 'placement.observe', summary)(task);
+  };
+  if (task.fresh === 'both' || task.fresh.length > 0) return patiently();
+  const local = proxyLocalActivities<PlacementActivities>({
+    startToCloseTimeout: '4s',
+    cancellationType: ActivityCancellationType.TRY_CANCEL,
+    retry: { maximumAttempts: 1 },
+    summary: cutSummary(summary),
+  });
+  return local['placement.observe'](task).catch(patiently);
 }
 
 /** Whether the bridge has said what a person is said to have said. */

@@ -4,13 +4,13 @@ import { clearWait, record, tell, waitFor, write } from './life.js';
 import type { Life } from './life.js';
 import { isPrimary, answerOf, otherOf, found } from './facts.js';
 import { giveWay } from './pause.js';
-import { boundOf, checkOf, next, stepNameOf, summaryOf, worded, written } from './plan.js';
+import { boundOf, checkOf, lookOf, next, stepNameOf, summaryOf, worded, written } from './plan.js';
 import { end, enter, shows } from './planning.js';
 import { showsOurs } from './checks.js';
 import type { RunningPlan } from './state.js';
 import { stepOf } from './steps.js';
 
-/** Where a plan is: an observation counts only for the place that it was made at. */
+/** Where a plan is: an observation counts for the place that it was made at. */
 export const placeOf = ({ record: { plan }, index, part, write: n }: RunningPlan): string =>
   `${plan}/${index}/${part}/${n}`;
 
@@ -23,14 +23,17 @@ export const isHeldBack = (plan: RunningPlan): boolean => {
 /** The plan's steps, until something has to be looked at or waited for. */
 export async function carryOut(life: Life): Promise<void> {
   const { state, effects } = life;
+  let hasJustLooked = state.running !== undefined && life.lookedFor === placeOf(state.running);
   for (;;) {
     const plan = state.running;
     const { obs } = life;
     if (plan === undefined || obs === undefined) return;
     if (isHeldBack(plan)) return holdBack(life, plan);
-    if (checkOf(plan) !== undefined && life.lookedFor !== placeOf(plan)) return;
+    const isSeen = life.lookedFor === placeOf(plan) || (hasJustLooked && serves(life, plan, obs));
+    if (checkOf(plan) !== undefined && !isSeen) return;
     const context = { plan, state, obs, ...(life.store !== undefined && { store: life.store }) };
     const step = next(context, effects.now());
+    hasJustLooked &&= step.kind === 'move' || step.kind === 'proven';
     switch (step.kind) {
       case 'move':
         if (stepNameOf(step.plan) !== stepNameOf(plan) || step.plan.part === 'end')
@@ -74,6 +77,15 @@ export async function carryOut(life: Life): Promise<void> {
       }
     }
   }
+}
+
+/** Whether the look of one check does for the next: it has what that reads, and no request waits for the place between. */
+function serves({ effects, state }: Life, plan: RunningPlan, obs: Observation): boolean {
+  const { clusters = [], fresh = [] } = lookOf(state, plan) ?? {};
+  const isUndisturbed = effects.desired().generation <= state.handled && effects.retiring() === undefined;
+  // A fence may have been lifted while a cluster's answer was awaited.
+  if (obs.hub.policy?.isMetro === true) return false;
+  return isUndisturbed && fresh.length === 0 && clusters.every((cluster) => cluster in obs.clusters);
 }
 
 /** A newer spec, or a deletion, is judged before anything else is written (P4.2). */

@@ -203,6 +203,8 @@ export interface PlanView {
   done?: RecordedPlan['done'];
   /** In order; the last one is under way unless the plan is over. */
   steps: { step: string; summary: string; startedAt: string; provenAt?: string }[];
+  /** Of the step under way. */
+  part?: 'gate' | 'write' | 'proof' | 'after' | 'end';
 }
 
 /** What `drCluster` is told of its object. */

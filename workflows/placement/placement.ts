@@ -10,12 +10,11 @@ import {
 } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { isObject } from '../../api/core/json.js';
-import { bridgeActivities } from '../core/bridge-activities.js';
 import { listenForCancel } from '../core/cancel.js';
-import type { EntityBridgeActivities, EntityEnd, EntityInput } from '../core/contract-entity.js';
+import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { forbiddenBy, placementActivity, vouchActivities } from './activities.js';
+import { forbiddenBy, observeHub, placementActivity, vouchActivities } from './activities.js';
 import { PLACEMENT_PROGRESS_QUERY, PLACEMENT_SIGNALS } from './contract.js';
 import type {
   PlacementAuthority,
@@ -30,8 +29,7 @@ import { EpochOver, openLife, show, tell, waitFor } from './life.js';
 import type { Effects, Life } from './life.js';
 import { look } from './look-after.js';
 import { progressOf } from './progress.js';
-import { startPump } from './pump.js';
-import type { Pump } from './pump.js';
+import { startReporter, type Reporter } from './reporter.js';
 import { unknownPlacement } from './state.js';
 import type { PlacementState } from './state.js';
 import { refusalOf } from './words.js';
@@ -73,7 +71,7 @@ export async function drPlacement(
       input,
       {
         mirror: { debounceMs: 1000, intervalMs: 1000 },
-        // Every step is said by itself, in order: see the pump.
+        // Every step is said by itself, in order: see the reporter.
         collect: () => undefined,
       },
     );
@@ -162,9 +160,9 @@ function ignoreCancel({ life }: { life?: Life }): void {
 /** What it does to the world, by activities. */
 function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life | undefined): Effects {
   const { identity } = entity;
-  const pump = startPump();
-  const bridge = bridgeActivities<EntityBridgeActivities>(identity, 'status');
-  const indexed = indexing(entity, lifeOf);
+  const reporter = startReporter(entity, indexing(entity, lifeOf));
+  const flush = (): void => void reporter.flush();
+  let isWaiting = false;
   const authority = (): PlacementAuthority => {
     const retire = entity.retiring();
     return { entity: identity, desired: entity.desired(), ...(retire !== undefined && { retire }) };
@@ -182,33 +180,39 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
     now: () => Date.now(),
     observe(task, summary) {
       entity.forgetLooks();
-      return placementActivity(identity, 'placement.observe', summary)({ ...who(), ...task });
+      return observeHub({ ...who(), ...task }, { summary, onSlow: flush });
     },
-    write: (mutation, token, summary) =>
-      placementActivity(
-        identity,
-        'placement.write',
-        summary,
-      )({
-        ...who(),
-        mutation,
-        ...(token !== undefined && { token }),
-      }),
-    remove: (target, summary) =>
-      placementActivity(identity, 'placement.remove', summary)({ ...who(), target }),
-    store: (summary) => placementActivity(identity, 'placement.store', summary)(who()),
-    record: (annotations, status) => {
-      indexed();
-      return pump.put(() => entity.record({ annotations, status }));
+    write(mutation, token, summary) {
+      const task = { ...who(), mutation, ...(token !== undefined && { token }) };
+      // Status has to show the step of a write that does not go through.
+      return placementActivity(identity, 'placement.write', summary, { maximumAttempts: 1 })(task).catch(
+        () => {
+          flush();
+          return placementActivity(identity, 'placement.write', summary)(task);
+        },
+      );
     },
-    mirror: (update) => {
-      indexed();
-      // Also from the handler of a cancel.
-      void pump.put(() => CancellationScope.nonCancellable(() => bridge.mirror(entity.say(update))));
+    remove(target, summary) {
+      flush();
+      return placementActivity(identity, 'placement.remove', summary)({ ...who(), target });
     },
-    release: () => pump.put(() => entity.release()),
-    wait: (ms) => entity.news(ms, () => words.length > 0),
-    rest: (state, ended) => carryOn(entity, { state, words, pump, ended, sent: lifeOf()?.sent }),
+    store(summary) {
+      flush();
+      return placementActivity(identity, 'placement.store', summary)(who());
+    },
+    record: reporter.record,
+    mirror(update) {
+      reporter.note(update);
+      if (isWaiting) flush();
+    },
+    release: reporter.release,
+    async wait(ms) {
+      flush();
+      isWaiting = true;
+      await entity.news(ms, () => words.length > 0);
+      isWaiting = false;
+    },
+    rest: (state, ended) => carryOn(entity, { state, words, reporter, ended, sent: lifeOf()?.sent }),
     desired: entity.desired,
     retiring: entity.retiring,
     words: () => words.splice(0),
@@ -217,14 +221,14 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
 
 async function carryOn(
   entity: PlacementEntity,
-  { state, words, sent, pump, ended }: PlacementCarried & { pump: Pump; ended: boolean },
+  { state, words, sent, reporter, ended }: PlacementCarried & { reporter: Reporter; ended: boolean },
 ): Promise<void> {
   const { historyLength } = workflowInfo();
   const { maxEvents = DEFAULT_MAX_EVENTS } = entity.desired().spec;
   const isDue = ended || historyLength >= maxEvents || entity.isLong();
   if (!isDue || words.length > 0) return;
-  if (!pump.isEmpty() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
-  while (!pump.isEmpty()) await pump.put(() => Promise.resolve());
+  if (reporter.isBusy() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
+  await reporter.flush();
   // The very list: what is said until the end goes along.
   await entity.carryOn({ state, words, sent });
 }

@@ -77,7 +77,7 @@ export function checkOf(plan: RunningPlan): Check | undefined {
 export function lookOf(
   state: PlacementState,
   plan: RunningPlan,
-): Pick<ObserveTask, 'clusters' | 'fresh' | 'awaited'> | undefined {
+): { clusters: string[]; fresh: string[]; awaited: ObserveTask['awaited'] } | undefined {
   const check = checkOf(plan);
   if (check === undefined) return undefined;
   const asks = check.asks.map((role) => clusterOf(plan, role));

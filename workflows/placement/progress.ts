@@ -28,9 +28,9 @@ export function progressOf({ state, request, answers }: Life): PlacementProgress
   };
 }
 
-function viewOf({ record, sequence, steps }: RunningPlan): PlanView {
+function viewOf({ record, sequence, steps, part }: RunningPlan): PlanView {
   const { plan, fence, generation, action, dryRun, home, target, startedAt } = record;
-  return { plan, fence, generation, action, dryRun, home, target, startedAt, sequence, steps };
+  return { plan, fence, generation, action, dryRun, home, target, startedAt, sequence, steps, part };
 }
 
 function answerFor(answer: ClusterAnswer): PlacementProgress['answers'][string] {

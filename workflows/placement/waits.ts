@@ -65,7 +65,7 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   },
   FinalSyncPending: {
     means: 'the old home has not finished its final sync; the application is stopped from R3 on',
-    todo: 'look at the VolumeReplicationGroup on {cluster}; `drover placement resolve {name} {plan}/R4/skip -n {namespace}` leaves the sync to the demotion',
+    todo: 'look at the VolumeReplicationGroup on {cluster}; at R4, `drover placement resolve {name} {plan}/R4/skip -n {namespace}` leaves the sync to the demotion',
   },
   VolumesInUse: {
     means: 'volumes are in use, or their PersistentVolumeClaims are not deleted',

@@ -1,6 +1,7 @@
 /** Another spec while a plan runs (P9): each cell before and after each step, and random edits. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { withUpdate } from '../../../workflows/placement/backlog.js';
 import { Lost, type Driver } from './driver.js';
 import {
   after,
@@ -164,3 +165,14 @@ it(
     await fc.assert(property, cases === undefined ? { numRuns: 100, seed: 1 } : { numRuns: Number(cases) });
   },
 );
+
+it('updates that travel together lose no step and no Event [P10.1]', async () => {
+  const { updates } = await after(failover('west'), relocate('east'));
+  const told = (all: typeof updates) => [
+    all.map((one) => `${one.phase} ${one.progression}`).filter((line, n, lines) => line !== lines[n - 1]),
+    all.flatMap(({ events = [] }) => events),
+  ];
+  const backlog = updates.reduce<typeof updates>(withUpdate, []);
+  expect(told(backlog)).toEqual(told(updates));
+  expect(backlog.length).toBeLessThan(updates.length);
+});

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import type { DRPlacementControl } from '../../api/placement/types.js';
+import { createPacing } from './pacing.js';
+
+const edited = (name: string, reason = 'Idle') =>
+  ({
+    metadata: { namespace: 'shop', name, generation: 2 },
+    status: { observedGeneration: 1, conditions: [{ type: 'Progressing', reason }] },
+  }) as DRPlacementControl;
+
+it.each([
+  ['answers', () => Promise.resolve()],
+  ['fails', () => Promise.reject(new Error('away'))],
+  ['is silent', () => new Promise(() => undefined)],
+])(
+  'requests begin in their order while the hub %s, and none waits that turns a plan [P11.4]',
+  async (_, probe) => {
+    const pacing = createPacing(probe);
+    const woken: string[] = [];
+    pacing.connect({ add: (key) => void woken.push(key), addAfter: () => undefined });
+    const controls = [edited('a'), edited('b'), edited('c'), edited('moving', 'R4')];
+    expect(controls.map((control) => pacing.admits(control))).toEqual([true, false, false, true]);
+    await expect.poll(() => woken, { timeout: 20_000 }).toEqual(['shop/b', 'shop/c']);
+    expect(controls.every((control) => pacing.admits(control))).toBe(true);
+  },
+  30_000,
+);

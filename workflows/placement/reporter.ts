@@ -1,0 +1,67 @@
+/** What a placement says to its bridge, in order (P10.1). Steps that take no time travel together, and are written one by one. */
+import { CancellationScope } from '@temporalio/workflow';
+import { bridgeActivities } from '../core/bridge-activities.js';
+import type { EntityBridgeActivities } from '../core/contract-entity.js';
+import type { Entity } from '../core/entity.js';
+import { withUpdate } from './backlog.js';
+import type { PlacementUpdate } from './contract.js';
+
+/** Once a report has failed, the bridge does not vouch for this workflow: all later ones reject with that failure. */
+export interface Reporter {
+  /** Keeps an update for the next report. */
+  note: (update: PlacementUpdate) => void;
+  /** Sends what is kept; to be called before anything that may take long. Need not be awaited. */
+  flush: () => Promise<void>;
+  /** Writes annotations and status, after what is kept. */
+  record: (annotations: Record<string, string | null>, status: PlacementUpdate) => Promise<void>;
+  /** Takes the finalizer off, after what is kept. */
+  release: () => Promise<void>;
+  /** Whether something has not been written yet. */
+  isBusy: () => boolean;
+}
+
+/** @param onSend called for each report */
+export function startReporter(
+  entity: Pick<Entity<unknown, never, PlacementUpdate>, 'identity' | 'release' | 'say'>,
+  onSend: () => void,
+): Reporter {
+  const bridge = bridgeActivities<EntityBridgeActivities>(entity.identity, 'status');
+  let backlog: PlacementUpdate[] = [];
+  let last: Promise<void> = Promise.resolve();
+  let open = 0;
+
+  function inTurn(job: () => Promise<unknown>): Promise<void> {
+    open += 1;
+    // Also from the handler of a cancel.
+    last = last
+      .then(() => CancellationScope.nonCancellable(job))
+      .then(() => {
+        open -= 1;
+      });
+    last.catch(() => undefined);
+    return last;
+  }
+
+  async function send(): Promise<void> {
+    const newest = backlog.pop();
+    if (newest === undefined) return;
+    onSend();
+    await bridge.mirror(entity.say(newest, backlog.splice(0)));
+  }
+
+  return {
+    note(update) {
+      backlog = withUpdate(backlog, update);
+    },
+    flush: () => (backlog.length === 0 ? last : inTurn(send)),
+    record: (annotations, update) =>
+      inTurn(() => {
+        const earlier = withUpdate(backlog.splice(0), update);
+        const status = earlier.pop();
+        onSend();
+        return bridge.record(entity.say({ annotations, status }, earlier));
+      }),
+    release: () => inTurn(() => send().then(entity.release)),
+    isBusy: () => open > 0 || backlog.length > 0,
+  };
+}
