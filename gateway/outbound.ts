@@ -33,7 +33,9 @@ export async function eventFor(
     role,
     stage,
     clusters,
-    placement,
+    // The source claims nothing else than what it selects.
+    placement:
+      stage === 'Initializing' ? dispatch.spec.includedManagedClustersPlacementRef || undefined : placement,
     rollbackStage,
     time,
     expires,
@@ -56,7 +58,7 @@ export async function eventFor(
 /** Agents drop every order that is older than one they have seen. */
 const MAX_AHEAD_MS = 120_000;
 
-/** Only the source knows what a Placement selects, so those names cannot be checked here. */
+/** Only the source knows what a Placement selects, so it checks those names itself. */
 function checkDispatch({ spec, clusters, placement, time }: Dispatch, run: MigrationRun, now: number): void {
   const { includedManagedClusters: listed = [], includedManagedClustersPlacementRef: named } = spec;
   const isSelected =

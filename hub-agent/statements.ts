@@ -2,8 +2,8 @@ import { signingKeyOf } from '../api/migration/hub-key.js';
 import { makeStatement, readStatement, type Statement, type Statements } from '../api/migration/voucher.js';
 import type { TaskContext } from './hub.js';
 
-/** A voucher outlives its run. Without a young credential it can neither open a target nor send a cluster away. */
-const MAX_CREDENTIAL_AGE_MS = 15 * 60_000;
+/** A voucher outlives its run. Without a young word of the global hub it claims nothing, opens no target and sends no cluster away. */
+const MAX_AGE_MS = 15 * 60_000;
 
 /** Who alone may state what. */
 const AUTHORS = {
@@ -31,13 +31,12 @@ export function verified<K extends keyof Statements>(
   statement: Statement<K>,
 ): Statements[K] {
   const { run } = context;
-  if (kind === 'credential' && context.kube.now() - statement.value.at > MAX_CREDENTIAL_AGE_MS)
-    throw new Error(
-      'the statement of the credential is too old; if this lasts, compare the clocks of the hubs',
-    );
   const author: 'global' | 'source' | 'target' = AUTHORS[kind];
-  return readStatement(kind, statement, {
+  const content = readStatement(kind, statement, {
     run,
     publicKeys: author === 'global' ? context.voucherKeys() : [signingKeyOf(run.keys[author])],
   });
+  if (author === 'global' && context.kube.now() - statement.value.at > MAX_AGE_MS)
+    throw new Error(`the statement "${kind}" is too old; if this lasts, compare the clocks of the hubs`);
+  return content;
 }

@@ -69,7 +69,7 @@ export function openVoucher(
 export interface Statements {
   /** Source: the clusters that the spec means. */
   selected: string[];
-  /** Global hub: claims that may be taken over, as uid by cluster. */
+  /** Global hub: the migration is Validating, and may take over these claims, as uid by cluster. */
   abandoned: Record<string, string>;
   /** Global hub: namespace of the ServiceAccount on the target, and the bootstrap kubeconfig, encrypted for a native source. */
   credential: { namespace: string; kubeconfig: string };

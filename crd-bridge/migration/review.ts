@@ -26,7 +26,9 @@ export function createMigrationReview({ config, kube }: Pick<MigrationDeps, 'con
       const [migration, old] = [request.object, request.oldObject] as (Migration | undefined)[];
       if (migration === undefined) {
         const open =
-          old !== undefined && hasEnded(old) ? namesWhere(await loadResults(kube, old), isPending) : [];
+          old !== undefined && served.includes(request.namespace) && hasEnded(old)
+            ? namesWhere(await loadResults(kube, old), isPending)
+            : [];
         return allowed(
           open.length === 0
             ? []

@@ -1,10 +1,13 @@
 /** The source's part of each stage, from the same writes as the native steps. It keeps what one hub can keep alone (M9.8). */
+import { holderOf } from '../../api/migration/hub-kinds.js';
 import type { AgentStage, Findings } from '../../api/migration/messages.js';
+import type { MigrationSpec } from '../../api/migration/schema.js';
 import { Refused } from '../../api/migration/voucher.js';
 import { eachCluster } from '../each-cluster.js';
 import { beforeOf, findOwn } from '../fence.js';
+import { readCluster } from '../hub.js';
 import { putBootstrap, readBootstrap, removeBootstrap } from '../source/bootstrap.js';
-import { checkSource } from '../source/checks.js';
+import { checkSource, select } from '../source/checks.js';
 import {
   annotate,
   claim,
@@ -21,25 +24,27 @@ import { findingsOf, forClusters, objecting, type Job } from './job.js';
 /** By stage. */
 export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) => Promise<Findings>> = {
   async Validating(job, listed) {
-    const spec = {
-      from: job.name,
-      to: job.run.to,
-      includedManagedClusters: listed,
-      includedManagedClustersPlacementRef: job.order.placement,
-    };
-    const { clusters, claims, objections } = await checkSource(job, spec);
-    const claimed = Object.entries(claims).map(([cluster, uid]) => ({
-      cluster,
-      message: `the migration with uid ${uid} has claimed it; if that is gone, see docs/migration.md#by-hand`,
-    }));
+    const { clusters, claims, objections } = await checkSource(job, specOf(job, listed));
+    if (job.order.placement) job.sightings.set(selectionKey(job), clusters.join());
+    const claimed = [];
+    for (const [cluster, uid] of Object.entries(claims))
+      if ((await abandonedBy(job, cluster)) === undefined)
+        claimed.push({
+          cluster,
+          message: `the migration with uid ${uid} has sent it away; ask that to roll back, or see docs/migration.md#by-hand`,
+        });
     return { managedClusters: clusters, ...objecting([...objections, ...claimed]) };
   },
   // The claims are made here: nothing tells the source that Validating has failed on the target.
   async Initializing(job, clusters) {
     if (job.order.kubeconfig === undefined) throw new Refused('the order has no bootstrap kubeconfig');
+    await requireSelected(job, clusters);
     await putBootstrap(job, Buffer.from(job.order.kubeconfig, 'base64').toString());
     return findingsOf(
-      await forClusters(job, clusters, (name) => claim(job, name).then(() => annotate(job, name))),
+      await forClusters(job, clusters, async (name) => {
+        await claim(job, name, await abandonedBy(job, name));
+        return annotate(job, name);
+      }),
     );
   },
   async Deploying(job, clusters) {
@@ -82,3 +87,27 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
     return findingsOf(removed);
   },
 };
+
+const specOf = ({ name, run, order }: Job, listed: string[]): MigrationSpec => ({
+  from: name,
+  to: run.to,
+  includedManagedClusters: listed,
+  includedManagedClustersPlacementRef: order.placement,
+});
+
+const selectionKey = ({ run, order }: Job): string => `${run.uid} selects by ${order.placement}`;
+
+/** @throws Refused for a cluster that the Placement has not selected. After a restart it is resolved again. */
+async function requireSelected(job: Job, clusters: readonly string[]): Promise<void> {
+  if (!job.order.placement) return;
+  const selected = job.sightings.get(selectionKey(job))?.split(',') ?? (await select(job, specOf(job, [])));
+  for (const name of clusters)
+    if (!(Array.isArray(selected) && selected.includes(name)) && (await findOwn(job, name)) === undefined)
+      throw new Refused(`Placement ${job.order.placement} does not select ${name}`);
+}
+
+/** A hub is the source of one migration at a time, so another's claim is over. It stands where the cluster was sent away (M2.5). */
+async function abandonedBy(job: Job, name: string): Promise<string | undefined> {
+  const cluster = await readCluster(job, name);
+  return cluster === undefined || beforeOf(cluster).flipped === true ? undefined : holderOf(cluster);
+}

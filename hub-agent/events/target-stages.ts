@@ -67,14 +67,20 @@ async function rollBack(job: Job, clusters: string[]): Promise<Findings> {
   if (refused.done.length < clusters.length) return findingsOf(refused);
   const failedClusters = clusters.filter((name) => !arrived.has(name));
   if (wereFlipped) await job.report({ failedClusters, failedClustersReported: true });
-  const [secured, removed] = await Promise.all([
-    forClusters(job, [...arrived], (name) => settle(job, name)),
-    forClusters(job, failedClusters, (name) => removeCopy(job, name, failedClusters)),
-  ]);
+  const secured = await forClusters(job, [...arrived], (name) => settle(job, name));
   // An earlier epoch may have left clusters here that this order does not name.
   const { marked } = await survey(job, []);
-  if (marked.every((name) => secured.done.includes(name) || failedClusters.includes(name)))
-    await removeAccess(job);
+  const dependant = marked.find((name) => !secured.done.includes(name) && !failedClusters.includes(name));
+  if (dependant === undefined) await removeAccess(job);
+  // A klusterlet that may register, and finds no ManagedCluster, makes one and stays. So the copies go on refusing until none may.
+  else if (wereFlipped)
+    return objecting([
+      {
+        cluster: dependant,
+        message: 'it may still need the credential, so the copies of the others stay; have it cleaned first',
+      },
+    ]);
+  const removed = await forClusters(job, failedClusters, (name) => removeCopy(job, name, failedClusters));
   return findingsOf(secured, removed);
 }
 

@@ -114,7 +114,8 @@ function objectionToNamespace(
     : undefined;
 }
 
-async function select(context: StepContext, spec: MigrationSpec): Promise<string[] | Objection> {
+/** The clusters that a spec means now. */
+export async function select(context: StepContext, spec: MigrationSpec): Promise<string[] | Objection> {
   const { kube, namespace } = context;
   const { includedManagedClusters, includedManagedClustersPlacementRef: name = '' } = spec;
   if (name === '') return [...new Set(includedManagedClusters)];

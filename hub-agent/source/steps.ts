@@ -33,8 +33,8 @@ export const SOURCE_STEPS: Handlers<Omit<SourceSteps, 'hello'>, TaskContext> = {
     const selected = new Set(verified(context, 'selected', input.selected));
     if (!input.clusters.every((name) => selected.has(name)))
       throw new Refused('the task names clusters that the spec does not select');
-    const abandoned = input.abandoned && verified(context, 'abandoned', input.abandoned);
-    return eachCluster(context, input, (name) => claim(context, name, abandoned?.[name]));
+    const abandoned = verified(context, 'abandoned', input.abandoned);
+    return eachCluster(context, input, (name) => claim(context, name, abandoned[name]));
   },
   async prepareSource(context, { credential }) {
     const { kubeconfig } = verified(context, 'credential', credential);

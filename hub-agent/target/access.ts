@@ -1,5 +1,6 @@
 /** What lets klusterlets register with the migration's ServiceAccount: a role, two bindings and automatic approval. */
 import { holderOf, HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
+import { Refused } from '../../api/migration/voucher.js';
 import { despiteConflicts } from '../each-cluster.js';
 import type { StepContext } from '../hub.js';
 import { putOwnObject } from '../own-objects.js';
@@ -46,6 +47,14 @@ async function boundAccount(context: StepContext): Promise<Account | undefined> 
     name: nameOf(context, 'registration'),
   });
   return holderOf(binding) === context.run.uid ? binding?.subjects?.[0] : undefined;
+}
+
+/** @throws Refused unless it is granted: a parcel can be copied out of a history long after its migration */
+export async function requireAccess(context: StepContext): Promise<void> {
+  if ((await boundAccount(context)) === undefined)
+    throw new Refused(
+      `${context.name} is not open for this migration: it lacks ClusterRoleBinding ${nameOf(context, 'registration')}`,
+    );
 }
 
 /** @throws Error, which is retried, while the ServiceAccount exists */

@@ -13,7 +13,7 @@ import { readKlusterletWork, type StepContext, type TaskContext } from '../hub.j
 import type { Moved } from '../moved-objects.js';
 import { state, verified } from '../statements.js';
 import { survey } from '../survey.js';
-import { awaitRevoked, grantAccess, removeAccess } from './access.js';
+import { awaitRevoked, grantAccess, removeAccess, requireAccess } from './access.js';
 import { accept, conflictOf, createCopy, refuse, releaseCopy, removeCopy, welcome } from './copy.js';
 import { objectionToOpening } from './gate.js';
 
@@ -26,6 +26,7 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
   prepareTarget: (context, { credential }) =>
     grantAccess(context, verified(context, 'credential', credential).namespace),
   async applyParcel(context, input) {
+    await requireAccess(context);
     const parcel = JSON.parse(
       await context.identity.decrypt(verified(context, 'parcel', input.parcel), context.run.uid),
     ) as Moved[];

@@ -123,6 +123,8 @@ describe('moving', () => {
     ].join();
     expect([token, atob(token), kubeconfig, canary].filter((secret) => seen.includes(secret))).toEqual([]);
     await record(stand.temporal, workflowId, 'completed');
+    await migration.request('rollback');
+    await migration.event('RequestIgnored');
   });
 
   it('keeps the seven of ten that have arrived, and brings three back [M1.7] [M3.6] [M5.3] [M6.1] [M7.2]', async () => {

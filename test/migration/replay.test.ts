@@ -22,5 +22,6 @@ it('replays the recorded migrations of every release [M11.1]', async () => {
   for await (const { workflowId, error } of Worker.runReplayHistories(options, histories))
     errors.push(error && `${workflowId}: ${error.message}`);
   expect(errors.filter(Boolean)).toEqual([]);
+  expect(files).toContainEqual(expect.stringContaining('events.json'));
   expect(errors.length).toBeGreaterThan(10);
 });

@@ -68,7 +68,7 @@ export interface SourceSteps {
     warnings: Warning[];
   };
   claimClusters(
-    input: Selection & { selected: Statement<'selected'>; abandoned?: Statement<'abandoned'> },
+    input: Selection & { selected: Statement<'selected'>; abandoned: Statement<'abandoned'> },
   ): Tally;
   prepareSource(input: { credential: Statement<'credential'> }): void;
   annotateClusters(input: Selection): Tally;

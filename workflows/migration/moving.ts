@@ -4,9 +4,8 @@ import { startDeadline } from './deadline.js';
 import { summarize } from './ledger.js';
 import type { BatchResult } from './ports.js';
 import { askGlobal, BATCH_SIZE, inBatches, type Run } from './run.js';
+import { withYoung } from './young-statement.js';
 
-/** Agents take the statement of a credential only while it is young. After this long it is made anew. */
-const FRESH_MS = 5 * 60_000;
 const MIN_CREDENTIAL_MS = 24 * 3_600_000;
 
 /** Opens the target for the klusterlets, and has the source tell them about it. */
@@ -26,12 +25,9 @@ export async function initialize(run: Run, clusters: string[]): Promise<boolean>
   if (!issued.ok) return fail(issued.failure);
   created.add('access');
   for (const step of [ports.target.prepareTarget, ports.source.prepareSource]) {
-    const answer = await deadline.ask(async (bounds) => {
-      const fresh = ports.now() - issued.value.value.at < FRESH_MS ? issued : await issue(bounds);
-      return fresh.ok
-        ? step({ credential: fresh.value })({ ...bounds, withinMs: Math.min(bounds.withinMs, FRESH_MS) })
-        : fresh;
-    });
+    const answer = await deadline.ask(
+      withYoung(ports, { statement: issued.value, renew: issue }, (credential) => step({ credential })),
+    );
     if (!answer.ok) return fail(answer.failure);
   }
   const annotated = await deadline.each(clusters, ports.source.annotateClusters);

@@ -3,13 +3,14 @@ import type { Statement } from '../../api/migration/voucher.js';
 import { PROTOCOL, type Objection } from './contract-steps.js';
 import { startDeadline, type Deadline } from './deadline.js';
 import { summarize, type Ledger } from './ledger.js';
-import type { Answer } from './ports.js';
+import type { Answer, Call } from './ports.js';
 import { askGlobal, type Run } from './run.js';
+import { withYoung } from './young-statement.js';
 
 /** What the source needs to see before it claims. */
 interface Clearance {
   selected: Statement<'selected'>;
-  abandoned?: Statement<'abandoned'>;
+  abandoned: Statement<'abandoned'>;
 }
 
 /** Checks hubs, agents and clusters, and claims the clusters unless this is a preflight. @returns whether all said yes */
@@ -94,25 +95,33 @@ async function checkClusters(run: Run, deadline: Deadline): Promise<Answer<Clear
   ledger.warn(warnings);
   const target = await deadline.ask(ports.target.validateTarget({ selected }));
   if (!target.ok) return target;
-  const holders =
-    Object.keys(claims).length === 0
-      ? undefined
-      : await askGlobal(run, deadline, ports.global.lookUpHolders({ claims }));
-  if (holders?.ok === false) return holders;
-  const failure = judge(ledger, [...objections, ...target.value, ...(holders?.value.objections ?? [])]);
+  const holders = await askGlobal(run, deadline, ports.global.lookUpHolders({ claims }));
+  if (!holders.ok) return holders;
+  const failure = judge(ledger, [...objections, ...target.value, ...holders.value.objections]);
   return failure === undefined
-    ? { ok: true, value: { selected, abandoned: holders?.value.abandoned } }
+    ? { ok: true, value: { selected, abandoned: holders.value.abandoned } }
     : { ok: false, failure };
 }
 
 async function claim(
   { ports, ledger }: Run,
   deadline: Deadline,
-  clearance: Clearance,
+  { selected, abandoned }: Clearance,
 ): Promise<Failure | undefined> {
-  const clusters = clearance.selected.value.content;
+  const clusters = selected.value.content;
+  const renew: Call<Statement<'abandoned'>> = async (bounds) => {
+    const holders = await ports.global.lookUpHolders({ claims: abandoned.value.content })(bounds);
+    return holders.ok ? { ok: true, value: holders.value.abandoned } : holders;
+  };
   const { done, failures } = await deadline.each(clusters, (selection) =>
-    ports.source.claimClusters({ ...selection, ...clearance }),
+    withYoung(ports, { statement: abandoned, renew }, (young) =>
+      ports.source.claimClusters({
+        ...selection,
+        waitMs: Math.min(selection.waitMs, ports.times.lastAttemptMs),
+        selected,
+        abandoned: young,
+      }),
+    ),
   );
   const failure = summarize(`${done.length} of ${clusters.length} clusters claimed`, failures);
   if (failure === undefined) {

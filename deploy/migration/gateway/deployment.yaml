@@ -32,6 +32,8 @@ spec:
                 name: TEMPORAL_ADDRESS,
                 valueFrom: { configMapKeyRef: { name: drover-global, key: temporal } },
               }
+            - name: TEMPORAL_NAMESPACE
+              valueFrom: { configMapKeyRef: { name: drover-global, key: temporal-namespace, optional: true } }
             - { name: DROVER_VOUCHER_KEYS, value: /etc/drover/voucher-keys }
             - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
             - { name: DROVER_HEALTH_PORT, value: '8081' }

@@ -81,9 +81,11 @@ function disconnect(world: World, klusterlet: Klusterlet): void {
 
 async function bootstrap(world: World, klusterlet: Klusterlet): Promise<void> {
   const open = await checkWayToHub(world, klusterlet);
-  klusterlet.hub = open.find((hub) =>
-    isDue(world, klusterlet, hub === klusterlet.home ? 'return' : 'reconnect'),
-  );
+  const { name, home } = klusterlet;
+  const chosen = open.find((hub) => isDue(world, klusterlet, hub === home ? 'return' : 'reconnect'));
+  if (chosen !== undefined && (await readCluster(chosen, name)) === undefined)
+    await chosen.api.create({ ...HUB_TYPES.cluster, metadata: { name }, spec: { hubAcceptsClient: true } });
+  klusterlet.hub = chosen;
   world.later(klusterlet.name, klusterlet.hub === undefined ? RETRY_MS : 0);
 }
 
@@ -105,8 +107,11 @@ async function hubBehind(
   { server, token }: Bootstrap,
 ): Promise<SimulatedHub | undefined> {
   const hub = world.hubs.find(({ url }) => url === server);
-  if (hub === undefined || !accepts(await readCluster(hub, name))) return undefined;
-  if (token === undefined) return hub;
+  if (hub === undefined) return undefined;
+  const cluster = await readCluster(hub, name);
+  if (token === undefined) return accepts(cluster) ? hub : undefined;
+  // Only a refusal turns it away. Where there is no ManagedCluster it makes one, which automatic approval accepts.
+  if (cluster !== undefined && !accepts(cluster)) return undefined;
   const user = await hub.authenticate(token, name);
   const manager = await hub.api.get<Things['manager']>({ ...HUB_TYPES.manager, name: 'cluster-manager' });
   return user !== undefined &&

@@ -60,7 +60,7 @@ export async function openRealHub(
         if (!(error instanceof KubeError) || ![401, 403, 404].includes(error.code)) throw error;
         // A server that has just started refuses everybody until it has read its roles.
         await kube.text({ method: 'GET', path: '/readyz' }, 100);
-        return undefined;
+        if (error.code !== 404) return undefined;
       }
       const { sub } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
         sub: string;

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import type { Findings, Message } from '../../../api/migration/messages.js';
+import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
 import { eventFor } from '../../../gateway/outbound.js';
 import { createBroker, type BrokerOptions } from './broker.js';
 import { auditWorld, resultsOf, runEpoch } from './driver.js';
+import { place } from './placement.js';
 import { createWorld } from './world.js';
 
 const LOST = { reconnect: 'never' };
@@ -181,8 +183,9 @@ it('a requested rollback leaves the credential to a cluster that is not secured 
   const { world, broker, outcome } = await play({}, { a: { secure: 'never' }, b: LOST });
   expect(resultsOf(await runEpoch(world, { ...broker, after: outcome }))).toEqual({
     a: 'CleanupPending',
-    b: 'RolledBack',
+    b: 'RollbackPending',
   });
+  expect(world.oracle().clusters.b).toBe('hub-a');
   expect(world.global.peek('ManagedServiceAccount', 'move', 'hub-b')).toBeDefined();
   expect(world.target.peek('ClusterRoleBinding', 'global-hub-migration-move-registration')).toBeDefined();
 });
@@ -214,4 +217,32 @@ it('a target takes no other kind from a bundle [M3.4]', async () => {
     expect.stringContaining('nothing else'),
     'Failed',
   ]);
+});
+
+it('takes over the claim of an earlier migration, unless that has sent the cluster away [M2.5]', async () => {
+  for (const [before, phase] of [
+    ['{}', 'Completed'],
+    ['{"flipped":true}', 'Failed'],
+  ] as const) {
+    const world = await createWorld({ a: {} });
+    const annotations = { [MARK]: 'other/1/2', [CLUSTER_ANNOTATIONS.before]: before };
+    world.source.edit('ManagedCluster', 'a', { metadata: { annotations } });
+    expect((await runEpoch(world, createBroker(world, {}))).phase).toBe(phase);
+  }
+});
+
+it('a forged report does not add a cluster to those of a Placement [M9.1]', async () => {
+  const world = await createWorld({ a: {}, victim: {} });
+  const carry = spoiling('Validating from hub-a', (report) =>
+    saying(report, { managedClusters: ['a', 'victim'] }),
+  );
+  const { stages } = await runEpoch(world, { ...createBroker(world, { carry }), ...place(world, ['a']) });
+  expect(stages.Initializing?.message).toContain('does not select victim');
+  expect(world.oracle().clusters).toEqual({ a: 'hub-a', victim: 'hub-a' });
+});
+
+it('a klusterlet that reaches the target late in its rollback does not register anew there [M9.8]', async () => {
+  // The other cluster keeps the target open until it is secured.
+  const { world, outcome } = await play({}, { a: { secure: '16m' }, b: { reconnect: '14m30s' } });
+  expect([resultsOf(outcome).b, world.oracle().clusters.b]).toEqual(['RolledBack', 'hub-a']);
 });

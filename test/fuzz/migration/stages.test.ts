@@ -3,7 +3,16 @@ import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
 import { makeStatement } from '../../../api/migration/voucher.js';
-import { auditWorld, perform, resultsOf, runEpoch, voucherFor, type Attempt, type Faults } from './driver.js';
+import {
+  auditWorld,
+  perform,
+  resultsOf,
+  runEpoch,
+  voucherFor,
+  type Attempt,
+  type Faults,
+  type Outcome,
+} from './driver.js';
 import { kubeError } from './memory-api.js';
 import { createWorld, GLOBAL_SIGNER, IDENTITIES, type World } from './world.js';
 
@@ -388,6 +397,22 @@ it('old statements neither delete a secured copy nor open the target again [M4.4
     { run: voucher.value, now, signer: GLOBAL_SIGNER },
   );
   await expect(ask('prepareTarget', { credential: old })).rejects.toThrow('too old');
+});
+
+it('the tasks of a migration that is over claim and copy nothing when they are sent again [M8.4]', async () => {
+  const world = await createWorld({ a: LOST });
+  const again = new Map<string, () => Promise<unknown>>();
+  const outcome: Outcome = await runEpoch(world, {
+    attempt({ party, step, input }, work) {
+      again.set(step, () => perform(world, outcome.voucher, { party, step, input }));
+      return work();
+    },
+  });
+  await world.clock.drive(world.clock.sleep(15 * MINUTE));
+  await expect(again.get('lookUpHolders')?.()).rejects.toThrow('not Validating');
+  await expect(again.get('claimClusters')?.()).rejects.toThrow('too old');
+  await expect(again.get('applyParcel')?.()).rejects.toThrow('not open for this migration');
+  expect(await auditWorld(world, outcome)).toEqual([]);
 });
 
 describe('an agent', () => {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, HUB_ANNOTATIONS, MARK, MIGRATION } from '../../../api/migration/names.js';
-import { AGENT_NAMESPACE } from '../../../local/hubs/objects.js';
 import { resultsOf, runEpoch, type Order } from './driver.js';
+import { BY_PLACEMENT, place } from './placement.js';
 import { createWorld, IDENTITIES, type World } from './world.js';
 
 type Spoil = (world: World) => Order | void;
@@ -20,20 +20,6 @@ const onTarget =
   (name: string, hubAcceptsClient: boolean): Spoil =>
   (world) =>
     void world.target.create({ ...HUB_KINDS.cluster, metadata: { name }, spec: { hubAcceptsClient } });
-const BY_PLACEMENT = {
-  spec: { includedManagedClusters: undefined, includedManagedClustersPlacementRef: 'east' },
-};
-
-function place({ source }: World, names: string[]): Order {
-  const metadata = { namespace: AGENT_NAMESPACE, name: 'east' };
-  source.create({ ...HUB_KINDS.placement, metadata });
-  source.create({
-    ...HUB_KINDS.decision,
-    metadata,
-    status: { decisions: names.map((clusterName) => ({ clusterName })) },
-  });
-  return BY_PLACEMENT;
-}
 
 function claim(world: World, phase?: string): void {
   cluster(annotations(MARK, 'other/1/1'))(world);

@@ -1,0 +1,20 @@
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
+import { AGENT_NAMESPACE } from '../../../local/hubs/objects.js';
+import type { Order } from './driver.js';
+import type { World } from './world.js';
+
+export const BY_PLACEMENT = {
+  spec: { includedManagedClusters: undefined, includedManagedClustersPlacementRef: 'east' },
+};
+
+/** Gives the source a Placement of these clusters. */
+export function place({ source }: World, names: string[]): Order {
+  const metadata = { namespace: AGENT_NAMESPACE, name: 'east' };
+  source.create({ ...HUB_KINDS.placement, metadata });
+  source.create({
+    ...HUB_KINDS.decision,
+    metadata,
+    status: { decisions: names.map((clusterName) => ({ clusterName })) },
+  });
+  return BY_PLACEMENT;
+}

@@ -1,0 +1,81 @@
+/** Migrations at their time limits, which are short here. Bridge and worker begin with only the rights that an installation gives them. */
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { droverIn } from '../support/drover.js';
+import { restrictRights } from './support/rights.js';
+import { openStand, until, type Stand } from './support/stand.js';
+
+const SHORT = { supportedConfigs: { stageTimeout: '8s' } };
+let stand: Stand;
+
+const flipped = (name: string) =>
+  until(
+    () => stand.oracle(),
+    ({ clusters }) => clusters[name] === null,
+  );
+
+describe('with short limits', { tags: ['nightly'] }, () => {
+  beforeAll(async () => {
+    stand = await openStand(await mkdtemp(join(tmpdir(), 'limits-')), {
+      durable: true,
+      bridge: { DROVER_MIGRATION_DELETE_WAIT: '3s', DROVER_MIGRATION_LAST_ATTEMPT: '15s' },
+    });
+    await restrictRights(stand.global);
+  }, 600_000);
+  afterAll(() => stand.close());
+
+  it('a deleted migration goes in time, whether it waits or cannot finish its rollback [M6.2]', async () => {
+    const [cluster] = await stand.clusters(1, { reconnect: 'never', return: 'never' });
+    const migration = await stand.migrate([cluster]);
+    await flipped(cluster);
+    const waiting = await stand.migrate([cluster]);
+    await waiting.says('MigrationStarted', migration.name);
+    for (const one of [waiting, migration]) {
+      await stand.global.delete(one.key);
+      await one.gone();
+    }
+    await migration.event('CompensationIncomplete');
+    await stand.setKnobs([cluster], { return: '0s' });
+    await until(migration.locks, (locks) => locks.length === 0);
+    expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
+  });
+
+  it('a cluster that is secured too late is cleaned on request [M6.4] [M1.8]', async () => {
+    const [cluster] = await stand.clusters(1, { secure: 'never' });
+    const migration = await stand.migrate([cluster], SHORT);
+    await migration.ended();
+    expect(await migration.results()).toMatchObject({ [cluster]: { result: 'CleanupPending' } });
+    await stand.setKnobs([cluster], { secure: '0s' });
+    const { out } = await droverIn(stand.dataDir, 'migration', 'clean', migration.name, '--yes', '--watch');
+    expect(out).toMatch(/Migrated: +c-/);
+    await migration.ended();
+    expect(await migration.audit()).toEqual([]);
+  });
+
+  it("a migration completes after Temporal was away for longer than the stage's time [M4.6]", async () => {
+    const [cluster] = await stand.clusters(1, { reconnect: 'never' });
+    const migration = await stand.migrate([cluster], SHORT);
+    await flipped(cluster);
+    await stand.kill('temporal');
+    await stand.setKnobs([cluster], { reconnect: '0s' });
+    await sleep(25_000);
+    await stand.revive();
+    expect((await migration.ended()).status?.phase).toBe('Completed');
+    expect(await migration.audit()).toEqual([]);
+  });
+
+  it('a definition that is installed already stays [M1.1]', async () => {
+    const key = {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      name: 'managedclustermigrations.global-hub.open-cluster-management.io',
+    };
+    const theirs = { spec: { names: { shortNames: ['mcm', 'theirs'] } } };
+    await stand.global.patch(key, theirs, { kind: 'merge' });
+    await stand.revive();
+    expect(await stand.global.get(key)).toMatchObject(theirs);
+  });
+});

@@ -1,0 +1,20 @@
+import type { Statement, Statements } from '../../api/migration/voucher.js';
+import type { Call, Ports } from './ports.js';
+
+/** Agents take a statement of the global hub only while it is young. After this long it is made anew. */
+const YOUNG_MS = 5 * 60_000;
+
+/** A step that shows a statement: the one that there is, or a new one. */
+export function withYoung<K extends keyof Statements, T>(
+  ports: Pick<Ports, 'now'>,
+  { statement, renew }: { statement: Statement<K>; renew: Call<Statement<K>> },
+  step: (statement: Statement<K>) => Call<T>,
+): Call<T> {
+  return async (bounds) => {
+    const young =
+      ports.now() - statement.value.at < YOUNG_MS
+        ? { ok: true as const, value: statement }
+        : await renew(bounds);
+    return young.ok ? step(young.value)({ ...bounds, withinMs: Math.min(bounds.withinMs, YOUNG_MS) }) : young;
+  };
+}
