@@ -82,6 +82,7 @@ async function notices(root: string, guard: Guard): Promise<boolean> {
           'run',
           '--config',
           'vitest.integration.config.ts',
+          ...(guard.titled === undefined ? [] : ['--testNamePattern', guard.titled]),
           ...guard.files,
         ])) !== 0
       );

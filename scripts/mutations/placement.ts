@@ -12,7 +12,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
         to: "> 1e9) return { kind: 'Superseded', token: there };\n  return undefined;",
       },
     ],
-    guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'] }],
+    guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'], titled: 'an old token' }],
   },
   {
     name: 'pl-decision',
@@ -24,7 +24,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
         to: 'compareTokens(current, token) > 1e9',
       },
     ],
-    guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'] }],
+    guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'], titled: 'an old token' }],
   },
   {
     name: 'pl-fresh',

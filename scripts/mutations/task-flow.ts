@@ -72,7 +72,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
         to: '{ propagationPolicy',
       },
     ],
-    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'] }],
+    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'], titled: 'only the recorded run' }],
   },
   {
     name: 'flow-epoch',
@@ -84,7 +84,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
         to: 'recorded === undefined',
       },
     ],
-    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'] }],
+    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'], titled: 'only the recorded run' }],
   },
   {
     name: 'flow-run',
@@ -92,6 +92,6 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
     edits: [
       { file: 'operator/guard.ts', from: 'recorded.firstRunId === caller.runId', to: "caller.runId !== ''" },
     ],
-    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'] }],
+    guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'], titled: 'only the recorded run' }],
   },
 ];

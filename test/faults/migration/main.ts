@@ -23,6 +23,7 @@ const NATIVE: Victim[] = [
   ['apiserver', 'hub-b'],
 ];
 const WITH_KAFKA: Victim[] = [['gateway'], ['kafka']];
+const MAX_STARTS = 5;
 const JOURNEY_MS = 30 * 60_000;
 const HELP = `Each round is one migration, in which another program is killed at each of ${Object.keys(STEPS).length} steps.
 All rounds together kill every program at every step.
@@ -122,9 +123,22 @@ async function admit(stand: Stand, round: Round, write: Write, kube: KubeClient)
   const isAfter = round.side === 'after';
   const killed = (isAfter ? stored(kube, write) : Promise.resolve()).then(() => stand.kill(...victim));
   say(`kill -9 ${victim.join(' of ')} ${round.side} ${step}`);
-  round.striking = killed.then(() => stand.revive()).then(() => delete round.striking);
+  round.striking = killed.then(() => revive(stand)).then(() => delete round.striking);
   if (!isAfter) await killed;
   return isAfter;
+}
+
+/** A start that fails on a busy machine is told and tried again: the webhook that waits for it would hide the error. */
+async function revive(stand: Stand): Promise<void> {
+  for (let tries = 0; tries < MAX_STARTS; tries += 1) {
+    try {
+      await stand.revive();
+      return;
+    } catch (error) {
+      say(`not started again: ${String(error)}`);
+      await sleep(2000);
+    }
+  }
 }
 
 async function stored(kube: KubeClient, { object }: Write): Promise<void> {

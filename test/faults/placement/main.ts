@@ -4,6 +4,7 @@ import { readOptions } from '../../../runtime/options/read-options.js';
 import { count } from '../../../runtime/options/types.js';
 import { startStand } from '../../placement/support/stand.js';
 import { openConsole } from '../console.js';
+import { markdownTable } from '../markdown-table.js';
 import { FAULT_NAMES } from './faults.js';
 import { runPlacementSession, STRUCK_STEPS, type PlacementOutcome } from './session.js';
 
@@ -67,15 +68,8 @@ function tableOf(struck: PlacementOutcome['struck']): string {
     const waiting = here.filter(({ isWaiting }) => isWaiting).length;
     return here.length === 0 ? '–' : `${here.length - waiting}+${waiting}`;
   };
-  const head = ['Step', ...FAULT_NAMES];
-  return [
-    head,
-    head.map(() => '---'),
+  return markdownTable([
+    ['Step', ...FAULT_NAMES],
     ...STRUCK_STEPS.map((step) => [step, ...FAULT_NAMES.map((fault) => cell(step, fault))]),
-  ]
-    .map(
-      (row) =>
-        `| ${row.map((text, index) => text.padEnd(Math.max(6, head[index]?.length ?? 0))).join(' | ')} |`,
-    )
-    .join('\n');
+  ]);
 }

@@ -1,7 +1,9 @@
 /** Applications travel, and faults strike them at the steps that each fault has not met yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { conditionOf } from '../../../api/placement/control.js';
+import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
+import { conditionOf, isAtRest } from '../../../api/placement/control.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
+import { PLACEMENT_PROGRESS_QUERY, type PlacementProgress } from '../../../workflows/placement/contract.js';
 import { STEPS } from '../../../workflows/placement/steps.js';
 import { Application } from '../../placement/support/application.js';
 import type { Stand } from '../../placement/support/stand.js';
@@ -9,7 +11,7 @@ import { createRandom } from '../random.js';
 import { FAULT_NAMES, FAULTS, type FaultName } from './faults.js';
 import { travel } from './journey.js';
 
-/** Where status said that an application was when a fault struck. */
+/** Where an application was when a fault struck. */
 interface Place {
   step: string;
   /** The step had written, and waited for its proof. */
@@ -38,6 +40,9 @@ export interface PlacementSession {
 /** How long a fault lasts, and how long it waits at most for steps that it has not met. */
 const FAULT_MS = 1500;
 const AIM_MS = 3000;
+const LOOK_MS = 300;
+/** An application that does not say within this time where it is, is not counted. */
+const QUERY_MS = 1000;
 
 /** Strikes until enough faults are counted or one promise is broken, and lets every application come to its end. */
 export async function runPlacementSession(
@@ -82,16 +87,8 @@ async function strike(
     for (const fault of random.shuffle(FAULT_NAMES)) {
       const isNew = ({ step, isWaiting }: Place): boolean =>
         !struck.some((one) => one.fault === fault && one.step === step && one.isWaiting === isWaiting);
-      const before = JSON.stringify(placesOf(stand));
-      const hasMoved = (): boolean =>
-        placesOf(stand).filter((place) => !before.includes(JSON.stringify(place))).length > 1;
-      // Faults without a break would only ever meet the same steps.
-      while (!signal.aborted && !hasMoved()) await sleep(100);
-      const end = Date.now() + AIM_MS;
-      while (Date.now() < end && placesOf(stand).filter(isNew).length < (end - Date.now()) / 300)
-        await sleep(50);
+      const places = await aim(stand, isNew, signal);
       if (signal.aborted || struck.length >= faults) return;
-      const places = placesOf(stand);
       await FAULTS[fault](stand, (round + seed) % 2 === 0 ? stand.east : stand.west);
       struck.push(...places.map((place) => ({ ...place, fault })));
       log(`${struck.length}/${faults} ${fault} at ${places.map(({ step }) => step).join(' ')}`);
@@ -101,21 +98,50 @@ async function strike(
     }
 }
 
-/** The steps at which some application is now. */
-function placesOf({ history }: Stand): Place[] {
+/** Waits until applications have moved on, and then a little for places that are new. */
+async function aim(stand: Stand, isNew: (place: Place) => boolean, signal: AbortSignal): Promise<Place[]> {
+  let places = await placesOf(stand);
+  const before = JSON.stringify(places);
+  const lookAgain = (): Promise<Place[]> => sleep(LOOK_MS).then(() => placesOf(stand));
+  // Faults without a break would only ever meet the same steps.
+  while (!signal.aborted && places.filter((place) => !before.includes(JSON.stringify(place))).length < 2)
+    places = await lookAgain();
+  const end = Date.now() + AIM_MS;
+  while (places.filter(isNew).length < (end - Date.now()) / 300) places = await lookAgain();
+  return places;
+}
+
+/** The steps at which some application is now. Its workflow is asked: status tells of quick steps only afterwards. */
+async function placesOf({ history, temporal }: Stand): Promise<Place[]> {
   const newest = new Map(
     history.versions
       .filter(({ resource }) => resource === 'drplacementcontrols')
       .map(({ namespace, object }) => [namespace, object as DRPlacementControl | undefined]),
   );
-  const places = new Map<string, Place>();
-  for (const control of newest.values()) {
-    const { message = '' } = conditionOf(control, 'Progressing') ?? {};
-    const step =
-      control?.metadata.deletionTimestamp === undefined ? (/^\w+/.exec(message)?.[0] ?? '') : 'delete';
-    if (STRUCK_STEPS.includes(step)) places.set(step, { step, isWaiting: message.includes(': waits') });
-  }
-  return [...places.values()].sort((a, b) => a.step.localeCompare(b.step));
+  const placeOf = async (control: DRPlacementControl | undefined): Promise<Place[]> => {
+    if (control?.metadata.deletionTimestamp !== undefined)
+      return [
+        {
+          step: 'delete',
+          isWaiting: conditionOf(control, 'Progressing')?.message?.includes(': waits') === true,
+        },
+      ];
+    if (control === undefined || isAtRest(control)) return [];
+    const workflow = temporal.workflow.getHandle(annotatedEpoch(control.metadata)?.workflowId ?? '');
+    const progress = await temporal
+      .withDeadline(Date.now() + QUERY_MS, () =>
+        workflow.query<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY),
+      )
+      .catch(() => undefined);
+    const step = progress?.plan?.steps.at(-1)?.step;
+    return step === undefined
+      ? []
+      : [{ step, isWaiting: !['gate', 'write'].includes(progress?.plan?.part ?? '') }];
+  };
+  const places = (await Promise.all([...newest.values()].map(placeOf))).flat();
+  return [...new Map(places.map((place) => [place.step, place])).values()].sort((a, b) =>
+    a.step.localeCompare(b.step),
+  );
 }
 
 /** The rows of the table. */

@@ -19,6 +19,16 @@ const FREEZE_MS = 10_000;
 /** How long flows may run into the hold. */
 const GATHER_MS = 4000;
 
+/** A statement that a killed database has lost is waited for this long; strike upon strike is no reason to revert. */
+const TIMES = { OCEANBASE_STATEMENT_SECONDS: '45', OCEANBASE_SWITCH_SECONDS: '900' };
+const HELP = `Clusters and tenants live their lives while programs are killed and frozen: ${VICTIMS.join(', ')}.
+Each strike comes with a lost answer, late effects, errors 500 and conflicts. It counts as one fault for each flow that it meets.
+
+  --faults N     at least so many faults (300)
+  --strikes N    and at least so many strikes (24: each program, killed and frozen, before and after an effect)
+  --journeys N   pairs of clusters at once (4)
+  --from N       number of the first strike (0)`;
+
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** @returns the exit code: 1 for a violation, 3 if nothing was struck */
@@ -26,20 +36,27 @@ export async function strikeFlows(args: string[]): Promise<number> {
   const { values } = parseArgs({
     args,
     options: {
-      strikes: { type: 'string', default: '48' },
+      faults: { type: 'string', default: '300' },
+      strikes: { type: 'string', default: '24' },
       journeys: { type: 'string', default: '4' },
       from: { type: 'string', default: '0' },
+      help: { type: 'boolean' },
     },
   });
+  if (values.help === true) {
+    print(HELP);
+    return 0;
+  }
   const root = await makeRoot();
   const stand = await openStand(oceanbase, {
     dataDir: join(root, 'data'),
     ephemeral: false,
-    operator: await oceanbaseOperator(),
+    operator: await oceanbaseOperator(TIMES),
   });
   const violations: string[] = [];
   const struck: string[] = [];
   let isStriking = true;
+  let count = 0;
   try {
     const travelling = Array.from({ length: Number(values.journeys) }, async (_, index) => {
       // Staggered, so that one strike meets different tasks.
@@ -51,7 +68,8 @@ export async function strikeFlows(args: string[]): Promise<number> {
             .catch((error: unknown) => [String(error)])),
         );
     });
-    for (let count = 0; count < Number(values.strikes); count += 1)
+    const isEnough = (): boolean => count >= Number(values.strikes) && struck.length >= Number(values.faults);
+    for (; !isEnough() && violations.length === 0; count += 1)
       struck.push(...(await strike(stand, Number(values.from) + count)));
     isStriking = false;
     await Promise.all(travelling);
@@ -63,7 +81,7 @@ export async function strikeFlows(args: string[]): Promise<number> {
     print(`${String(struck.filter((one) => one === task).length).padStart(5)}  ${task}`);
   for (const violation of violations) print(`VIOLATION ${violation}`);
   print(
-    `${values.strikes} strikes met ${struck.length} flows at ${new Set(struck).size} different tasks: ${violations.length} violations`,
+    `${count} strikes met ${struck.length} flows at ${new Set(struck).size} different tasks: ${violations.length} violations`,
   );
   return violations.length > 0 ? 1 : struck.length === 0 ? 3 : 0;
 }
@@ -78,10 +96,13 @@ async function strike(stand: Stand, number: number): Promise<string[]> {
   const mode = (number + Math.floor(number / STRIKES.length)) % 2 === 0 ? 'hold-after' : 'hold-before';
   await simulator.addFault({ mode: 'lost', statement: 'writes', times: 1 });
   await simulator.addFault({ mode: 'error', times: 3 });
+  for (const statement of ['switchover to standby', 'switchover to primary'])
+    if (number % 3 === 2) await simulator.addFault({ mode: 'late', statement, times: 1 });
   const { id } = await simulator.addFault({ mode, statement: 'writes' });
   const held = async (): Promise<number> =>
     (await simulator.faults()).find((fault) => fault.id === id)?.hits ?? 0;
-  for (let tries = 0; tries < 5 && (await held()) === 0; tries += 1) await sleep(GATHER_MS);
+  await causeConflicts(stand);
+  for (let tries = 0; tries < 3 && (await held()) === 0; tries += 1) await sleep(GATHER_MS);
   const tasks = [...stand.caches].flatMap(([kind, cache]) =>
     cache
       .list()
@@ -103,4 +124,21 @@ async function strike(stand: Stand, number: number): Promise<string[]> {
   await stand.revive();
   await simulator.clear();
   return tasks;
+}
+
+/** Labels the objects whose flows run, over and over: the operator's writes meet answers 409. */
+async function causeConflicts({ caches, kube }: Stand): Promise<void> {
+  for (const end = Date.now() + GATHER_MS; Date.now() < end; await sleep(100))
+    for (const cache of caches.values())
+      for (const { metadata } of cache.list().filter(({ status }) => status?.operationContext)) {
+        const key = {
+          apiVersion: cache.apiVersion,
+          kind: cache.kind,
+          namespace: metadata.namespace,
+          name: metadata.name,
+        };
+        await kube
+          .patch(key, { metadata: { labels: { storm: String(Date.now()) } } }, { kind: 'merge' })
+          .catch(() => undefined);
+      }
 }

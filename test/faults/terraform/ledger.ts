@@ -24,11 +24,13 @@ resource "terraform_data" "thing" {
   triggers_replace = [var.revision]
   input            = each.key
   provisioner "local-exec" {
-    command = "printf 'begin\\\\t%s\\\\t%s\\\\t%s\\\\n' \\"$PLAN\\" \\"$REVISION\\" \\"$KEY\\" >> \\"$LEDGER\\"; sleep 0.4; printf 'end\\\\t%s\\\\t%s\\\\t%s\\\\n' \\"$PLAN\\" \\"$REVISION\\" \\"$KEY\\" >> \\"$LEDGER\\""
+    command = "printf 'begin\\\\t%s\\\\t%s\\\\t%s\\\\n' \\"$PLAN\\" \\"$REVISION\\" \\"$KEY\\" >> \\"$LEDGER\\"; sleep $SECONDS_TAKEN; printf 'end\\\\t%s\\\\t%s\\\\t%s\\\\n' \\"$PLAN\\" \\"$REVISION\\" \\"$KEY\\" >> \\"$LEDGER\\""
     environment = {
       PLAN     = plantimestamp()
       REVISION = var.revision
       KEY      = each.key
+      # The last one is slow, so that there is a moment at which half is applied.
+      SECONDS_TAKEN = each.key == "d" ? 4 : 0.4
     }
   }
 }

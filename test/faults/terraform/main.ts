@@ -14,6 +14,7 @@ import { runTerraformSession, type TerraformOutcome } from './session.js';
 const OPTIONS = group('Faults', {
   seed: setting(count({ min: 0 }), '1', { means: 'what one seed has struck, the same seed strikes again' }),
   faults: setting(count({ min: 1 }), '200', { means: 'faults in all' }),
+  only: optional(oneOf(...MOMENTS), { means: 'one moment', otherwise: 'all' }),
   journeys: setting(count(), '4', { means: 'workspaces on their way at once' }),
   seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
   store: setting(oneOf('postgres', 'files'), 'postgres', { means: 'where drover-server keeps states' }),

@@ -7,7 +7,7 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { createInformer } from '../../../kube/informer.js';
 import { createRandom } from '../random.js';
-import { allCells, type Cell } from './cells.js';
+import { allCells, type Cell, type Moment } from './cells.js';
 import { startGate } from './gate.js';
 import { begin, IAC_API, insist, isOver, NAMESPACE, takeRun, type Journey } from './journey.js';
 import { KEYS, readLedger } from './ledger.js';
@@ -20,6 +20,8 @@ export interface TerraformSession {
   store: 'files' | 'postgres';
   seed: number;
   faults: number;
+  /** Only at this moment. */
+  only?: Moment | undefined;
   /** Workspaces on their way at once. */
   journeys: number;
   /** No fault strikes after so many seconds. */
@@ -55,16 +57,19 @@ export async function runTerraformSession(
       kind: 'TerraformRun',
     });
     void informer.run(stop.signal);
-    const every = Array.from({ length: Math.ceil(session.faults / allCells().length) }, () =>
-      random.shuffle(allCells()),
+    const cells = allCells().filter(({ moment }) => moment === (session.only ?? moment));
+    const every = Array.from({ length: Math.ceil(session.faults / cells.length) }, () =>
+      random.shuffle(cells),
     ).flat();
     const striker = createStriker({
       ...{ site, random, log, runs: () => informer.list(), cells: every.slice(0, session.faults) },
     });
-    const timeUp = AbortSignal.timeout(session.seconds * 1000);
-    const striking = striker.run(AbortSignal.any([stop.signal, timeUp, abort]));
+    const peace = new AbortController();
+    setTimeout(() => peace.abort(), session.seconds * 1000).unref();
+    stop.signal.addEventListener('abort', () => peace.abort());
+    const striking = striker.run(peace.signal);
     const isOpen = (): boolean =>
-      striker.pending.length > 0 && !timeUp.aborted && !abort.aborted && violations.length === 0;
+      striker.pending.length > 0 && !peace.signal.aborted && !abort.aborted && violations.length === 0;
     await mkdir(join(session.dataDir, 'ledgers'), { recursive: true });
     const gate = await startGate(stop.signal);
     const journeys = Array.from({ length: session.journeys }, (_, n): Journey => ({
