@@ -53,7 +53,8 @@ export function openChromium(): Chromium {
       const args = [`--screenshot=${file}`, `--window-size=${width},${height}`, '--hide-scrollbars'];
       if (dark) args.push('--force-dark-mode', '--blink-settings=preferredColorScheme=0');
       else args.push('--blink-settings=preferredColorScheme=1');
-      await run(program, [...args, `--timeout=${wait}`, url]);
+      // Without a budget the picture is taken before the scripts of the page have drawn anything.
+      await run(program, [...args, `--virtual-time-budget=${wait}`, `--timeout=${wait}`, url]);
     },
   };
 }

@@ -49,7 +49,7 @@ const handleOf = async (space: Space) =>
   stand.temporal.workflow.getHandle(workflowIdOf(await space.get(Cache, 'c')));
 
 describe.concurrent('the cache operator', PATIENT, () => {
-  test('[F1.5] [F2.3] [F2.4] [F5.3] [F6.3] creates, grows, shrinks, restarts and deletes, and shows every status', async ({
+  test('[F1.5] [F2.3] [F2.4] [F5.3] [F6.3] creates, grows, shrinks, restarts and deletes, and shows every status (ob-operator 117)', async ({
     expect,
   }) => {
     const space = await running();
@@ -75,7 +75,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(await handle.result()).toEqual({ kind: 'retired' });
   });
 
-  test('[F4.3] [F5.1] [F5.2] [F6.6] a failed upgrade says what to type, and a retry finishes it', async ({
+  test('[F4.3] [F5.1] [F5.2] [F6.6] a failed upgrade says what to type, and a retry finishes it (ob-operator 146)', async ({
     expect,
   }) => {
     const space = await stuck();
@@ -146,7 +146,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(space.trace(Cache, 'c')).toEqual(['new', 'running']);
   });
 
-  test('[F6.1] [F6.2] a pause holds changes and deletion, protection refuses deletion, and abandoning overrides both', async ({
+  test('[F6.1] [F6.2] a pause holds changes and deletion, protection refuses deletion, and abandoning overrides both (ob-operator 181, 381)', async ({
     expect,
   }) => {
     const space = await running();
@@ -327,6 +327,40 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(await space.get(ConfigMap, 'c')).toBeDefined();
   });
 
+  test('[F6.4] the command line has every verb', { tags: ['nightly'] }, async ({ expect }) => {
+    const space = await stuck();
+    expect((await drover(space, 'flow', 'get')).text).toMatch(/cache\/c +upgrading +upgrade/);
+    for (const verb of [
+      'cancel',
+      'protect',
+      'protect --off',
+      'pause',
+      'skip',
+      'reset --to running',
+      'resume',
+    ])
+      expect(await drover(space, 'flow', ...verb.split(' '), 'cache/c'), verb).toMatchObject({ code: 0 });
+    expect(await space.event('Rescued')).toContain(' by ');
+  });
+
+  test(
+    '[F2.7] a restored object begins as new only once, and its record cannot be edited',
+    { tags: ['nightly'] },
+    async ({ expect }) => {
+      const space = await Space.open(stand);
+      await space.create(Cache, 'c', { spec, metadata: { labels: { 'velero.io/restore-name': 'r' } } });
+      await space.ready(Cache, 'c');
+      const naming = (value: string | null) =>
+        space.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: value } } });
+      await expect(naming('edited')).rejects.toThrow('only the operator writes');
+      await (await handleOf(space)).terminate();
+      await naming(null);
+      await space.patch(Cache, 'c', { spec: { replicas: 3 } });
+      await space.ready(Cache, 'c');
+      expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'growing', 'running']);
+    },
+  );
+
   test('drover generate operator writes CRDs with their descriptions, roles and a picture', async ({
     expect,
   }) => {
@@ -346,3 +380,30 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(await readFile(join(to, 'reference.md'), 'utf8')).toContain('```mermaid');
   });
 });
+
+test(
+  '[F5.2] a status that the definition refuses is told of, and does not stop the flow',
+  { ...PATIENT, tags: ['nightly'] },
+  async ({ expect }) => {
+    await stand.kube.patch(
+      {
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        name: 'caches.cache.example.com',
+      },
+      [
+        {
+          op: 'add',
+          path: '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/ready/maximum',
+          value: 3,
+        },
+      ],
+      { kind: 'json' },
+    );
+    const space = await running();
+    await space.patch(Cache, 'c', { spec: { replicas: 4 } });
+    expect(await space.event('StatusRefused')).toContain('ready');
+    await space.ready(Cache, 'c');
+    expect(await pods(space)).toHaveLength(4);
+  },
+);

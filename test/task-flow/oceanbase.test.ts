@@ -71,7 +71,7 @@ async function reasonOf(name: string): Promise<string | undefined> {
 }
 
 describe.concurrent('side by side', PATIENT, () => {
-  test('[F7.1] [F7.4] [F7.6] [F11.3] a cluster is bootstrapped, gains and loses a zone and a server, and goes', async ({
+  test('[F7.1] [F7.4] [F7.6] [F11.3] a cluster is bootstrapped, gains and loses a zone and a server, and goes (ob-operator 410, 481, 671)', async ({
     expect,
   }) => {
     const space = await running();
@@ -108,7 +108,7 @@ describe.concurrent('side by side', PATIENT, () => {
     );
   });
 
-  test('[F7.5] a server that loses its Pod and its address is replaced before it is deleted', async ({
+  test('[F7.5] a server that loses its Pod and its address is replaced before it is deleted (ob-operator 5, 8, 84)', async ({
     expect,
   }) => {
     const space = await running();
@@ -123,7 +123,7 @@ describe.concurrent('side by side', PATIENT, () => {
   });
 
   test(
-    '[F7.5] behind a Service it is recovered, even if the new Pod vanishes while it is waited for',
+    '[F7.5] behind a Service it is recovered, even if the new Pod vanishes while it is waited for (ob-operator 482)',
     NIGHTLY,
     async ({ expect }) => {
       const space = await running({ mode: 'service' });
@@ -144,17 +144,21 @@ describe.concurrent('side by side', PATIENT, () => {
     },
   );
 
-  test('[F7.4] another storage class replaces one server after the other', NIGHTLY, async ({ expect }) => {
-    const space = await running({ replicas: [2] });
-    await change(space, { observer: { storage: { dataStorage: { storageClass: 'fast' } } } });
-    expect((await effects(space, / server /)).slice(1)).toEqual([
-      'add server',
-      'delete server',
-      'add server',
-      'delete server',
-    ]);
-    expect(await repeatsIn(space)).toEqual([]);
-  });
+  test(
+    '[F7.4] another storage class replaces one server after the other (ob-operator 540, 541)',
+    NIGHTLY,
+    async ({ expect }) => {
+      const space = await running({ replicas: [2] });
+      await change(space, { observer: { storage: { dataStorage: { storageClass: 'fast' } } } });
+      expect((await effects(space, / server /)).slice(1)).toEqual([
+        'add server',
+        'delete server',
+        'add server',
+        'delete server',
+      ]);
+      expect(await repeatsIn(space)).toEqual([]);
+    },
+  );
 
   test('[F7.2] [F7.8] without admission an invalid spec says so and nothing is done', async ({ expect }) => {
     const space = await Space.open(stand, { labels: { [LABELS.admission]: 'disabled' } });
@@ -240,8 +244,60 @@ describe.concurrent('side by side', PATIENT, () => {
       });
       await space.patch(OBCluster, 'db', { spec: { topology: topologyOf(1) } });
       expect(await space.says(OBCluster, 'db', 'ZoneInUse')).toContain('pool_t_zone2');
+      await space.rescue('reset', OBCluster, 'db', { targetStatus: 'delete obzone' });
+      await eventually(
+        'the end of the flow',
+        () => space.trace(OBCluster, 'db').slice(-2).join() === 'delete obzone,running',
+      );
+      expect(space.trace(OBZone, 'db-1-zone2')).not.toContain('deleting');
     },
   );
+
+  test(
+    '[F6.2] [F7.6] a protected cluster that was deleted still has its tenants dropped',
+    NIGHTLY,
+    async ({ expect }) => {
+      const space = await Space.open(stand, { labels: { [LABELS.admission]: 'disabled' } });
+      await createCluster(space, 'db');
+      await space.create(OBTenant, 't', { spec: tenantSpec('t', 'db') });
+      await space.ready(OBTenant, 't');
+      await space.mark(OBCluster, 'db', 'ignore-deletion', 'true');
+      await space.until(OBCluster, 'db', ({ metadata }) => metadata.finalizers?.length === 1);
+      await space.remove(OBCluster, 'db');
+      await space.remove(OBTenant, 't');
+      await space.gone(OBTenant, 't');
+      expect(await effects(space, /^drop/)).toEqual(['drop tenant', 'drop pool']);
+    },
+  );
+
+  test(
+    '[F3.6] a bootstrap waits for the key of its Secret, and outlasts errors of the database (ob-operator 499)',
+    NIGHTLY,
+    async ({ expect }) => {
+      const space = await Space.open(stand);
+      const errors = await inject(space, { mode: 'error', statement: 'bootstrap', times: 2 });
+      await space.create(Secret, 'root', { stringData: { other: 'x' } });
+      await createCluster(space, 'db');
+      expect(await space.says(OBCluster, 'db', 'SecretNotFound')).toContain(
+        'spec.userSecrets.root is "root"',
+      );
+      expect(await space.list(OBZone)).toEqual([]);
+      await space.patch(Secret, 'root', { stringData: { password: PASSWORD } });
+      await errors.hit();
+      await space.ready(OBCluster, 'db');
+      expect(space.trace(OBCluster, 'db').join()).toBe('new,bootstrapped,running');
+    },
+  );
+
+  test('[F8.2] a tenant that is going is not taken', NIGHTLY, async ({ expect }) => {
+    await shared.create(OBTenant, 'going', { spec: tenantSpec('going', 'east') });
+    await shared.ready(OBTenant, 'going');
+    await shared.mark(OBTenant, 'going', 'pause-reconciling', 'true');
+    await shared.remove(OBTenant, 'going');
+    await operate('going', { type: 'CHANGE_PASSWORD', changePwd: { tenant: 'going', secretRef: 'root' } });
+    expect(await shared.says(OBTenantOperation, 'going', 'OBTenantBusy')).toContain('is being deleted');
+    await shared.mark(OBTenant, 'going', 'pause-reconciling', null);
+  });
 
   test('[F8.1] [F8.5] [F1.4] operations that cannot work fail before any effect; a standby that lags is not promoted', async ({
     expect,
@@ -315,31 +371,60 @@ describe('one after the other', PATIENT, () => {
     expect(await rolesOf(shared, [standbyTenant])).toEqual(['PRIMARY']);
   });
 
-  test('[F7.3] nothing is done while ob-operator holds its Lease', NIGHTLY, async ({ expect }) => {
-    const Lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', plural: 'leases' };
-    const handle = stand.temporal.workflow.getHandle(workflowIdOf(await shared.ready(OBCluster, 'west')));
-    const zones = (await shared.list(OBZone)).map(refOf);
-    const system = await Space.open(stand, { name: 'oceanbase-system' });
-    await system.create(Lease, 'operator.oceanbase.com', {
-      spec: {
-        holderIdentity: 'other',
-        leaseDurationSeconds: 3600,
-        renewTime: new Date().toISOString().replace('Z', '000Z'),
-      },
-    });
-    await eventually('the Lease to be seen', async () => {
-      await handle.signal('look');
-      return JSON.stringify(await handle.query('state')).includes('OriginalControllerRunning');
-    });
-    await shared.patch(OBCluster, 'west', { spec: { topology: topologyOf(1, 1) } });
-    await handle.signal('desired');
-    const { historyLength } = await handle.describe();
-    await eventually(
-      'further looks',
-      async () => Math.abs((await handle.describe()).historyLength - historyLength) > 20,
-    );
-    expect((await shared.list(OBZone)).map(refOf)).toEqual(zones);
-    await system.remove(Lease, 'operator.oceanbase.com');
-    expect((await shared.ready(OBCluster, 'west')).status?.obzones).toHaveLength(2);
-  });
+  test(
+    '[F7.5] [F10.1] a recovery outlives the operator, and a retry in the middle (ob-operator 141, 152, 875, 877)',
+    NIGHTLY,
+    async ({ expect }) => {
+      const space = await running({ mode: 'service' });
+      const [name = ''] = await servers(space);
+      const slow = await inject(space, { mode: 'never-ready' });
+      await space.remove(Pod, name);
+      await space.until(
+        OBServer,
+        name,
+        ({ status }) => status?.operationContext?.task === 'wait observer ready',
+      );
+      const pod = await space.get(Pod, name);
+      await stand.kill('operatorWorker', 'operatorBridge');
+      await stand.revive();
+      expect(await space.rescue('retry', OBServer, name)).toBe('Successful');
+      await slow.clear();
+      await space.ready(OBServer, name);
+      expect(space.trace(OBServer, name).slice(2)).toEqual(['running', 'recover observer', 'running']);
+      expect(await space.get(Pod, name)).toMatchObject({ metadata: { uid: pod?.metadata.uid } });
+    },
+  );
+
+  test(
+    '[F7.3] nothing is done while ob-operator holds its Lease; one in another namespace does not count',
+    NIGHTLY,
+    async ({ expect }) => {
+      const Lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', plural: 'leases' };
+      const handle = stand.temporal.workflow.getHandle(workflowIdOf(await shared.ready(OBCluster, 'west')));
+      const zones = (await shared.list(OBZone)).map(refOf);
+      const system = await Space.open(stand, { name: 'oceanbase-system' });
+      for (const space of [shared, system])
+        await space.create(Lease, 'operator.oceanbase.com', {
+          spec: {
+            holderIdentity: 'other',
+            leaseDurationSeconds: 3600,
+            renewTime: new Date().toISOString().replace('Z', '000Z'),
+          },
+        });
+      await eventually('the Lease to be seen', async () => {
+        await handle.signal('look');
+        return JSON.stringify(await handle.query('state')).includes('OriginalControllerRunning');
+      });
+      await shared.patch(OBCluster, 'west', { spec: { topology: topologyOf(1, 1) } });
+      await handle.signal('desired');
+      const { historyLength } = await handle.describe();
+      await eventually(
+        'further looks',
+        async () => Math.abs((await handle.describe()).historyLength - historyLength) > 20,
+      );
+      expect((await shared.list(OBZone)).map(refOf)).toEqual(zones);
+      await system.remove(Lease, 'operator.oceanbase.com');
+      expect((await shared.ready(OBCluster, 'west')).status?.obzones).toHaveLength(2);
+    },
+  );
 });

@@ -13,6 +13,7 @@ import { oceanbaseOperator } from '../../local/operator.js';
 import { OBCluster, OBServer, OBZone } from '../../operators/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../operators/oceanbase/kinds/tenant.js';
 import oceanbase from '../../operators/oceanbase/operator.js';
+import { eventually } from '../../scripts/task-flow/eventually.js';
 import {
   createCluster,
   ended,
@@ -78,6 +79,36 @@ const ROWS: Record<string, Row> = {
     },
     check: hasServers(['zone1', 'zone1']),
   },
+  'server-called-running': {
+    stop: { mode: 'dead', statement: 'add server' },
+    begin: (space) => resize(space, 2),
+    async spoil(space) {
+      for (const { metadata } of await space.list(OBServer))
+        await leave(space, OBServer, metadata.name, 'running');
+    },
+    async check(space) {
+      await eventually('the second server', async () => (await serversIn(space)).length === 2);
+      await hasServers(['zone1', 'zone1'])(space);
+    },
+  },
+  'cluster-without-context': {
+    stop: { mode: 'dead', statement: 'add zone' },
+    begin: (space) => resize(space, 1, 1),
+    spoil: (space) => leave(space, OBCluster, 'db', 'add obzone'),
+    async check(space) {
+      await runs(space, OBZone, 'db-1-zone2');
+      await hasServers(['zone1', 'zone2'])(space);
+    },
+  },
+  'tenant-called-failed': {
+    stop: { mode: 'hold-after', statement: 'create tenant' },
+    begin: (space) => space.create(OBTenant, 'p', { spec: tenantSpec('p', 'db') }),
+    spoil: (space) => leave(space, OBTenant, 'p', 'failed'),
+    async check(space) {
+      await space.rescue('reset', OBTenant, 'p', { targetStatus: 'creating' });
+      await runs(space, OBTenant, 'p');
+    },
+  },
   'server-being-deleted': {
     replicas: [2],
     stop: { mode: 'dead', statement: 'delete server' },
@@ -111,7 +142,7 @@ const ROWS: Record<string, Row> = {
 };
 
 test(
-  '[F2.6] what another operator has left half done, or has judged wrongly, comes to the right end',
+  '[F2.6] what another operator has left half done, or has judged wrongly, comes to the right end (ob-operator 155)',
   { ...PATIENT, tags: ['nightly'] },
   async () => {
     const operator = await oceanbaseOperator(SHORT_WAITS);

@@ -165,6 +165,8 @@ drover cancel drill`,
     steps: [{ begins: 'kubectl create secret generic drover-encryption', before: 'drover up' }],
   },
   firstHour('docs/first-hour.md'),
+  { page: 'docs/oceanbase.md', steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }] },
+  { page: 'docs/operator-kit.md', steps: [{ ...UP, shows: [/ running/] }] },
   {
     page: 'docs/placement.md',
     steps: [

@@ -6,9 +6,19 @@ import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
+import { connectTemporal } from '../../../bench/lib/system.js';
+import { oceanbaseOperator } from '../../../local/operator.js';
+import { OBCluster } from '../../../operators/oceanbase/kinds/cluster.js';
+import { OBTenant } from '../../../operators/oceanbase/kinds/tenant.js';
+import oceanbase from '../../../operators/oceanbase/operator.js';
+import { createCluster, poolsOf, tenantSpec } from '../../../scripts/task-flow/oceanbase.js';
+import { Space } from '../../../scripts/task-flow/space.js';
+import { openStand } from '../../../scripts/task-flow/stand.js';
 import { openChromium } from '../../support/chromium.js';
 import type { Chromium } from '../../support/chromium.js';
 import { servers } from '../../support/servers.js';
@@ -18,7 +28,9 @@ import { shown } from './terminal.js';
 
 const run = promisify(execFile);
 /** A page with all pictures stays small. */
-const MAX_BYTES = 150_000;
+const MAX_BYTES = 300_000;
+/** An empty page has less. */
+const MIN_BYTES = 20_000;
 const PLAN = 'move-web';
 
 let root: string;
@@ -74,17 +86,17 @@ const env = () => ({
   KUBECONFIG: undefined,
 });
 /** `drover` alone stands in the pictures. */
-async function bringCommand(): Promise<void> {
+async function bringCommand(dataDir: string, namespace: string): Promise<void> {
   await mkdir(join(root, 'bin'), { recursive: true });
-  const text = `#!/bin/sh\nexec '${process.execPath}' '${resolve('bin/drover.js')}' "$@" --data-dir '${servers.dataDir}' -n '${stack.namespace}'\n`;
+  const text = `#!/bin/sh\ncd '${root}'\nexec '${process.execPath}' '${resolve('bin/drover.js')}' "$@" --data-dir '${dataDir}' -n '${namespace}'\n`;
   await writeFile(join(root, 'bin', 'drover'), text, { mode: 0o755 });
 }
 
 async function picture(name: string, page: string, size: { width: number; height: number }): Promise<void> {
   const file = join(images, name);
-  await chromium.picture(page, file, size);
+  await chromium.picture(page, file, size, { wait: 25_000 });
   const { size: bytes } = await stat(file);
-  expect(bytes).toBeGreaterThan(3_000);
+  expect(bytes).toBeGreaterThan(MIN_BYTES);
   expect(bytes).toBeLessThan(MAX_BYTES);
 }
 
@@ -102,7 +114,7 @@ async function terminalPicture(
 
 describe('pictures', () => {
   it('of a run in a terminal: while it goes on, in the list, and as a tree', async () => {
-    await bringCommand();
+    await bringCommand(servers.dataDir, stack.namespace);
     await run(join(root, 'bin', 'drover'), ['run', PLAN, '--name', 'move-web-1', '--yes']);
     const watched = await terminalPicture(
       'watch.png',
@@ -120,6 +132,51 @@ describe('pictures', () => {
     const { stdout } = await run(join(root, 'bin', 'drover'), ['describe', 'move-web-1']);
     const [address = ''] = /http:\S+\/workflows\/\S+/.exec(stdout) ?? [];
     await picture('web-ui-run.png', address, { width: 1280, height: 900 });
+  });
+
+  it("of an operator's flows: a bootstrap, its tasks in the Web UI, and one that is stuck", async () => {
+    const stand = await openStand(oceanbase, {
+      dataDir: join(root, '.drover'),
+      operator: await oceanbaseOperator(),
+    });
+    onTestFinished(() => stand.close());
+    const space = await Space.open(stand, { name: 'shop' });
+    await bringCommand('.drover', space.namespace);
+    const watching = terminalPicture('flow-get.png', 'drover kubectl get obcluster -w --request-timeout 45s');
+    await sleep(3000);
+    await createCluster(space, 'east', { replicas: [1, 1, 1] });
+    await run(join(root, 'bin', 'drover'), [
+      'kubectl',
+      'wait',
+      'obcluster/east',
+      '--for=condition=Ready',
+      '--timeout=120s',
+    ]);
+    const { workflowId = '', firstRunId } =
+      annotatedEpoch((await space.ready(OBCluster, 'east')).metadata) ?? {};
+    const page = `${stand.endpoints.temporalUi}/namespaces/default/workflows/${encodeURIComponent(workflowId)}/${firstRunId}/timeline?sort=ascending`;
+    await space.create(OBTenant, 'shop', { spec: tenantSpec('shop', 'east') });
+    await space.ready(OBTenant, 'shop');
+    await space.patch(OBTenant, 'shop', { spec: { pools: poolsOf(99) } });
+    await space.until(
+      OBTenant,
+      'shop',
+      ({ status }) => (status?.operationContext?.failureRule?.retryCount ?? 0) >= 4,
+    );
+    expect(await terminalPicture('flow-describe.png', 'drover flow describe obtenant/shop')).toContain(
+      'flow retry',
+    );
+    expect(await watching).toMatch(/ new .*wait[^]* bootstrapped [^]* running/);
+    // The page of an open run polls without end. Looks make the entity continue as new.
+    const { client, connection } = await connectTemporal(stand.endpoints);
+    onTestFinished(() => connection.close());
+    const first = client.workflow.getHandle(workflowId, firstRunId);
+    while ((await first.describe()).status.name === 'RUNNING')
+      await client.workflow
+        .getHandle(workflowId)
+        .signal('look')
+        .then(() => sleep(200));
+    await picture('web-ui-flow.png', page, { width: 1280, height: 1200 });
   });
 
   it('of the front page of the manual', async () => {

@@ -87,7 +87,7 @@ function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbi
   return { rig, world, isComplete };
 }
 
-test('[F3.3] [F5.3] [F5.4] no flow is called done that is not, keys change only for a reason, and some verb leaves every state', async () => {
+test('[F3.3] [F5.3] [F5.4] no flow is called done that is not, keys change only for a reason, and some verb leaves every state (ob-operator 66, 95, 97)', async () => {
   const property = fc.asyncProperty(
     shapes,
     fc.array(happenings, { maxLength: 120, size: 'max' }),

@@ -28,7 +28,7 @@ function abc(outcome: unknown, onFailure?: FailureRule<'failed' | 'running'>) {
 }
 
 describe('failures', () => {
-  test('[F2.2] [F4.1] [F4.2] [F4.4] a start-over keeps status, plan and count, up to the archive', async () => {
+  test('[F2.2] [F4.1] [F4.2] [F4.4] a start-over keeps status, plan and count, up to the archive (ob-operator 94)', async () => {
     const { rig, script } = abc(NO, { maxRetry: 2, failureStatus: 'running' });
     await rig.run(2900);
     expect(script.calls.join()).toBe('a0,b0,a1,b1');
@@ -50,7 +50,7 @@ describe('failures', () => {
     expect([script.plans, rig.object.status?.observedGeneration]).toEqual([2, 2]);
   });
 
-  test('[F3.3] [F3.4] [F3.5] transient errors keep the round until the deadline', async () => {
+  test('[F3.3] [F3.4] [F3.5] transient errors keep the round until the deadline (ob-operator 290)', async () => {
     const { rig, script } = abc(transient('busy'), { failureStatus: 'failed' });
     await rig.run(HOUR / 2 - 1);
     expect([[...new Set(script.calls)], rig.reason('Progressing')]).toEqual([['a0', 'b0'], 'Retrying']);

@@ -140,3 +140,18 @@ test('[F11.2] the simulator refuses a second bootstrap, logs it, and notices two
   database.run({ ...login('s'), statement: 'switchover to primary', args: { name: 's' } });
   expect(database.violations).toHaveLength(1);
 });
+
+test('[F8.6] a standby that falls silent after its promotion was sent leaves the decision to a person', async () => {
+  const { rig, world, roles } = openWorld();
+  for (let step = 0; step < 500 && world.late.length === 0; step += 1) {
+    if (roles() === 'STANDBY,STANDBY') world.write = Infinity;
+    rig.start();
+    for (const slot of rig.open.keys()) await rig.answer(slot);
+    rig.now += 100;
+  }
+  Object.assign(world, { silent: 's', write: 'done' });
+  expect((await rig.run(2 * STATEMENT_MS)).reason('Progressing')).toBe('NoPrimary');
+  expect((await rig.hint('skip').run()).answers).toEqual(['NotSkippable']);
+  await rig.hint('reset', 'REVERTING').run(STATEMENT_MS);
+  expect([rig.trace.at(-1), roles()]).toEqual(['FAILED', 'PRIMARY,STANDBY']);
+});
