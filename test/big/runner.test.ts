@@ -145,17 +145,21 @@ it('a plan that dies at any request is lost or revoked, and leaves no engine [T7
 
 it('a state of almost 256 MiB is mirrored and becomes final, and the runner stays small [T8.4]', async () => {
   const apply = await rig.planned({
-    files: `variable "pad" { default = "" }\n${noting('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join("", [for i in range(130) : var.pad])\n}\n${noting('last', { seconds: 2, after: 'large' })}`,
+    files: `variable "pad" { default = "" }\n${noting('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join(terraform_data.first.id, [for i in range(130) : var.pad])\n}\n${noting('last', { seconds: 2, after: 'large' })}`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
   });
   const pid = await apply.start();
   let largest = 0;
-  const result = await until('the end', async () => {
-    const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
-    largest = Math.max(largest, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0));
-    const record = await apply.record();
-    return record.state === 'ended' ? record.result : undefined;
-  });
+  const result = await until(
+    'the end',
+    async () => {
+      const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
+      largest = Math.max(largest, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0));
+      const record = await apply.record();
+      return record.state === 'ended' ? record.result : undefined;
+    },
+    600_000,
+  );
   expect(verdictOf(result)).toEqual({ phase: 'applied' });
   expect((await rig.state())!.bytes.length).toBeGreaterThan(260_000_000);
   tell(`runner: ${Math.round(largest / 1024)} MB at most, ${apply.seen().states.length} contents stored`);

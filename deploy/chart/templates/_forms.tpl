@@ -161,6 +161,7 @@ build-id: buildId
 default-service-account: name
 delete-wait: duration
 migration-delete-wait: duration
+iac-host-silence: duration
 iac-kill-after: duration
 mirror-interval: duration
 mirror-interval-large: duration

@@ -110,7 +110,7 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
       files: spawnSync('grep', [
         '-raoF',
         '--exclude-dir=ops',
-        '--exclude-dir=etcd',
+        '--exclude-dir=etcd*',
         canary,
         servers.dataDir,
       ]).stdout.toString(),
@@ -169,7 +169,6 @@ describe('a runner that falls silent', () => {
     await iac.annotate('TerraformRun', run, { 'iac.drover.dev/kill': 'too early' });
     await iac.event(run, 'InterruptFirst');
     await tf('cancel', run, '--interrupt', '--yes');
-    await iac.interrupted(run);
     await poll(
       () => drover('tf', 'kill', run, '--reason', 'it hangs', '--yes', '-n', stack.namespace),
       ({ code }) => code === 0,

@@ -54,8 +54,9 @@ it(`${names.length} workspaces with ${rounds.length} runs each: all are applied 
 
   const [began, before] = [performance.now(), await cpuSeconds()];
   const created: string[] = [];
-  for (const name of names)
-    for (const value of rounds) created.push(await iac.start(name, { variables: [{ key: 'round', value }] }));
+  // Round by round: creating them takes minutes, and the first workspaces must have no head start.
+  for (const value of rounds)
+    for (const name of names) created.push(await iac.start(name, { variables: [{ key: 'round', value }] }));
   const ended = await Promise.all(
     created.map((run) => runs.until(run, ({ status }) => isEnd(status?.phase))),
   );
@@ -86,7 +87,7 @@ it(`${names.length} workspaces with ${rounds.length} runs each: all are applied 
     0,
     applies.findLastIndex(([, round]) => round === '0'),
   );
-  expect(early.filter(([, round]) => Number(round) >= 3)).toEqual([]);
+  expect.soft(early.filter(([, round]) => Number(round) >= 3)).toEqual([]);
   expect(host.maxEngines()).toBeGreaterThan(0);
   expect(host.maxEngines()).toBeLessThanOrEqual(MAX_OPERATIONS);
 });

@@ -40,8 +40,9 @@ const PATIENCE_MS = 60_000;
 export async function until<T>(
   what: string,
   look: () => Promise<T | false | undefined> | T | false | undefined,
+  patienceMs = PATIENCE_MS,
 ): Promise<T> {
-  const deadline = Date.now() + PATIENCE_MS;
+  const deadline = Date.now() + patienceMs;
   for (;;) {
     const found = await look();
     if (found !== undefined && found !== false) return found;
