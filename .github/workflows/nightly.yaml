@@ -22,6 +22,7 @@ jobs:
           - faults -- --faults 120 --replicas 2 --seed ${{ github.run_number }}
           - faults -- terraform --seed ${{ github.run_number }}
           - faults -- flow
+          - bench -- flow flow-hour
           - demo:operator
           - test:placement:nightly
           - demo:placement
@@ -29,7 +30,7 @@ jobs:
           - faults -- migration --sides after
           - faults -- migration --kafka
           - schedules:migration
-          - bench -- migration-large
+          - bench -- migration migration-large
           - mutation-check
           - test:big -- --exclude 'test/big/{manual,screenshots,site,terraform,upgrade}/**'
           # Every command of the manual, and its site in a browser: Chrome is there.

@@ -1,4 +1,5 @@
 /** A hub with protected applications that have no volumes: their clusters answer at once. */
+import type { History } from '@temporalio/common/lib/proto-utils.js';
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { homeOf, isAtRest } from '../../api/placement/control.js';
 import { specFor } from '../../api/placement/move.js';
@@ -9,6 +10,7 @@ import { KINDS } from '../../local/placement/kinds.js';
 import { samplePolicies, sampleProtection } from '../../local/placement/sample.js';
 import type { Bench } from './bench.js';
 import { watchObjects, type ObjectWatch } from './object-watch.js';
+import { writesOf } from './own-writes.js';
 import { during } from './progress.js';
 import type { Embedded } from './system.js';
 
@@ -23,8 +25,10 @@ export interface Hub {
     action: 'Failover' | 'Relocate',
     cluster: string,
   ): Promise<{ placed: number; completed: number }>;
-  /** How many events are in the history of its workflow's newest run. */
-  events(name: string): Promise<number>;
+  /** Its workflow's newest run. A plan ends one. */
+  run(name: string): Promise<{ events: number; history: () => Promise<History> }>;
+  /** Writes of bridge and worker so far. */
+  writes(): Promise<number>;
 }
 
 const namespace = 'protected';
@@ -66,10 +70,15 @@ export async function openHub({ system, progress }: Bench): Promise<Hub> {
       const completed = await controls.until(name, isAtRest);
       return { placed: placed.at - began, completed: completed.at - began };
     },
-    async events(name) {
+    async run(name) {
       const { object } = await controls.until(name, () => true);
       const workflow = temporal.client.workflow.getHandle(annotatedEpoch(object.metadata)?.workflowId ?? '');
-      return (await workflow.describe()).historyLength;
+      const { workflowId, runId, historyLength } = await workflow.describe();
+      return {
+        events: historyLength,
+        history: () => temporal.client.workflow.getHandle(workflowId, runId).fetchHistory(),
+      };
     },
+    writes: async () => writesOf([await embedded.readyUrl('bridge'), await embedded.readyUrl('worker')]),
   };
 }

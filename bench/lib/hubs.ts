@@ -10,6 +10,7 @@ import { dataPaths } from '../../local/paths.js';
 import { readState, type HubsOptions, type ProcessRecord } from '../../local/state.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { usageOf } from './processes.js';
+import { writesOf } from './own-writes.js';
 import { sum } from './statistics.js';
 import { connectTemporal } from './system.js';
 
@@ -62,17 +63,11 @@ async function usageIn(dataDir: string, names: string[]): Promise<HubUsage> {
   const agents = hubs.map((hub) => hub?.processes.hubAgent);
   const read = (records: (ProcessRecord | undefined)[], what: 'cpuSeconds' | 'peakMiB'): Promise<number[]> =>
     Promise.all(records.map(async (record) => (await usageOf(record?.pid ?? 0))?.[what] ?? Number.NaN));
-  const pages = await Promise.all(
-    hubs.map(async (hub) => (await fetch(`http://127.0.0.1:${hub?.ports.hubAgent}/metrics`)).text()),
-  );
-  const writes = pages
-    .flatMap((page) => page.split('\n'))
-    .filter((line) => /_total\{(?=.*verb="(create|update|delete)")(?=.*code="2)/.test(line));
   return {
     temporal: sum(await read([temporal], 'cpuSeconds')),
     'bridge and worker': sum(await read([bridge, worker], 'cpuSeconds')),
     agents: sum(await read(agents, 'cpuSeconds')),
     agentPeakMiB: Math.max(...(await read(agents, 'peakMiB'))),
-    writes: sum(writes.map((line) => Number(line.split(' ').at(-1)))),
+    writes: await writesOf(hubs.map((hub) => `http://127.0.0.1:${hub?.ports.hubAgent}`)),
   };
 }

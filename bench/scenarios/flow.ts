@@ -17,7 +17,10 @@ import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure, Unit } from '../lib/figures.js';
 import { usageOf } from '../lib/processes.js';
 import { during } from '../lib/progress.js';
-import { sum } from '../lib/statistics.js';
+import { median, sum } from '../lib/statistics.js';
+import { connectTemporal } from '../lib/system.js';
+
+const SETTLE_MS = 5000;
 
 export const flow: Scenario = {
   name: 'flow',
@@ -37,6 +40,20 @@ export const flow: Scenario = {
       )),
     ];
   },
+};
+
+export const flowHour: Scenario = {
+  name: 'flow-hour',
+  summary: "an hour of flows on a few objects: the length of histories, and the worker's memory",
+  sizes: {
+    flows: { value: 1000, meaning: 'flows, evenly over the time' },
+    minutes: { value: 60, meaning: 'the time' },
+  },
+  once: true,
+  run: (bench) =>
+    during(bench.progress, 'growing and shrinking', () =>
+      onStand(cache, cacheOperator(), (space) => measureHour(space, bench)),
+    ),
 };
 
 const figure = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
@@ -136,17 +153,50 @@ async function measureCaches(space: Space, bench: Bench): Promise<Figure[]> {
     for (const name of names) await space.create(Cache, name, { spec: { replicas: 3, image: 'cache' } });
     for (const name of names) await space.ready(Cache, name);
   });
+  await sleep(SETTLE_MS);
+  const events = sum(await historyLengths(stand));
   const idle = await costOf(stand, () => sleep(bench.size('seconds') * 1000));
   const written = writes;
   await stand.kill('operatorBridge', 'operatorWorker');
   await stand.revive();
-  await sleep(5000);
+  await sleep(SETTLE_MS);
   return [
     figure('all caches running', created.wall, 's'),
     figure('a cache, operator', created.operator / names.length, 'CPU s'),
-    figure('a cache, Temporal', created.temporal / names.length, 'CPU s'),
+    figure('a cache, operator and Temporal', (created.operator + created.temporal) / names.length, 'CPU s'),
     figure('a cache, status writes', written / names.length, 'requests'),
     figure('at rest, operator', (100 * idle.operator) / idle.wall, 'CPU %'),
     figure('a restart, status writes', writes - written, 'requests'),
+    figure('rest and restart, new events', sum(await historyLengths(stand)) - events, 'events'),
+  ];
+}
+
+/** Of every run that Temporal has, in events. */
+async function historyLengths({ endpoints }: Stand): Promise<number[]> {
+  const { client } = await connectTemporal(endpoints);
+  const lengths: number[] = [];
+  for await (const { workflowId, runId } of client.workflow.list())
+    lengths.push((await client.workflow.getHandle(workflowId, runId).describe()).historyLength);
+  await client.connection.close();
+  return lengths;
+}
+
+async function measureHour(space: Space, bench: Bench): Promise<Figure[]> {
+  const names = ['a', 'b', 'c', 'd', 'e'];
+  for (const name of names) await space.create(Cache, name, { spec: { replicas: 1, image: 'cache' } });
+  const [flows, began] = [bench.size('flows'), Date.now()];
+  const memory: number[] = [];
+  for (let index = 0; index < flows; index += 1) {
+    await sleep(Math.max(0, began + (index / flows) * bench.size('minutes') * 60_000 - Date.now()));
+    const name = names[index % names.length] ?? '';
+    const { spec } = await space.ready(Cache, name);
+    await space.patch(Cache, name, { spec: { replicas: spec.replicas === 1 ? 2 : 1 } });
+    memory.push((await usageOf(await space.stand.pidOf('operatorWorker')))?.rssMiB ?? NaN);
+  }
+  const quarter = (n: number): number => median(memory.slice((flows * (n - 1)) / 4, (flows * n) / 4));
+  return [
+    figure('longest history', Math.max(...(await historyLengths(space.stand))), 'events'),
+    ...[1, 2, 3, 4].map((n) => figure(`worker, quarter ${n}`, quarter(n), 'MiB')),
+    figure('worker, last quarter to second', quarter(4) / quarter(2), 'times'),
   ];
 }

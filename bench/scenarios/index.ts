@@ -4,7 +4,7 @@ import { cancel } from './cancel.js';
 import { commands } from './commands.js';
 import { concurrency } from './concurrency.js';
 import { floor } from './floor.js';
-import { flow } from './flow.js';
+import { flow, flowHour } from './flow.js';
 import { idle } from './idle.js';
 import { lag } from './lag.js';
 import { latency } from './latency.js';
@@ -38,6 +38,7 @@ export const SCENARIOS: readonly Scenario[] = [
   commands,
   burst,
   flow,
+  flowHour,
   migration,
   migrationLarge,
   terraform,

@@ -1,4 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { History } from '@temporalio/common/lib/proto-utils.js';
+import { tsToMs } from '@temporalio/common/lib/time.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import { timesOf, type Figure } from '../lib/figures.js';
 import { openHub, type Hub } from '../lib/hub.js';
@@ -10,6 +12,8 @@ import { sum } from '../lib/statistics.js';
 const ON_A_HUB = { needs: 'embedded', fresh: true, once: true } as const;
 /** Until what follows a deploy or a start is over. */
 const SETTLE_MS = 20_000;
+/** Until the run that follows a plan has begun. */
+const REST_MS = 2000;
 
 export const placement: Scenario = {
   ...ON_A_HUB,
@@ -84,12 +88,26 @@ async function oneByOne(
 ): Promise<Figure[]> {
   const prefix = action.toLowerCase();
   const times: Awaited<ReturnType<Hub['move']>>[] = [];
+  await sleep(REST_MS);
+  const runs = await Promise.all(names.map((name) => hub.run(name)));
+  const writes = await hub.writes();
   const { figures } = await during(bench.progress, `${prefix}, one by one`, () =>
     measured(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
       for (const name of names) times.push(await hub.move(name, action, cluster));
     }),
   );
+  const waits = await Promise.all(runs.map(async ({ history }) => waitedIn(await history())));
   return [
+    ...timesOf(
+      `${prefix} own time`,
+      times.map(({ completed }, index) => completed - (waits[index] ?? 0)),
+    ),
+    {
+      name: `${prefix} own writes`,
+      value: ((await hub.writes()) - writes) / names.length,
+      unit: 'requests',
+      better: 'lower',
+    },
     ...timesOf(
       `${prefix} placed`,
       times.map(({ placed }) => placed),
@@ -100,6 +118,23 @@ async function oneByOne(
     ),
     ...figures,
   ];
+}
+
+/** Milliseconds for which a run slept until an agent had answered. The answers to fresh questions count as our own time. */
+function waitedIn({ events }: History): number {
+  let waited = 0;
+  let since: number | undefined;
+  for (const event of events ?? []) {
+    if (event.timerStartedEventAttributes) since = tsToMs(event.eventTime);
+    else if (
+      since !== undefined &&
+      (event.timerFiredEventAttributes ?? event.workflowExecutionSignaledEventAttributes)
+    ) {
+      waited += Math.max(0, tsToMs(event.eventTime) - since);
+      since = undefined;
+    }
+  }
+  return waited;
 }
 
 async function allAtOnce(bench: Bench, hub: Hub, names: string[]): Promise<Figure[]> {
@@ -136,7 +171,7 @@ const cpuOf = (figures: Figure[], processes: string[]): number =>
 
 async function eventsOf(hub: Hub, names: string[]): Promise<number> {
   let events = 0;
-  for (const name of names) events += await hub.events(name);
+  for (const name of names) events += (await hub.run(name)).events;
   return events;
 }
 
