@@ -189,9 +189,9 @@ const TEXT = `Input that is strange rather than large has [bounds of its own](ad
 | Clusternet's own programs, on every commit | a simulator, [compared](clusternet.md#how-it-is-tested-here) once with v0.18.1; \`drover check clusternet\` looks at yours |
 | Temporal Cloud, and a Temporal of several machines | one server, embedded, and one on PostgreSQL |
 | more than one machine, a network between, real disks that fail | processes on one machine, killed and cut off at every boundary: [the fault harness](guarantees.md#the-fault-harness) |
-| OpenTofu as the engine of Terraform runs, on every commit | Terraform 1.11.4; what differs was read in its source: [Terraform runs](terraform.md) |
-| Terraform providers of clouds, and plugins | the built-in provider, whose resources run commands |
-| run tasks of others, such as those made for HCP Terraform | a task service of ours, by the same protocol: [Run tasks](run-tasks.md) |
+| OpenTofu as the engine of Terraform runs, on every commit | Terraform 1.11.4; OpenTofu 1.12.6 every night: [Terraform runs](terraform.md) |
+| Terraform providers of clouds | the built-in provider, and a plugin of ours |
+| run tasks of others, such as those made for HCP Terraform | a task service of ours, and once the public scaffolding for Go, which took our signature, fetched the plan and answered: [Run tasks](run-tasks.md) |
 | macOS, and any arm64 | Linux on amd64 |
 | months of operation | sessions of hours |
 
