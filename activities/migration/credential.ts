@@ -2,12 +2,12 @@
 import { formatDuration } from '../../api/core/duration.js';
 import { readBootstrapKubeconfig } from '../../api/migration/bootstrap-kubeconfig.js';
 import { holderOf, HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
-import { MARK, MIGRATION, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
-import type { Migration } from '../../api/migration/schema.js';
+import { MARK, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
 import { makeStatement, Refused, type Statement } from '../../api/migration/voucher.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { readAccountAddon, type GlobalContext } from './global-hub.js';
 import { findHolder } from './holders.js';
+import { requirePhase } from './require-phase.js';
 
 const DEFAULT_ACCOUNT_NAMESPACE = 'open-cluster-management-agent-addon';
 /** Between the looks of one attempt for the token. After the last, the attempt fails and says what is missing. */
@@ -25,10 +25,7 @@ export async function issueCredential(
   { validMs }: { validMs: number },
 ): Promise<Statement<'credential'>> {
   const { kube, run } = context;
-  const migration = await kube.get<Migration>({ ...MIGRATION, namespace: run.namespace, name: run.name });
-  // A voucher outlives its run. It must not be good for a new token then.
-  if (migration?.metadata.uid !== run.uid || migration.status?.phase !== 'Initializing')
-    throw new Refused('the migration is gone, or is not Initializing');
+  const migration = await requirePhase(context, 'Initializing');
   await ensureAccount(context, validMs);
   const namespace =
     migration.metadata.annotations?.[MIGRATION_ANNOTATIONS.installNamespace] ||

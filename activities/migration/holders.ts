@@ -4,10 +4,11 @@ import { MARK, MIGRATION } from '../../api/migration/names.js';
 import { readResults } from '../../api/migration/results.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { isEndPhase, isPending, namesWhere } from '../../api/migration/stages.js';
-import { makeStatement, Refused } from '../../api/migration/voucher.js';
+import { makeStatement } from '../../api/migration/voucher.js';
 import { listPages } from '../../kube/pages.js';
 import type { GlobalSteps, Objection } from '../../workflows/migration/contract-steps.js';
 import type { GlobalContext } from './global-hub.js';
+import { requirePhase } from './require-phase.js';
 
 /** Another migration. */
 interface Holder {
@@ -50,7 +51,8 @@ export async function lookUpHolders(
   context: GlobalContext,
   { claims }: { claims: Record<string, string> },
 ): Promise<ReturnType<GlobalSteps['lookUpHolders']>> {
-  await requireValidating(context);
+  // A preflight has no migration, and cannot claim. Status may be a moment behind.
+  if (context.run.operation !== 'Preflight') await requirePhase(context, 'Validating', { or: 'Pending' });
   const holders = new Map<string, Holder | undefined>();
   const objections: Objection[] = [];
   const abandoned: Record<string, string> = {};
@@ -70,16 +72,4 @@ export async function lookUpHolders(
     objections,
     abandoned: makeStatement('abandoned', abandoned, { ...context, now: context.kube.now() }),
   };
-}
-
-/** A voucher outlives its run. It must not be good for new claims then. A preflight has no migration, and cannot claim. */
-async function requireValidating({ kube, run }: GlobalContext): Promise<void> {
-  if (run.operation === 'Preflight') return;
-  const migration = await kube.get<Migration>({ ...MIGRATION, namespace: run.namespace, name: run.name });
-  // Status may be a moment behind.
-  if (
-    migration?.metadata.uid !== run.uid ||
-    !['Pending', 'Validating'].includes(migration.status?.phase ?? 'Pending')
-  )
-    throw new Refused('the migration is gone, or is not Validating');
 }
