@@ -33,7 +33,7 @@ export function placementActivity<Name extends keyof PlacementActivities>(
 
 /**
  * Looks at the hub. A look that waits for no cluster takes milliseconds and may be repeated, so it is tried as a local activity
- * first, which costs Temporal a tenth. Whatever keeps that from ending is left to the activity proper.
+ * first, which needs no task queue. Whatever keeps that from ending is left to the activity proper.
  *
  * @param options.onSlow called before a look that may take long
  */
