@@ -21,7 +21,8 @@ jobs:
           - faults -- --faults 330 --seed ${{ github.run_number }}
           - faults -- --faults 120 --replicas 2 --seed ${{ github.run_number }}
           - faults -- terraform --seed ${{ github.run_number }}
-          - faults -- flow
+          - faults -- flow --at statements
+          - faults -- flow --at boundaries
           - bench -- flow flow-hour
           - demo:operator
           - test:placement:nightly

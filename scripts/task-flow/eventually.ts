@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** For what takes seconds on an idle machine. */
-const PATIENCE_MS = Number(process.env.DROVER_TEST_PATIENCE ?? 400) * 1000;
+const patienceMs = (): number => Number(process.env.DROVER_TEST_PATIENCE ?? 400) * 1000;
 
 /** Asks until the answer is neither false nor undefined. @param what is waited for, for the error */
 export async function eventually<T>(
   what: string | (() => string),
   ask: () => T | false | undefined | Promise<T | false | undefined>,
 ): Promise<T> {
-  const end = Date.now() + PATIENCE_MS;
+  const end = Date.now() + patienceMs();
   for (let pause = 20; ; pause = Math.min(pause * 1.1, 400)) {
     const answer = await ask();
     if (answer !== false && answer !== undefined) return answer;

@@ -1,7 +1,8 @@
 /** An operator on a control plane and a Temporal of its own: for tests, the fault harness, the benchmark and the demo. */
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
-import type { FlowObject } from '../../api/task-flow/kind.js';
+import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import type { FlowObject, Resource } from '../../api/task-flow/kind.js';
 import type { Operator } from '../../api/task-flow/operator.js';
 import cache from '../../examples/cache-operator/operator.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -39,6 +40,10 @@ export interface Stand extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
   revive(): Promise<unknown>;
   close(): Promise<void>;
 }
+
+/** The workflow that an object names as its own; empty if it names none. */
+export const workflowIdOf = (object: Resource | undefined): string =>
+  annotatedEpoch(object?.metadata ?? {})?.workflowId ?? '';
 
 /** The example operator, as `up` takes it. */
 export const cacheOperator = (env: Record<string, string> = {}): LocalOperator => ({

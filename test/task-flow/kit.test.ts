@@ -17,10 +17,10 @@ import { compressingConverter } from '../../runtime/compression.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
 import { Space } from '../../scripts/task-flow/space.js';
-import { cacheOperator } from '../../scripts/task-flow/stand.js';
+import { cacheOperator, workflowIdOf } from '../../scripts/task-flow/stand.js';
 import { initialState } from '../../workflows/task-flow/state.js';
 import { grant } from '../support/accounts.js';
-import { drover, PATIENT, SHORT_WAITS, useStand, workflowIdOf } from './support/stand.js';
+import { drover, PATIENT, SHORT_WAITS, useStand } from './support/stand.js';
 
 const stand = useStand(
   cache,

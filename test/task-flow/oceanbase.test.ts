@@ -21,7 +21,8 @@ import {
   topologyOf,
 } from '../../scripts/task-flow/oceanbase.js';
 import { Space } from '../../scripts/task-flow/space.js';
-import { PATIENT, SHORT_WAITS, useStand, workflowIdOf } from './support/stand.js';
+import { workflowIdOf } from '../../scripts/task-flow/stand.js';
+import { PATIENT, SHORT_WAITS, useStand } from './support/stand.js';
 
 const stand = useStand(
   oceanbase,

@@ -24,8 +24,8 @@ import {
   topologyOf,
 } from '../../scripts/task-flow/oceanbase.js';
 import { Space } from '../../scripts/task-flow/space.js';
-import { openStand } from '../../scripts/task-flow/stand.js';
-import { PATIENT, SHORT_WAITS, workflowIdOf } from './support/stand.js';
+import { openStand, workflowIdOf } from '../../scripts/task-flow/stand.js';
+import { PATIENT, SHORT_WAITS } from './support/stand.js';
 
 const runs = (space: Space, kind: Kind, name: string) =>
   space.until(kind, name, ({ status }) => status?.status === 'running');

@@ -7,8 +7,8 @@ import { keyOf, type KubeClient } from '../../../kube/client.js';
 import type { ProcessName } from '../../../local/state.js';
 import { fresh, openStand, type Stand } from '../../migration/support/stand.js';
 import { makeRoot, removeRoot } from '../../support/leftovers.js';
-import { STEPS, type Journey, type Write } from './steps.js';
-import { layTripwire } from './tripwire.js';
+import { layTripwire, type Write } from '../tripwire.js';
+import { RESOURCES, STEPS, type Journey } from './steps.js';
 
 type Victim = [process: ProcessName, hub?: string];
 
@@ -78,7 +78,7 @@ export async function strikeMigrations(args: string[]): Promise<number> {
     let round: Round | undefined;
     await layTripwire(
       servers,
-      root,
+      { folder: root, resources: RESOURCES },
       async (write) =>
         round === undefined || admit(stand, round, write, servers[write.server] ?? stand.global),
     );

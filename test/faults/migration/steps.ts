@@ -1,12 +1,14 @@
 /** The steps of a migration, each by a write that an API server sees. A step that only reads is known by the write that it waits for. */
-import type { KubeObject } from '../../../kube/object.js';
+import type { Write } from '../tripwire.js';
 
-export interface Write {
-  server: string;
-  operation: string;
-  isStatus: boolean;
-  object: KubeObject & { status?: { phase?: string } };
-}
+/** Where the steps write. */
+export const RESOURCES = [
+  'managedclusters',
+  'manifestworks/status',
+  'managedserviceaccounts',
+  'clusterrolebindings',
+  'managedclustermigrations/status',
+];
 
 /** The migration that is struck: one cluster arrives, the other is brought back. */
 export interface Journey {

@@ -1,18 +1,17 @@
-/** The life of two clusters, and what has to be true at its end whatever was done to the programs meanwhile. */
+/** The life of two clusters: zones, a lost Pod and a switchover. */
 import { Pod } from '../../../api/task-flow/built-in.js';
 import { OBCluster, OBServer, OBZone } from '../../../operators/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../../operators/oceanbase/kinds/tenant.js';
-import { eventually } from '../../../scripts/task-flow/eventually.js';
 import {
   createCluster,
   createPair,
   ended,
   poolsOf,
-  repeatsIn,
   rolesOf,
   topologyOf,
 } from '../../../scripts/task-flow/oceanbase.js';
 import type { Space } from '../../../scripts/task-flow/space.js';
+import { audit, compare, insisting } from './audit.js';
 
 /** How often each statement takes effect in one journey. */
 const EFFECTS = {
@@ -33,10 +32,7 @@ const EFFECTS = {
 export async function journey(space: Space): Promise<string[]> {
   const { stand, namespace } = space;
   const violations: string[] = [];
-  const check = (what: string, found: unknown, wanted: unknown): void => {
-    if (JSON.stringify(found) !== JSON.stringify(wanted))
-      violations.push(`${namespace}: ${what}: ${JSON.stringify(found)}, not ${JSON.stringify(wanted)}`);
-  };
+  const check = (...args: Parameters<typeof compare>): number => violations.push(...compare(...args));
   const serversOf = async (cluster: string): Promise<number> =>
     Object.keys(
       (await insisting(() => stand.simulator.clusters(`${namespace}/${cluster}`)))[0]?.servers ?? {},
@@ -74,26 +70,9 @@ export async function journey(space: Space): Promise<string[]> {
   }
   await Promise.all([zones(), lostPod(), tenants()]);
 
-  const log = await insisting(() => stand.simulator.log(namespace));
-  for (const [statement, times] of Object.entries(EFFECTS))
-    check(
-      statement,
-      log.filter((entry) => entry.statement === statement && entry.refused === undefined).length,
-      times,
-    );
-  check('repeated statements', await insisting(() => repeatsIn(space)), []);
-  check('what the simulator has seen', await insisting(() => stand.simulator.violations(namespace)), []);
-  check(
-    'OBServers ever made',
-    [...stand.traces.keys()].filter((key) => key.startsWith(`OBServer/${namespace}/`)).length,
-    4,
-  );
+  violations.push(...(await audit(space, { effects: EFFECTS, servers: 4 })));
   for (const name of ['east', 'west']) await space.remove(OBCluster, name);
   await space.remove(OBTenant, pair.standbyTenant);
   await space.gone(OBTenant, pair.standbyTenant);
   return violations;
 }
-
-/** The simulator is struck too. */
-const insisting = <T>(ask: () => Promise<T>): Promise<T> =>
-  eventually('the simulator', () => ask().catch(() => undefined));

@@ -2,5 +2,5 @@ import { expect, it } from 'vitest';
 import { strikeFlows } from './main.js';
 
 it('[F10.1] 24 faults repeat no effect', { timeout: 600_000 }, async () => {
-  expect(await strikeFlows('--faults 24 --strikes 2 --journeys 2'.split(' '))).toBe(0);
+  expect(await strikeFlows('--at statements --faults 24 --strikes 2 --journeys 2'.split(' '))).toBe(0);
 });

@@ -4,8 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll } from 'vitest';
-import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
-import type { Resource } from '../../../api/task-flow/kind.js';
 import type { Operator } from '../../../api/task-flow/operator.js';
 import type { LocalOperator } from '../../../local/options.js';
 import { compressingConverter } from '../../../runtime/compression.js';
@@ -39,9 +37,6 @@ export function useStand(operator: Operator, local: LocalOperator): Stand & { te
   });
   return stand;
 }
-
-export const workflowIdOf = (object: Resource | undefined): string =>
-  annotatedEpoch(object?.metadata ?? {})?.workflowId ?? '';
 
 /** Runs the command line in a space. */
 export const drover = (

@@ -2,10 +2,20 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { KubeClient } from '../../../kube/client.js';
-import { applyObject } from '../../../local/apply.js';
-import { CertificateAuthority } from '../../../local/certificates.js';
-import type { Write } from './steps.js';
+import type { KubeClient } from '../../kube/client.js';
+import type { KubeObject } from '../../kube/object.js';
+import { applyObject } from '../../local/apply.js';
+import { CertificateAuthority } from '../../local/certificates.js';
+
+/** A write that an API server is about to store. */
+export interface Write {
+  server: string;
+  operation: string;
+  isStatus: boolean;
+  object: KubeObject & { status?: { phase?: string; status?: string } };
+  /** What is stored now. */
+  previous: Write['object'] | undefined;
+}
 
 interface Review {
   request: {
@@ -17,14 +27,6 @@ interface Review {
   };
 }
 
-const RESOURCES = [
-  'managedclusters',
-  'manifestworks/status',
-  'managedserviceaccounts',
-  'clusterrolebindings',
-  'managedclustermigrations/status',
-];
-
 /**
  * An admission webhook on each API server. It holds a write just before it is stored, so the programs need no hooks for faults.
  *
@@ -32,7 +34,7 @@ const RESOURCES = [
  */
 export async function layTripwire(
   servers: Record<string, KubeClient>,
-  folder: string,
+  { folder, resources }: { folder: string; resources: readonly string[] },
   admit: (write: Write) => Promise<boolean>,
 ): Promise<void> {
   const authority = await CertificateAuthority.open(folder, 'tripwire-ca');
@@ -50,6 +52,7 @@ export async function layTripwire(
         operation,
         isStatus: subResource === 'status',
         object: object ?? oldObject,
+        previous: operation === 'CREATE' ? undefined : oldObject,
       });
       response.setHeader('content-type', 'application/json');
       response.end(
@@ -75,7 +78,7 @@ export async function layTripwire(
             url: `https://127.0.0.1:${(listener.address() as AddressInfo).port}/${name}`,
             caBundle: btoa(authority.certificate),
           },
-          rules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: RESOURCES }],
+          rules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources }],
           timeoutSeconds: 30,
           sideEffects: 'None',
           admissionReviewVersions: ['v1'],

@@ -1,0 +1,105 @@
+/** A session that cuts a flow at each boundary. One that no flow has come to is a violation. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
+import { Client, Connection } from '@temporalio/client';
+import type { Stand } from '../../../scripts/task-flow/stand.js';
+import { layTripwire } from '../tripwire.js';
+import { deal } from './blows.js';
+import { blowAt, BOUNDARIES, boundaryOf, TERMINATED_AT } from './boundaries.js';
+import { createHolds } from './holds.js';
+import type { Holds } from './holds.js';
+import { journey } from './journey.js';
+import { SIDE_TRIPS } from './side-trips.js';
+import { onStand, print, travel } from './session.js';
+import type { Outcome } from './session.js';
+
+/** How long further flows may come to their boundaries. A wait looks for 15 s at most. */
+const GATHER_MS = 6000;
+/** The API server waits 30 s for the tripwire. */
+const WRITE_HOLD_MS = 25_000;
+const MAX_ROUNDS = 3;
+
+/** Strikes until no boundary is left. */
+export async function strikeAtBoundaries(): Promise<Outcome> {
+  // One bootstrap comes to fifty boundaries, and waits for a strike at many of them.
+  process.env.DROVER_TEST_PATIENCE ??= '1800';
+  const holds = createHolds(BOUNDARIES);
+  const program = {
+    args: [fileURLToPath(new URL('held-operator.js', import.meta.url))],
+    env: { FAULTS_HOLDS_URL: await holdTasks(holds), DROVER_BACKOFF: '500ms' },
+  };
+  return onStand(program, async (stand) => {
+    await holdWrites(stand, holds);
+    const outcome: Outcome = { strikes: 0, struck: [], violations: [] };
+    // A flow slips past a boundary at which another one waits, and that one may give up before its strike.
+    for (
+      let round = 0;
+      round < MAX_ROUNDS && holds.open.size > 0 && outcome.violations.length === 0;
+      round += 1
+    ) {
+      let isTravelling = true;
+      const travelling = Promise.all([journey, ...SIDE_TRIPS].map((one) => travel(stand, one))).finally(
+        () => (isTravelling = false),
+      );
+      while (isTravelling) {
+        const met = await strike(stand, holds);
+        outcome.strikes += Math.sign(met.length);
+        outcome.struck.push(...met);
+      }
+      outcome.violations.push(...(await travelling).flat());
+    }
+    outcome.violations.push(...[...holds.open].map((boundary) => `no flow was cut ${boundary}`));
+    return outcome;
+  });
+}
+
+/** Deals the blow that the flow which has waited longest asks for. @returns the boundaries that it has met */
+async function strike(stand: Stand, holds: Holds): Promise<string[]> {
+  await sleep(GATHER_MS);
+  const [first] = holds.waiting();
+  if (first === undefined) return [];
+  const blow = blowAt(first.boundary);
+  const met = holds.waiting().filter(({ boundary }) => isDeepStrictEqual(blowAt(boundary), blow));
+  const names = met.map(({ boundary }) => boundary);
+  print(`${blow.signal} ${blow.victim} ${names.join(', ')} (${holds.open.size - met.length} left)`);
+  await deal(stand, blow, async () => {
+    for (const hold of met) {
+      hold.release();
+      if (hold.boundary === TERMINATED_AT) await terminate(stand, hold.workflowId);
+    }
+  });
+  return names;
+}
+
+async function terminate({ endpoints }: Stand, workflowId: string): Promise<void> {
+  const connection = await Connection.connect({ address: endpoints.temporal });
+  await new Client({ connection }).workflow.getHandle(workflowId).terminate();
+  await connection.close();
+}
+
+/** @returns where `held-operator.ts` asks */
+async function holdTasks(holds: Holds): Promise<string> {
+  const server = createServer(({ url = '' }, response) => {
+    const { boundary = '', workflowId = '' } = Object.fromEntries(new URL(url, 'http://holds').searchParams);
+    const left = new AbortController();
+    response.once('close', () => left.abort());
+    void holds.pass({ boundary, workflowId }, left.signal).then(() => response.end());
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** A write that was held is never stored. */
+function holdWrites({ kube, dataDir, operator }: Stand, holds: Holds): Promise<void> {
+  const kinds = [...operator.definitions.map(({ kind }) => kind), operator.rescue];
+  const resources = kinds.flatMap(({ plural }) => [plural, `${plural}/status`]);
+  return layTripwire({ kube }, { folder: dataDir, resources }, async (write) => {
+    const boundary = boundaryOf(write);
+    if (boundary === undefined) return true;
+    return !(await holds.pass({ boundary, workflowId: '' }, AbortSignal.timeout(WRITE_HOLD_MS)));
+  });
+}

@@ -1,0 +1,78 @@
+/** A session in which the simulator holds statements before or after their effect, and then each program in turn is struck. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Stand } from '../../../scripts/task-flow/stand.js';
+import { blowNumber, deal, VICTIMS } from './blows.js';
+import { journey } from './journey.js';
+import { onStand, print, travel } from './session.js';
+import type { Outcome } from './session.js';
+
+/** How long flows may run into the hold. */
+const GATHER_MS = 4000;
+
+/** Strikes until both `faults` and `strikes` are reached, or something is wrong. */
+export const strikeAtStatements = (
+  wanted: Record<'faults' | 'strikes' | 'journeys' | 'from', number>,
+): Promise<Outcome> =>
+  onStand({}, async (stand) => {
+    const violations: string[] = [];
+    const struck: string[] = [];
+    let isStriking = true;
+    let strikes = 0;
+    const travelling = Array.from({ length: wanted.journeys }, async (_, index) => {
+      // Staggered, so that one strike meets different tasks.
+      await sleep(index * GATHER_MS);
+      while (isStriking) violations.push(...(await travel(stand, journey)));
+    });
+    const isEnough = (): boolean => strikes >= wanted.strikes && struck.length >= wanted.faults;
+    for (; !isEnough() && violations.length === 0; strikes += 1)
+      struck.push(...(await strike(stand, wanted.from + strikes)));
+    isStriking = false;
+    await Promise.all(travelling);
+    return { strikes, struck, violations };
+  });
+
+/** @returns the tasks that flows were at */
+async function strike(stand: Stand, number: number): Promise<string[]> {
+  const { simulator } = stand;
+  const { signal, victim } = blowNumber(number);
+  const mode = (number + Math.floor(number / (2 * VICTIMS.length))) % 2 === 0 ? 'hold-after' : 'hold-before';
+  await simulator.addFault({ mode: 'lost', statement: 'writes', times: 1 });
+  await simulator.addFault({ mode: 'error', times: 3 });
+  for (const statement of ['switchover to standby', 'switchover to primary'])
+    if (number % 3 === 2) await simulator.addFault({ mode: 'late', statement, times: 1 });
+  const { id } = await simulator.addFault({ mode, statement: 'writes' });
+  const held = async (): Promise<number> =>
+    (await simulator.faults()).find((fault) => fault.id === id)?.hits ?? 0;
+  await causeConflicts(stand);
+  for (let tries = 0; tries < 3 && (await held()) === 0; tries += 1) await sleep(GATHER_MS);
+  const tasks = [...stand.caches].flatMap(([kind, cache]) =>
+    cache
+      .list()
+      .flatMap(({ status }) =>
+        status?.operationContext
+          ? [`${kind}: ${status.operationContext.task || 'before the first task'}`]
+          : [],
+      ),
+  );
+  print(`${signal} ${victim}: ${tasks.length} flows under way, ${await held()} statements in ${mode}`);
+  await deal(stand, { signal, victim }, () => victim !== 'oceanbase' && simulator.clear());
+  await simulator.clear();
+  return tasks;
+}
+
+/** Labels the objects whose flows run, over and over: the operator's writes meet answers 409. */
+async function causeConflicts({ caches, kube }: Stand): Promise<void> {
+  for (const end = Date.now() + GATHER_MS; Date.now() < end; await sleep(100))
+    for (const cache of caches.values())
+      for (const { metadata } of cache.list().filter(({ status }) => status?.operationContext)) {
+        const key = {
+          apiVersion: cache.apiVersion,
+          kind: cache.kind,
+          namespace: metadata.namespace,
+          name: metadata.name,
+        };
+        await kube
+          .patch(key, { metadata: { labels: { storm: String(Date.now()) } } }, { kind: 'merge' })
+          .catch(() => undefined);
+      }
+}

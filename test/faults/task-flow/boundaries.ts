@@ -1,0 +1,51 @@
+/** The places at which a flow can be cut: both sides of each task, and the gaps of F10.1. */
+import { isAbandoned, markOf } from '../../../api/task-flow/marks.js';
+import { API } from '../../../operators/oceanbase/kinds/shared.js';
+import oceanbase from '../../../operators/oceanbase/operator.js';
+import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
+import type { Write } from '../tripwire.js';
+import type { Blow } from './blows.js';
+
+type Change = Write & { previous: Write['object'] };
+
+/** Gaps that end in a write of the bridge. */
+const WRITES: Record<string, (change: Change) => boolean> = {
+  'between start and annotation': ({ object, previous }) => workflowIdOf(object) !== workflowIdOf(previous),
+  'between status and plan': ({ object, previous }) =>
+    previous.status?.status === 'running' && object.status?.status === 'add observer',
+  'between deletion flow and finalizer': ({ object, isStatus }) =>
+    !isStatus && object.status?.status === 'finalizer finished' && !object.metadata.finalizers?.length,
+  'between rescue and answer': ({ object, isStatus }) => isStatus && object.kind === oceanbase.rescue.kind,
+  'before taking': ({ object, previous }) => isTaken(object) && !isTaken(previous),
+  'between the end of a run and letting go': ({ object, previous }) => !isTaken(object) && isTaken(previous),
+  'between abandoning and deleting': ({ object, operation }) =>
+    operation === 'DELETE' && isAbandoned(API, object),
+};
+
+const isTaken = (object: Write['object']): boolean => markOf(API, object, 'taken-by') !== undefined;
+
+/** The gap that a write ends, if any. */
+export const boundaryOf = ({ previous, ...write }: Write): string | undefined =>
+  previous && Object.keys(WRITES).find((name) => WRITES[name]?.({ ...write, previous }));
+
+const places = oceanbase.definitions.flatMap(({ kind, tasks }) =>
+  [...tasks.keys()].map((name) => `${kind.kind}: ${name}`),
+);
+
+/** `held-operator.ts` names them so. */
+export const BOUNDARIES = [
+  ...[...places, 'demote', 'promote'].flatMap((place) => [`before ${place}`, `after ${place}`]),
+  ...Object.keys(WRITES),
+];
+
+/** The entity is terminated here, in the middle of an `each`. */
+export const TERMINATED_AT = 'after OBZone: create new observer';
+
+/**
+ * The blow that hurts most at a boundary. A write dies with the bridge, and an answer with the worker, so that the task is made
+ * again. A worker that is frozen before a task wakes up beside the attempt that has replaced its own.
+ */
+export function blowAt(boundary: string): Blow {
+  if (boundary in WRITES) return { signal: 'SIGKILL', victim: 'operatorBridge' };
+  return { signal: boundary.startsWith('after') ? 'SIGKILL' : 'SIGSTOP', victim: 'operatorWorker' };
+}

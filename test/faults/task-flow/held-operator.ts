@@ -1,0 +1,45 @@
+/** OceanBase's operator as a program whose tasks ask the harness for leave, before they begin and before they answer. */
+import type { Step } from '../../../api/task-flow/context.js';
+import type { AnyTask, Awaitable } from '../../../api/task-flow/flow.js';
+import { runOperator } from '../../../operator/run-operator.js';
+import oceanbase from '../../../operators/oceanbase/operator.js';
+import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
+
+async function pass(boundary: string, { object, signal }: Step): Promise<void> {
+  const query = new URLSearchParams({ boundary, workflowId: workflowIdOf(object) });
+  // An attempt that was given up meanwhile goes on too: it is the kit that has to stop it.
+  await fetch(`${process.env.FAULTS_HOLDS_URL}?${query}`, { signal }).catch(() => undefined);
+}
+
+const held =
+  <Context extends Step, Result>(place: string, work: (c: Context) => Awaitable<Result>) =>
+  async (c: Context): Promise<Result> => {
+    const { sending } = (c.notes ?? {}) as { sending?: string };
+    await pass(`before ${sending ?? place}`, c);
+    const result = await work(c);
+    const isDone = result === undefined || result === true || Array.isArray(result);
+    if (isDone) await pass(`after ${place}`, c);
+    else if (sending !== undefined) await pass(`after ${sending}`, c);
+    return result;
+  };
+
+function heldTask(place: string, task: AnyTask): AnyTask {
+  switch (task.sort) {
+    case 'task':
+      return { ...task, run: held(place, task.run) };
+    case 'wait':
+      return { ...task, until: held(place, task.until) };
+    case 'each':
+      return { ...task, items: held(place, task.items) };
+  }
+}
+
+await runOperator({
+  ...oceanbase,
+  definitions: oceanbase.definitions.map((definition) => ({
+    ...definition,
+    tasks: new Map(
+      [...definition.tasks].map(([name, task]) => [name, heldTask(`${definition.kind.kind}: ${name}`, task)]),
+    ),
+  })),
+});
