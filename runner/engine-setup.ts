@@ -8,6 +8,7 @@ import {
   type FoundEngine,
 } from '../api/terraform/engine.js';
 import type { StateFacts } from '../api/terraform/state.js';
+import { firstError } from '../api/terraform/verdict.js';
 import type { Context, ReadyEngine, RunStep } from './context.js';
 import { runEngine } from './engine-process.js';
 import { writeDurably } from '../runtime/durable-files.js';
@@ -89,15 +90,9 @@ export async function initialize(
   ]);
   if (end.kind === 'exited' && end.code === 0) return;
   await context.pulse.readOutput();
-  const [error] = context.progress.diagnostics();
   const how = end.kind === 'exited' ? `exit code ${end.code}` : `it was ended by ${end.signal}`;
-  const told = error ?? (await plainError(context));
-  // The summary does not say which provider or module is meant.
-  const [detail = ''] = (error?.detail ?? '').split('\n');
-  throw new Refused({
-    reason: 'InitFailed',
-    message: `init: ${told?.summary ?? how}${detail === '' ? '' : `: ${detail}`}`,
-  });
+  const told = firstError(context.progress.diagnostics()) ?? (await plainError(context))?.summary ?? how;
+  throw new Refused({ reason: 'InitFailed', message: `init: ${told}` });
 }
 
 /** The first error in the text of an engine that writes no JSON at its init. */

@@ -17,7 +17,6 @@ export type FolderPaths = Record<
   | 'home'
   | 'temp'
   | 'cliConfig'
-  | 'variables'
   | 'variablesJson',
   string
 >;
@@ -39,7 +38,6 @@ export function folderPaths(root: string): FolderPaths {
     home: join(root, 'home'),
     temp: join(root, 'tmp'),
     cliConfig: join(root, 'engine.tfrc'),
-    variables: join(root, 'variables.tfvars'),
     variablesJson: join(root, 'variables.json'),
   };
 }

@@ -60,7 +60,7 @@ export async function makePlan(
   if (shown.kind !== 'exited' || shown.code !== 0) {
     throw new Refused({ reason: 'UnknownPlanFormat', message: 'the engine could not show its own plan' });
   }
-  const { plan } = orRefused(await readPlan(paths.planJson));
+  const { plan } = orRefused(await readPlan(context));
   const written = await storePlan(context, engine.folder);
   return { end, facts: { ...plan, hasChanges: end.code === CHANGES }, written };
 }
@@ -74,9 +74,12 @@ function modeArguments({ mode, targets, replace }: PlanOptions): string[] {
   ];
 }
 
-async function readPlan(path: string): Promise<ReturnType<ReturnType<typeof createPlanReader>['end']>> {
-  const reader = createPlanReader();
-  for await (const chunk of createReadStream(path, { highWaterMark: 1 << 18 })) {
+async function readPlan({
+  paths,
+  secrets,
+}: Context): Promise<ReturnType<ReturnType<typeof createPlanReader>['end']>> {
+  const reader = createPlanReader(secrets.redact);
+  for await (const chunk of createReadStream(paths.planJson, { highWaterMark: 1 << 18 })) {
     if (!reader.push(chunk as Buffer)) break;
   }
   return reader.end();

@@ -26,7 +26,7 @@ it('says at once what the engine begins, and else as often as it is told [T7.3] 
       },
     },
     runner: { hostId: 'h', bootId: 'b', pid: 1, startTime: '1' },
-    ...{ paths, everyMs: EVERY_MS, progress: followEngine(), redact: secretsOf().redact },
+    ...{ paths, everyMs: EVERY_MS, progress: followEngine(String), redact: secretsOf().redact },
     ...{ interruption: createInterruption(), onFailure: () => undefined },
   });
   onTestFinished(() => pulse.stop());

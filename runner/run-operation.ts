@@ -25,6 +25,7 @@ import { fetchArtefact, fetchState, fetchVariables } from './inputs.js';
 import { makeApply, STATE_FILE, type MadeApply, type StateBefore } from './make-apply.js';
 import { makePlan, type MadePlan } from './make-plan.js';
 import { installProviders } from './providers.js';
+import { redactedResult } from './redacted-result.js';
 import { Refused } from './refused.js';
 import { withShortTemp } from './short-temp.js';
 import { readStateInstances } from './state-file.js';
@@ -157,16 +158,15 @@ function resultOf(context: Context, found: Found, end: OperationEnd, leftProcess
   const { order, runner, interruption, pulse, progress, secrets } = context;
   const { engine, begunAt, plan, apply } = found;
   const interrupted = interruption.cause();
-  const clean = <T>(value: T): T => JSON.parse(secrets.redact(JSON.stringify(value))) as T;
-  return {
+  const result: OperationResult = {
     operation: order.operation.id,
     kind: order.operation.kind,
     runner,
     ...(engine !== undefined && { engine }),
-    end: clean(end),
+    end: end,
     step: pulse.step,
     ...(interrupted !== undefined && { interrupted }),
-    diagnostics: clean(progress.diagnostics()),
+    diagnostics: progress.diagnostics(),
     ...(apply !== undefined && {
       state: apply.state,
       serialGrew: apply.serialGrew,
@@ -174,10 +174,11 @@ function resultOf(context: Context, found: Found, end: OperationEnd, leftProcess
     }),
     ...(plan?.facts !== undefined && { plan: plan.facts }),
     ...(plan?.written !== undefined && { written: plan.written }),
-    moves: clean(progress.moves().slice(0, MAX_RESOURCE_ROWS)),
-    inDoubt: clean((apply?.inDoubt ?? []).slice(0, MAX_RESOURCE_ROWS)),
+    moves: progress.moves().slice(0, MAX_RESOURCE_ROWS),
+    inDoubt: (apply?.inDoubt ?? []).slice(0, MAX_RESOURCE_ROWS),
     inDoubtCount: apply?.inDoubt.length ?? 0,
     leftProcesses,
     ...(begunAt !== undefined && { begunAt }),
   };
+  return redactedResult(result, secrets.redact);
 }

@@ -38,7 +38,7 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
   const times = timesOf(order);
   const client = await createServerClient(order);
   const secrets = secretsOf();
-  const progress = followEngine();
+  const progress = followEngine(secrets.redact);
   const pulse = startPulse({
     ...{ client, runner, paths, progress, interruption },
     redact: (text) => secrets.redact(text),

@@ -9,7 +9,7 @@ import { secretsOf } from '../api/core/redact.js';
 import { followEngine } from '../api/terraform/apply-progress.js';
 import { MAX_RESOURCE_ROWS } from '../api/terraform/bounds.js';
 import type { DeathProof, OperationRecord } from '../api/terraform/operation.js';
-import type { FoundState, OperationResult } from '../api/terraform/operation-result.js';
+import type { FoundState, InDoubt, OperationResult } from '../api/terraform/operation-result.js';
 import type { Digest, RunnerIdentity, Variable } from '../api/terraform/operation-terms.js';
 import { timesOf, type RunnerOrder, type RunnerTimes } from '../api/terraform/runner-order.js';
 import { secretTexts } from '../api/terraform/variables.js';
@@ -25,6 +25,7 @@ import { startPulse, type Pulse } from './pulse.js';
 import { ServerRefused } from '../runtime/server-requests.js';
 import type { ServerClient } from './server-client.js';
 import { readStateFile, readStateInstances, type StateFile } from './state-file.js';
+import { redactedResult } from './redacted-result.js';
 import { mirrorState } from './state-mirror.js';
 import { workdirOf } from './work-folder.js';
 
@@ -75,8 +76,8 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
   const proof: DeathProof = look.kind === 'dead' ? look.proof : { kind: 'noProcess', bootId: runner.bootId };
   const times = timesOf(order);
   const interruption = createInterruption();
-  const progress = followEngine();
   const redact = await redactorOf(paths);
+  const progress = followEngine(redact);
   const pulse = startPulse({
     ...{ client, runner, paths, progress, redact, interruption },
     everyMs: times.sync,
@@ -201,11 +202,9 @@ async function followApply(
   const inDoubt = progress.inDoubt(before.known, after, { hasExited: false });
   const serial = before.file.kind === 'whole' ? before.file.facts.serial : 0;
   const result: OperationResult = {
-    ...(await resultOf(orphan, { isSpawning: true })),
+    ...(await resultOf(orphan, { isSpawning: true, inDoubt })),
     state,
     serialGrew: state.kind === 'whole' && state.facts.serial > serial,
-    inDoubt: inDoubt.slice(0, MAX_RESOURCE_ROWS),
-    inDoubtCount: inDoubt.length,
   };
   return { state, statePath: path, result };
 }
@@ -241,22 +240,25 @@ function digestOf(state: FoundState | undefined): Digest | undefined {
   }
 }
 
-async function resultOf(orphan: Orphan, { isSpawning }: { isSpawning: boolean }): Promise<OperationResult> {
+async function resultOf(
+  orphan: Orphan,
+  { isSpawning, inDoubt = [] }: { isSpawning: boolean; inDoubt?: InDoubt[] },
+): Promise<OperationResult> {
   const { order, runner, content, interruption, progress, pulse, redact } = orphan;
   await pulse.readOutput();
   const interrupted = content.interrupted ?? interruption.cause();
-  const clean = <T>(value: T): T => JSON.parse(redact(JSON.stringify(value))) as T;
-  return {
+  const result: OperationResult = {
     operation: order.operation.id,
     kind: order.operation.kind,
     runner,
     end: { kind: 'runnerLost', spawning: isSpawning },
     step: pulse.step,
     ...(interrupted !== undefined && { interrupted }),
-    diagnostics: clean(progress.diagnostics()),
-    moves: clean(progress.moves().slice(0, MAX_RESOURCE_ROWS)),
-    inDoubt: [],
-    inDoubtCount: 0,
+    diagnostics: progress.diagnostics(),
+    moves: progress.moves().slice(0, MAX_RESOURCE_ROWS),
+    inDoubt: inDoubt.slice(0, MAX_RESOURCE_ROWS),
+    inDoubtCount: inDoubt.length,
     leftProcesses: 0,
   };
+  return redactedResult(result, redact);
 }

@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { refuseConfig, isConfigFile, type ConfigFile } from '../api/terraform/config-scan.js';
 import { canonicalJson } from '../api/core/json.js';
 import type { Variable } from '../api/terraform/operation-terms.js';
-import { variableFile } from '../api/terraform/variables.js';
+import { variableFiles } from '../api/terraform/variables.js';
 import { unpackArchive } from './archive-files.js';
 import type { Context } from './context.js';
 import { folderPaths, readText } from './folder.js';
@@ -58,13 +58,15 @@ async function configFiles(folder: string): Promise<ConfigFile[]> {
   );
 }
 
-/** Writes the values of terraform variables. @returns arguments that name the file */
-export async function writeVariables(context: Context, variables: readonly Variable[]): Promise<string[]> {
-  const text = variableFile(variables);
-  if (text === '') return [];
-  await writeFile(context.paths.variables, text, { mode: PRIVATE_FILE });
-  return [`-var-file=${context.paths.variables}`];
-}
+/** Writes the values of terraform variables. @returns arguments that name the files */
+export const writeVariables = ({ paths }: Context, variables: readonly Variable[]): Promise<string[]> =>
+  Promise.all(
+    variableFiles(variables).map(async (text, index) => {
+      const file = join(paths.root, `variables-${index + 1}.tfvars`);
+      await writeFile(file, text, { mode: PRIVATE_FILE });
+      return `-var-file=${file}`;
+    }),
+  );
 
 /** What a folder was made from: equal only for a folder that needs no fetching and no init. */
 const sourceOf = ({ order }: Context, lockDigest: string | undefined, engine: string): string =>

@@ -50,6 +50,13 @@ export interface Operations {
    * @throws StoreRefused `UnknownOperation` where its run is not pinned, `Ended` where that is over
    */
   prepare(operation: Pick<OperationRow, 'id' | 'run' | 'kind' | 'spec' | 'hostId'>): Promise<OperationState>;
+  /**
+   * Asks, before an operation is made, for what its `begin` will need of people and tasks: a run has one apply, and a start
+   * that comes too early would use it up.
+   *
+   * @throws StoreRefused `NoPermit`, `TasksNotPassed`
+   */
+  refuseEarly(operation: Pick<OperationRow, 'id' | 'run' | 'kind'>, gates: readonly Gate[]): Promise<void>;
   /** @throws StoreRefused `UnknownOperation` */
   operation(id: string): Promise<OperationState>;
   /** All of a run. */
@@ -151,6 +158,14 @@ export function createOperations(options: {
       });
       onChange(id);
       return state;
+    },
+    async refuseEarly({ id, run, kind }, gates) {
+      const workspace = await backend.workspaceOf(run);
+      if (workspace === undefined) throw unknown(id);
+      await transact(workspace, async (documents) => {
+        if (kind === 'apply') await permitOf(documents, run);
+        await refuseOpenTasks(documents, gates);
+      });
     },
     operation: (id) => within(id, stateOf),
     async ofRun(run) {
@@ -281,11 +296,16 @@ async function begun(
   };
 }
 
+async function permitOf(documents: Documents, run: string): Promise<{ planDigest: string }> {
+  const permit = await documents.get<{ planDigest: string }>(`permit/${run}`);
+  if (permit === undefined) throw new StoreRefused('NoPermit', `run ${run} has no permit to apply its plan`);
+  return permit;
+}
+
 /** All that must hold for an apply to begin, looked at in the transaction that lets it (T8.2). */
 async function refuseApply(documents: Documents, row: OperationRow, begin: Begin): Promise<void> {
   const { run } = row;
-  const permit = await documents.get<{ planDigest: string }>(`permit/${run}`);
-  if (permit === undefined) throw new StoreRefused('NoPermit', `run ${run} has no permit to apply its plan`);
+  const permit = await permitOf(documents, run);
   if (begin.planDigest === undefined || permit.planDigest !== begin.planDigest)
     throw new StoreRefused('NoPermit', `the permit of run ${run} is for another plan`);
   await refuseOpenTasks(documents, begin.gates ?? []);

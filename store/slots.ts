@@ -126,7 +126,7 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
       const row = await change(workspace, (before) => {
         const { held } = before;
         isHeld = false;
-        if (held?.kind === 'user' && held.holder === id) return before;
+        if (held?.kind === 'user' && held.holder === id && held.user === user) return before;
         isHeld =
           before.locked !== undefined || (held !== undefined && !(held.kind === 'recovery' && mayMend));
         if (isHeld) return before;

@@ -190,6 +190,8 @@ async function addByPerson(
   const row = await documents.workspaceRow();
   if (row.held?.kind !== 'user' || row.held.holder !== lock)
     throw new StoreRefused('NotHolder', `lock ${lock} does not hold the slot of the workspace`);
+  // Whoever asks for a lock that is held is told its id.
+  if (row.held.user !== user) throw new StoreRefused('NotHolder', `lock ${lock} is that of ${row.held.user}`);
   const newest = await newestOf(documents, row);
   if (newest?.content.digest === state.content.digest) return newest;
   refuse(state.facts, newest?.facts);

@@ -76,5 +76,5 @@ function explain(error: KubeError, identity: string): string {
     return `${error.message}; the worker may not act as ${identity}: grant it the verb "impersonate" on this service account`;
   }
   if (identity.startsWith(KUBECONFIG_USER)) return `${error.message}; grant that to ${identity}`;
-  return `${error.message}; grant ${identity} what is named here with a Role and a RoleBinding in that namespace (a ClusterRole for objects outside namespaces), or set another spec.serviceAccountName on the plan`;
+  return `${error.message}; grant ${identity} what is named here with a Role and a RoleBinding in that namespace (a ClusterRole for objects outside namespaces), or set another spec.serviceAccountName`;
 }

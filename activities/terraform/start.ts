@@ -17,6 +17,8 @@ export const ENDS: ReadonlySet<string> = new Set([
   'Ended',
   'Forbidden',
   'BadRequest',
+  'NoPermit',
+  'TasksNotPassed',
 ]);
 
 /**

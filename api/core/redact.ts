@@ -1,6 +1,9 @@
 /** Replaces secrets in a text. */
 export type Redactor = (text: string) => string;
 
+/** What stands in place of a secret. */
+export const REDACTED = '[redacted]';
+
 /** Shorter values cannot be told from ordinary text. */
 const MIN_LENGTH = 4;
 
@@ -23,7 +26,7 @@ export function secretsOf(): { add(value: string): void; redact: Redactor } {
     redact(text) {
       // So that a secret inside another one does not leave the rest of it behind.
       longestFirst ??= [...forms].sort((a, b) => b.length - a.length);
-      return longestFirst.reduce((clean, form) => clean.replaceAll(form, '[redacted]'), text);
+      return longestFirst.reduce((clean, form) => clean.replaceAll(form, REDACTED), text);
     },
   };
 }

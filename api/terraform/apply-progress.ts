@@ -1,4 +1,5 @@
 /** How far an apply is, and what is not known of it afterwards (T4.4, T8.9). */
+import { REDACTED, type Redactor } from '../core/redact.js';
 import { MAX_DIAGNOSTICS } from './bounds.js';
 import type { Diagnostic, InDoubt, ResourceMove } from './operation-result.js';
 import type { StateInstance } from './state.js';
@@ -43,14 +44,14 @@ export interface EngineProgress {
   inDoubt(before: KnownInstances, after: KnownInstances, end: { hasExited: boolean }): InDoubt[];
 }
 
-/** Follows one run of an engine. */
-export function followEngine(): EngineProgress {
+/** Follows one run of an engine. @param redact for the keys in addresses */
+export function followEngine(redact: Redactor): EngineProgress {
   const moves = new Map<string, { move: ResourceMove; key: string }>();
   const errors: Diagnostic[] = [];
   const warnings: Diagnostic[] = [];
   return {
     line(text) {
-      const event = readStreamLine(text);
+      const event = readStreamLine(text, redact);
       if (event === undefined) return undefined;
       if (event.type === 'diagnostic') {
         const list = event.diagnostic.severity === 'error' ? errors : warnings;
@@ -58,7 +59,7 @@ export function followEngine(): EngineProgress {
         return undefined;
       }
       const { move, key } = event;
-      const name = `${move.action} ${move.address}`;
+      const name = `${move.action} ${move.address} ${key}`;
       const id = move.id ?? moves.get(name)?.move.id;
       const kept = { ...move, ...(id !== undefined && { id }) };
       moves.set(name, { move: kept, key });
@@ -112,7 +113,8 @@ export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInst
     // One that has failed may be there all the same: the state that would say so was lost.
     if (action === 'create')
       return there.has(address) && !isOther(there.get(address), id) ? undefined : 'notInState';
-    return there.has(address) && !created.has(address) ? 'stillInState' : undefined;
+    const mayBeThere = there.has(address) || address.includes(REDACTED);
+    return mayBeThere && !created.has(address) ? 'stillInState' : undefined;
   };
   return moves.flatMap((move) => {
     const why = doubtOf(move);

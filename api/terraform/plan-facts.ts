@@ -1,4 +1,5 @@
 /** What a plan is going to do, without values (T6.1). */
+import type { Redactor } from '../core/redact.js';
 
 /** What is done to a resource. */
 export type ResourceAction = 'create' | 'update' | 'delete' | 'replace';
@@ -41,6 +42,10 @@ const TAIL = 95;
 /** An address, cut in its middle where it is too long; the same in the rows of a plan and in what moves. */
 export const shortAddress = (address: string): string =>
   address.length > HEAD + TAIL + 1 ? `${address.slice(0, HEAD)}…${address.slice(-TAIL)}` : address;
+
+/** An address as it may leave the host. Its keys can be made of secrets; they go before the cut, which could halve one. */
+export const shownAddress = (address: string, redact: Redactor): string =>
+  shortAddress(address.replace(/\[.*\]/s, (keys) => redact(keys)));
 
 /** What a plan creates of that which is in doubt. What is beyond the rows of a large plan may be among it. */
 export function doubtedCreations(facts: PlanFacts, inDoubt: readonly string[]): string[] {

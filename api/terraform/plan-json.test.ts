@@ -3,7 +3,7 @@ import { createPlanReader, type PlanReading } from './plan-json.js';
 
 function read(plan: object | string, chunk = 1 << 20): PlanReading {
   const all = Buffer.from(typeof plan === 'string' ? plan : JSON.stringify(plan));
-  const reader = createPlanReader();
+  const reader = createPlanReader(String);
   for (let at = 0; at < all.length; at += chunk) if (!reader.push(all.subarray(at, at + chunk))) break;
   return reader.end();
 }

@@ -2,7 +2,14 @@
 import type { Refusal } from '../core/refusal.js';
 import { MAX_RESOURCE_ROWS } from './bounds.js';
 import { createPlaceReader, type FoundValue } from './json-paths.js';
-import { shortAddress, type PlanFacts, type PlannedResource, type ResourceAction } from './plan-facts.js';
+import type { Redactor } from '../core/redact.js';
+import {
+  shortAddress,
+  shownAddress,
+  type PlanFacts,
+  type PlannedResource,
+  type ResourceAction,
+} from './plan-facts.js';
 
 /** Everything but `hasChanges`, which the engine's exit code alone decides. */
 export type PlanReading = { plan: Omit<PlanFacts, 'hasChanges'> } | Refusal;
@@ -32,8 +39,8 @@ const PLACES = {
   drifted: ['resource_drift', '[]', 'address'],
 } as const;
 
-/** A reader for the JSON of one plan. */
-export function createPlanReader(): PlanReader {
+/** A reader for the JSON of one plan. @param redact for the keys in addresses */
+export function createPlanReader(redact: Redactor): PlanReader {
   const plan: Omit<PlanFacts, 'hasChanges'> = {
     add: 0,
     change: 0,
@@ -67,10 +74,12 @@ export function createPlanReader(): PlanReader {
         return;
       case 'drifted':
         plan.driftedCount += 1;
-        if (plan.drifted.length < MAX_DRIFTED) plan.drifted.push(shortAddress(value ?? ''));
+        if (plan.drifted.length < MAX_DRIFTED) plan.drifted.push(shownAddress(value ?? '', redact));
         return;
       case 'address':
       case 'module':
+        if (value !== undefined) resource[found.name] = shownAddress(value, redact);
+        return;
       case 'mode':
       case 'type':
       case 'resourceName':
@@ -113,10 +122,10 @@ function count(
   plan.resourceCount += 1;
   if (plan.resources.length >= MAX_RESOURCE_ROWS) return;
   const row: PlannedResource = {
-    address: shortAddress(resource.address ?? ''),
+    address: resource.address ?? '',
     type: resource.type ?? '',
     name: resource.resourceName ?? '',
-    ...(resource.module !== undefined && { module: shortAddress(resource.module) }),
+    ...(resource.module !== undefined && { module: resource.module }),
     action,
   };
   plan.resources.push(row);

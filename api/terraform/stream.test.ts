@@ -40,7 +40,7 @@ describe('a line of an engine', () => {
         id_value: 'i-1',
       },
     });
-    expect(readStreamLine(line)).toEqual({
+    expect(readStreamLine(line, String)).toEqual({
       type: 'move',
       move: { address: addr, action: 'create', status: 'completed', id: 'i-1' },
       key: instanceKey({ module: 'module.a["x y"]', type: 't', name: 'n', index: 'a/b: c (d) "e"' }),
@@ -56,7 +56,7 @@ describe('a line of an engine', () => {
     ['a hook without a resource', '{"type":"apply_start","hook":{}}'],
     ['nothing', ''],
   ])('says nothing of resources where it is %s [T4.4]', (_, line) => {
-    expect(readStreamLine(line)).toBeUndefined();
+    expect(readStreamLine(line, String)).toBeUndefined();
   });
 
   it('tells what is wrong, and where', () => {
@@ -70,7 +70,7 @@ describe('a line of an engine', () => {
         address: 't.x',
       },
     });
-    expect(readStreamLine(line)).toEqual({
+    expect(readStreamLine(line, String)).toEqual({
       type: 'diagnostic',
       diagnostic: {
         severity: 'error',
@@ -92,7 +92,7 @@ function known(...keys: string[]) {
 
 describe('what is in doubt after an apply [T8.9]', () => {
   const after = (lines: string[], before: string[], state: string[], deposed: string[] = []) => {
-    const progress = followEngine();
+    const progress = followEngine(String);
     for (const line of lines) progress.line(line);
     const was = known(...before);
     for (const key of deposed) was.add({ key: instanceKey({ type: 't', name: key }), isDeposed: true });
@@ -146,7 +146,7 @@ describe('what is in doubt after an apply [T8.9]', () => {
   });
 
   it('names the id that the engine told', () => {
-    const progress = followEngine();
+    const progress = followEngine(String);
     progress.line(hook('apply_start', 't.a', 'delete', { id_value: 'i-1' }));
     expect(progress.inDoubt(known('a'), known('a'), { hasExited: true })).toEqual([
       { address: 't.a', action: 'delete', id: 'i-1', why: 'noEnd' },
@@ -155,7 +155,7 @@ describe('what is in doubt after an apply [T8.9]', () => {
 });
 
 it('diagnostics are errors first, and not without end', () => {
-  const progress = followEngine();
+  const progress = followEngine(String);
   const say = (severity: string, summary: string): void =>
     void progress.line(JSON.stringify({ type: 'diagnostic', diagnostic: { severity, summary } }));
   for (let i = 0; i < 30; i += 1) say('warning', `w${i}`);

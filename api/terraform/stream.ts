@@ -1,7 +1,8 @@
 /** What an engine says while it works: the lines of JSON that `plan -json` and `apply -json` write (T4.4). */
 import { isObject, parseJson } from '../core/json.js';
+import type { Redactor } from '../core/redact.js';
 import type { Diagnostic, ResourceMove } from './operation-result.js';
-import { shortAddress } from './plan-facts.js';
+import { shownAddress } from './plan-facts.js';
 import { instanceKey } from './state.js';
 
 /** A line that matters. Lines of other types, and text that is no JSON, are for people alone. */
@@ -19,20 +20,24 @@ const STATUS = {
 } as const;
 
 /** Reads a line; undefined where it does not matter. Resources are told by `hook.resource`, never by text for people. */
-export function readStreamLine(line: string): StreamEvent | undefined {
+export function readStreamLine(line: string, redact: Redactor): StreamEvent | undefined {
   // Most lines do not matter, and a line may be megabytes long.
   if (!/"type":\s?"(apply_(start|complete|errored)|diagnostic)"/.test(line)) return undefined;
   const value = parseJson(line);
   if (!isObject(value)) return undefined;
   if (value.type === 'diagnostic') {
-    const diagnostic = readDiagnostic(value.diagnostic);
+    const diagnostic = readDiagnostic(value.diagnostic, redact);
     return diagnostic === undefined ? undefined : { type: 'diagnostic', diagnostic };
   }
   const status = STATUS[value.type as keyof typeof STATUS];
-  return status === undefined || !isObject(value.hook) ? undefined : readMove(value.hook, status);
+  return status === undefined || !isObject(value.hook) ? undefined : readMove(value.hook, status, redact);
 }
 
-function readMove(hook: Record<string, unknown>, status: ResourceMove['status']): StreamEvent | undefined {
+function readMove(
+  hook: Record<string, unknown>,
+  status: ResourceMove['status'],
+  redact: Redactor,
+): StreamEvent | undefined {
   const { resource, action, id_value: id } = hook;
   // Data sources are read while an apply goes on; nothing comes of that.
   if (!isObject(resource) || !isAction(action) || typeof resource.addr !== 'string') return undefined;
@@ -40,7 +45,7 @@ function readMove(hook: Record<string, unknown>, status: ResourceMove['status'])
   return {
     type: 'move',
     move: {
-      address: shortAddress(resource.addr),
+      address: shownAddress(resource.addr, redact),
       action,
       status,
       ...(typeof id === 'string' && { id: brief(id) }),
@@ -60,7 +65,7 @@ const isAction = (action: unknown): action is ResourceMove['action'] =>
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 const brief = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text);
 
-function readDiagnostic(value: unknown): Diagnostic | undefined {
+function readDiagnostic(value: unknown, redact: Redactor): Diagnostic | undefined {
   if (!isObject(value) || (value.severity !== 'error' && value.severity !== 'warning')) return undefined;
   const { severity, summary, detail, address, range } = value;
   const start = isObject(range) && isObject(range.start) ? range.start : {};
@@ -70,6 +75,6 @@ function readDiagnostic(value: unknown): Diagnostic | undefined {
     ...(typeof detail === 'string' && detail !== '' && { detail: brief(detail) }),
     ...(isObject(range) && typeof range.filename === 'string' && { file: range.filename }),
     ...(typeof start.line === 'number' && { line: start.line }),
-    ...(typeof address === 'string' && address !== '' && { address: shortAddress(address) }),
+    ...(typeof address === 'string' && address !== '' && { address: shownAddress(address, redact) }),
   };
 }

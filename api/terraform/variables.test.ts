@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Variable } from './operation-terms.js';
-import { hclText, refuseVariableName, secretTexts, variableFile } from './variables.js';
+import { hclText, refuseVariableName, secretTexts, variableFiles } from './variables.js';
 
 const variable = (over: Partial<Variable>): Variable => ({
   key: 'x',
@@ -58,13 +58,13 @@ it('texts are written so that they stay what they are', () => {
   expect(hclText('a"b\\n${c}%{d}$${e}\n\u0007')).toBe('"a\\"b\\\\n$${c}%%{d}$$${e}\\n\\u0007"');
 });
 
-it('the file of variables has those of terraform alone, expressions in parentheses', () => {
-  const text = variableFile([
+it('the files of variables have those of terraform alone, each expression by itself', () => {
+  const files = variableFiles([
     variable({ key: 'a', value: '${x}' }),
     variable({ key: 'b', value: '[1,\n2]', valueFormat: 'hcl' }),
     variable({ key: 'C', variableType: 'environment' }),
   ]);
-  expect(text).toBe('a = "$${x}"\nb = (\n[1,\n2]\n)\n');
+  expect(files).toEqual(['b = (\n[1,\n2]\n)\n', 'a = "$${x}"\n']);
 });
 
 it('secrets are the sensitive values, their lines, and the texts in expressions [T5.5]', () => {

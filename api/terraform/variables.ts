@@ -79,17 +79,21 @@ function refuseTerraformName(key: string): string | undefined {
 }
 
 /**
- * The values of terraform variables as a file that an engine reads. A file, as values may be too long for a command line,
- * which also everybody on the host can read.
+ * The values of terraform variables as files that an engine reads. Files, as values may be too long for a command line,
+ * which also everybody on the host can read. Each expression has its own: two in one file could enclose the value between them.
  */
-export function variableFile(variables: readonly Variable[]): string {
-  return variables
-    .filter(({ variableType }) => variableType === 'terraform')
-    .map(({ key, value, valueFormat }) =>
-      // In parentheses an expression may have line breaks.
-      valueFormat === 'hcl' ? `${key} = (\n${value}\n)\n` : `${key} = ${hclText(value)}\n`,
-    )
-    .join('');
+export function variableFiles(variables: readonly Variable[]): string[] {
+  const own = variables.filter(({ variableType }) => variableType === 'terraform');
+  const texts = own.flatMap(({ key, value, valueFormat }) =>
+    valueFormat === 'hcl' ? [] : `${key} = ${hclText(value)}\n`,
+  );
+  return [
+    // In parentheses an expression may have line breaks.
+    ...own.flatMap(({ key, value, valueFormat }) =>
+      valueFormat === 'hcl' ? `${key} = (\n${value}\n)\n` : [],
+    ),
+    ...(texts.length === 0 ? [] : [texts.join('')]),
+  ];
 }
 
 /** A text as the engines' language writes it. */

@@ -164,7 +164,7 @@ function judgeFailed({ interrupted, diagnostics, serialGrew }: OperationResult):
 }
 
 /** The first error with its place, in one line. */
-function firstError(diagnostics: readonly Diagnostic[]): string | undefined {
+export function firstError(diagnostics: readonly Diagnostic[]): string | undefined {
   const error = diagnostics.find(({ severity }) => severity === 'error');
   if (error === undefined) return undefined;
   const { summary, detail, file, line, address } = error;

@@ -155,6 +155,9 @@ const killOf = ({ reason, afterMs }: KillOrder): KillOrder => ({
   ...(afterMs !== undefined && { afterMs }),
 });
 
+const gatesBefore = (pin: RunPin, kind: Operation['kind']) =>
+  gatesOf(pin, [kind === 'apply' ? 'pre_apply' : 'pre_plan']);
+
 /** Makes an operation from what was pinned and stored, and hands out its token. */
 async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promise<Answer> {
   const { id, run, kind, caller, pin, isOver, request } = asked;
@@ -178,6 +181,7 @@ async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promi
   // A plan that is made anew takes the place of the one that was lost.
   if (isNew && kind === 'plan') await store.runs.discard(run, WRITTEN_ARTEFACTS);
   const spec = isNew ? await operationOf(store, { id, run, kind }) : undefined;
+  if (isNew) await store.operations.refuseEarly({ id, run, kind }, gatesBefore(pin, kind));
   const state = await store.operations.prepare({ id, run, kind, spec, hostId });
   const answer: PreparedOperation = {
     operation: state.operation.spec as Operation,
@@ -214,7 +218,7 @@ async function begin({ store }: ServerContext, { id, run, kind, caller, request 
   const made = kind === 'apply' ? await madePlan(store, run) : undefined;
   // An engine that is another program than the plan's is as if the plan were another.
   const isOther = made !== undefined && made.engine.digest !== engine.digest;
-  const gates = gatesOf((await pinnedRun(store, run)).pin, [kind === 'apply' ? 'pre_apply' : 'pre_plan']);
+  const gates = gatesBefore((await pinnedRun(store, run)).pin, kind);
   const state = await store.operations.begin(id, {
     ...{ nonce, runner, lineage, serial, gates },
     ...(made !== undefined && !isOther && { planDigest: made.digest }),

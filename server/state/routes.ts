@@ -196,11 +196,12 @@ async function unlock(context: ServerContext, asked: Asked): Promise<Answer> {
   const user = await allowPerson(context, caller, row, 'update');
   // Engines say nothing of the length of a body that they do not have.
   const body = await readAll(request, MAX_SMALL_BYTES);
-  const isForced = body.length === 0;
+  const id = body.length === 0 ? undefined : parseBody(body, lockBody).ID;
+  const { held } = await context.store.slots.slot(workspace);
+  const isForced = id === undefined || (held?.kind === 'user' && held.holder === id && held.user !== user);
   if (isForced) await allowPerson(context, caller, row, 'unlock');
-  const id = isForced ? undefined : parseBody(body, lockBody).ID;
   await context.store.slots.unlock(workspace, id);
-  if (isForced) context.log.info({ workspace, user, held: row.held?.kind }, 'a person has forced an unlock');
+  if (isForced) context.log.info({ workspace, user, held: held?.kind }, 'a person has forced an unlock');
   return json({});
 }
 

@@ -42,7 +42,10 @@ const outcome = z.object({
 });
 
 const result = z.object({
-  status: z.enum(['running', 'passed', 'failed']),
+  status: z.enum(['running', 'passed', 'failed'], {
+    error: ({ input }) =>
+      `is ${cutText(JSON.stringify(input) ?? 'missing', 100)}; allowed: running, passed, failed`,
+  }),
   message: line,
   url,
 });

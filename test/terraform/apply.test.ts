@@ -239,7 +239,7 @@ describe('before the fence nothing is done [T8.1]', () => {
   });
 
   it.each(['NoPermit', 'NotHolder', 'OtherTurn'] as const)('%s: nothing is begun [T8.2]', async (reason) => {
-    const apply = await rig.planned({ files, isPermitted: reason !== 'NoPermit' });
+    const apply = await rig.planned({ files, ...(reason === 'NoPermit' && { permitted: 'f'.repeat(64) }) });
     if (reason !== 'NoPermit') {
       const { turn } = await rig.server.store.slots.slot(rig.workspace);
       await rig.server.store.slots.release(rig.workspace, {

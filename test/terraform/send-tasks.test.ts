@@ -36,6 +36,7 @@ import {
   TF_TIMES,
   childIds,
   TF_WORKFLOWS,
+  type RunEvent,
   type TaskResult,
   type TfNotifyInput,
   type TfTaskStageInput,
@@ -472,7 +473,13 @@ describe('workflows', () => {
   it('of a notice: all targets are told, each as often as it says [T11.1] [T11.3]', async () => {
     const target: PinnedTarget = {
       ...{ name: 'ops', namespace: bench.namespace, notificationType: 'webhook', endpointUrl: `${url}/hook` },
-      ...{ events: [], enabled: true, retryCount: 1, retryIntervalSeconds: 1, timeoutSeconds: 5 },
+      ...{
+        events: ['task_failed'],
+        enabled: true,
+        retryCount: 1,
+        retryIntervalSeconds: 1,
+        timeoutSeconds: 5,
+      },
     };
     const notifications = [target, { ...target, name: 'other', endpointUrl: `${url}/other` }];
     run = await makeTaskRun({}, { notifications });
@@ -554,7 +561,13 @@ describe('the task of the examples', () => {
 describe('a target', () => {
   const targetOf = (more: Partial<PinnedTarget> = {}): PinnedTarget => ({
     ...{ name: 'ops', namespace: bench.namespace, notificationType: 'webhook', endpointUrl: `${url}/hook` },
-    ...{ events: [], enabled: true, retryCount: 2, retryIntervalSeconds: 7, timeoutSeconds: 5 },
+    ...{
+      events: ['approval_required'],
+      enabled: true,
+      retryCount: 2,
+      retryIntervalSeconds: 7,
+      timeoutSeconds: 5,
+    },
     ...more,
   });
   const makeTargetRun = async (more: Partial<PinnedTarget> = {}): Promise<void> => {
@@ -562,7 +575,7 @@ describe('a target', () => {
     const enforcementLevel = 'advisory';
     run = await makeTaskRun({ enforcementLevel }, { notifications: [targetOf(more)] });
   };
-  const tell = (attempt = 1, more: { about?: string } = {}): Promise<DeliveryAnswer> =>
+  const tell = (attempt = 1, more: { about?: string; event?: RunEvent } = {}): Promise<DeliveryAnswer> =>
     new MockActivityEnvironment({ attempt }, QUIET).run(createTaskActivities(deps).tfDeliver, {
       ...{ run, event: 'approval_required' as const, target: 'ops', attempt: 1 },
       ...more,
@@ -606,6 +619,18 @@ describe('a target', () => {
         ...{ terraform_version: 'latest', app_url: null },
       },
     });
+  });
+
+  it('is not told what it has not asked for, what has not happened, or the text of a stranger [T11.1]', async () => {
+    await makeTargetRun({ events: ['approval_required', 'task_applying', 'task_completed'] });
+    for (const forged of [
+      { event: 'drift_detected' },
+      { event: 'task_applying' },
+      { event: 'task_completed' },
+      { about: 'go to evil.example' },
+    ] as const)
+      expect(await tell(1, forged)).toMatchObject({ status: 'failed' });
+    expect(seen).toEqual([]);
   });
 
   it('is told again as often as it says, at its interval, and then it is said what it answered [T11.3]', async () => {
@@ -689,7 +714,7 @@ describe('a target', () => {
     run = await makeTaskRun({}, { notifications: [rest], about: { ...about, requester, description } });
     seen = [];
     respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
-    await tell(1, { about: '"'.repeat(20_000) });
+    await tell(1, { about: 'HostSilent' });
     expect(Buffer.byteLength(seen[0]!.body)).toBeLessThanOrEqual(20 * 1024);
   });
 });

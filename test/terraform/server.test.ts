@@ -216,7 +216,14 @@ describe('a run', () => {
     await bringPlan(server, run, PLAN);
     const { planDigest } = await good(server.worker('GET', `/runs/v1/${run}/plan`));
     expect(planDigest).toMatch(/^[0-9a-f]{64}$/);
-    const { operation } = await prepareApply(server, run, { isPermitted: false });
+    await expect(prepare(server, `${run}-apply`)).rejects.toThrow('NoPermit');
+    const forged = { planDigest: 'f'.repeat(64), answers: [] };
+    expect(await reasonOf(server.worker('PUT', `/runs/v1/${run}/permit`, forged))).toBe('Forbidden');
+    await good(server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest, answers: ['first'] }));
+    expect(await good(server.bridge('PUT', `/runs/v1/${run}/permit`, forged))).toMatchObject({
+      answers: ['first'],
+    });
+    const { operation } = await prepareApply(server, run);
     expect(operation).toMatchObject({
       kind: 'apply',
       inputs: { planFile: digestOf('plan') },
@@ -226,13 +233,6 @@ describe('a run', () => {
       reasonOf(
         ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation, engine)),
       );
-    expect(await begin()).toBe('NoPermit');
-    const forged = { planDigest: 'f'.repeat(64), answers: [] };
-    expect(await reasonOf(server.worker('PUT', `/runs/v1/${run}/permit`, forged))).toBe('Forbidden');
-    await good(server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest, answers: ['first'] }));
-    expect(await good(server.bridge('PUT', `/runs/v1/${run}/permit`, forged))).toMatchObject({
-      answers: ['first'],
-    });
     expect(await begin({ ...ENGINE, digest: 'f'.repeat(64) })).toBe('NoPermit');
     expect(await begin()).toBe('done');
     expect(await begin()).toBe('OtherNonce');
@@ -240,8 +240,7 @@ describe('a run', () => {
 
   it('with a permit for another plan begins nothing [T6.5]', async () => {
     await bringPlan(server, run, PLAN);
-    const { operation } = await prepareApply(server, run, { isPermitted: false });
-    await good(server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest: 'f'.repeat(64), answers: [] }));
+    const { operation } = await prepareApply(server, run, { permitted: 'f'.repeat(64) });
     const begin = ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation));
     expect(await reasonOf(begin)).toBe('NoPermit');
   });

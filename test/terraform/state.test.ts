@@ -261,6 +261,16 @@ describe('who may do what [T2.1] [T9.2]', () => {
     expect((await slots.slot(workspace)).held).toMatchObject({ kind: 'recovery', holder: run });
   });
 
+  it('the id of a lock, which everybody is told, is of no use to another', async () => {
+    await good(person()('LOCK', '', { ID: 'mine' }));
+    const other = person(planner);
+    expect((await other('LOCK', '', { ID: 'mine' })).status).toBe(423);
+    expect((await other('POST', '?ID=mine', JSON.parse(stateText(1)) as object)).body).toMatchObject({
+      error: { reason: 'NotHolder' },
+    });
+    expect((await other('UNLOCK', '', { ID: 'mine' })).status).toBe(403);
+  });
+
   it('a locked workspace gives no lock, and says why [T3.2]', async () => {
     const facts = { namespace, name: 'network', locked: { reason: 'moving house' } };
     await good(server.bridge('PUT', `/state/v1/${workspace}/workspace`, facts));

@@ -275,17 +275,17 @@ describe('what a task is asked about', () => {
 
   it('comes before the engine: no plan begins while a mandatory one has not passed, whoever starts it [T4.1] [T10.6] [SEC15]', async () => {
     run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
+    await expect(preparePlan(server, run)).rejects.toThrow('TasksNotPassed');
+    await say(await call('pre_plan', 'scan'), jsonApi({ status: 'passed' }));
     const { operation } = await preparePlan(server, run);
     const { id, lineage, serial } = operation;
     const own = server.as({ purpose: 'operation', id });
     const begin = { nonce: randomBytes(32).toString('hex'), runner: RUNNER, engine: ENGINE, lineage, serial };
-    expect(await reasonOf(own('POST', `/ops/v1/${id}/begin`, begin))).toBe('TasksNotPassed');
-    await say(await call('pre_plan', 'scan'), jsonApi({ status: 'passed' }));
     expect(await reasonOf(own('POST', `/ops/v1/${id}/begin`, begin))).toBe('done');
   });
 
   it('is all that its listener serves, and its token opens nothing else [T2.2] [T2.3]', async () => {
-    run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
+    run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'], enforcementLevel: 'advisory' })]);
     const { token, id, callbackUrl } = await call('pre_plan', 'scan');
     const worker = server.as({ purpose: 'worker', id: '' });
     const { operation } = await preparePlan(server, run);
@@ -417,6 +417,12 @@ describe('a mandatory task', () => {
   it('that nobody may override is not overridden, and holds back the apply [T10.6] [T8.2]', async () => {
     run = await makeTaskRun([taskOf('gate', { stages: ['pre_apply'] })]);
     await bringPlan(server, run, PLAN_OF_ONE);
+    await expect(prepareApply(server, run)).rejects.toThrow('TasksNotPassed');
+    const request = await call('pre_apply', 'gate');
+    await say(request, jsonApi({ status: 'running' }));
+    await expect(prepareApply(server, run)).rejects.toThrow('TasksNotPassed');
+    expect(await override('pre_apply', 'gate')).toBe('Forbidden');
+    await say(request, jsonApi({ status: 'passed' }));
     const { operation } = await prepareApply(server, run);
     const begin = () =>
       reasonOf(
@@ -425,12 +431,6 @@ describe('a mandatory task', () => {
           ...{ lineage: operation.lineage, serial: operation.serial },
         }),
       );
-    expect(await begin()).toBe('TasksNotPassed');
-    const request = await call('pre_apply', 'gate');
-    await say(request, jsonApi({ status: 'running' }));
-    expect(await begin()).toBe('TasksNotPassed');
-    expect(await override('pre_apply', 'gate')).toBe('Forbidden');
-    await say(request, jsonApi({ status: 'passed' }));
     expect(await begin()).toBe('done');
   });
 });

@@ -328,3 +328,6 @@ export interface TaskResult {
   overrideBy?: string;
   overrideAt?: string;
 }
+
+/** What `attention_required` can be about. */
+export const TROUBLES = ['HostSilent', 'Stuck', 'Saving'] as const;

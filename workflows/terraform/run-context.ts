@@ -2,7 +2,7 @@ import type { CancellationScope } from '@temporalio/workflow';
 import type { OperationKind, OperationId } from '../../api/terraform/operation-terms.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { CancelRecord } from '../core/contract.js';
-import type { QueuedRun, RunEvent, TaskResult, TfRunInput, TfTimes } from './contract.js';
+import type { QueuedRun, RunEvent, TaskResult, TfRunInput, TfTimes, TROUBLES } from './contract.js';
 import type { PinSummary } from './contract-bridge.js';
 import type { OperationNews } from './contract-activities.js';
 import type { RunEnd } from './phases.js';
@@ -44,7 +44,10 @@ export interface RunContext {
   /** Tells the targets of an event; of `attention_required` also what it is about. */
   notify: (event: RunEvent, about?: string) => void;
   /** Something goes wrong that a person has to look at; reminded of until it ends. */
-  trouble: { begin: (reason: string, message: string) => void; end: (reason: string) => void };
+  trouble: {
+    begin: (reason: (typeof TROUBLES)[number], message: string) => void;
+    end: (reason: string) => void;
+  };
 }
 
 /** What a run has found and decided so far. */

@@ -9,16 +9,16 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import { isObject } from '../../api/core/json.js';
 import { listenForCancel } from '../core/cancel.js';
 import { SIGNALS } from '../core/contract.js';
 import { innermost } from '../core/failure.js';
 import { applyPlan } from './applying.js';
 import { TF_SIGNALS, TF_TIMES } from './contract.js';
-import type { TfRunInput, TfRunResult, Waiting } from './contract.js';
+import type { TfRunInput, TfRunResult } from './contract.js';
 import type { OperationTold } from './contract-activities.js';
 import { decide } from './deciding.js';
 import { endRun } from './ending.js';
+import { areTaskResults, isTold, isWaiting } from './hints.js';
 import { createNotices, createTrouble } from './notices.js';
 import type { Notices } from './notices.js';
 import { endAfterPlan, fetchInputs, makePlan } from './planning.js';
@@ -28,7 +28,6 @@ import { failedEnd } from './run-context.js';
 import type { RunContext, RunState } from './run-context.js';
 import { openStatus } from './run-status.js';
 import { askTasks, hintTasks } from './run-tasks.js';
-import type { TaskResult } from './contract.js';
 import { leaveQueue, takeTurn } from './turn.js';
 import type { RunEnd } from './phases.js';
 
@@ -151,14 +150,9 @@ function listen(run: RunContext): void {
     if (isTold(said) && said.operation === state.operation?.id) takeTold(run, said);
   });
   setHandler(defineSignal<[unknown]>(TF_SIGNALS.tasks), (said) => {
-    if (Array.isArray(said) && state.pin !== undefined) hintTasks(run, said as TaskResult[]);
+    if (areTaskResults(said) && state.pin !== undefined) hintTasks(run, said);
   });
 }
-
-const isWaiting = (said: unknown): said is Waiting & object =>
-  isObject(said) && typeof said.reason === 'string' && typeof said.message === 'string';
-const isTold = (said: unknown): said is OperationTold & object =>
-  isObject(said) && typeof said.operation === 'string';
 
 function takeTold({ state, status, trouble }: RunContext, { news, waiting }: OperationTold): void {
   if (news !== undefined) state.operation?.news(news);

@@ -14,6 +14,7 @@ import { readAccountSecret, type ReadSecret, type SecretAccess } from '../accoun
 import type { TaskDeps } from '../tasks/send.js';
 import { eventFacts, webhookBody, type EventFacts } from './event-facts.js';
 import { larkBody } from './lark-card.js';
+import { refuseEvent } from './plausible.js';
 
 /** What is asked for. */
 type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
@@ -38,7 +39,10 @@ export async function deliver(deps: TaskDeps, delivery: Delivery): Promise<Deliv
   const target = pin.notifications?.find((each) => pinnedName(pin, each) === delivery.target);
   if (target === undefined)
     return { status: 'failed', errorMessage: `the run has no target ${JSON.stringify(delivery.target)}` };
-  const facts = eventFacts(delivery, pin, await server.plan(delivery.run));
+  const apply = await server.apply(delivery.run);
+  const refusal = refuseEvent(delivery, target, apply);
+  if (refusal !== undefined) return { status: 'failed', errorMessage: refusal };
+  const facts = eventFacts(delivery, pin, { plan: await server.plan(delivery.run), apply });
   const attempted = await attempt(deps, target, facts);
   if (attempted.kind === 'success') return { status: 'success', responseStatusCode: attempted.status };
   const { message, status } = attempted;

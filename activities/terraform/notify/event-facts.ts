@@ -1,6 +1,7 @@
 /** What is told of a run when something happens to it. Ids are uids. */
 import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
-import { cutText, printable } from '../../../api/core/text.js';
+import type { OperationRecord } from '../../../api/terraform/operation.js';
+import { judgeApplyRecord } from '../../../api/terraform/verdict.js';
 import { descriptionOf } from '../run-text.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 
@@ -14,8 +15,6 @@ export interface EventFacts {
   pin: RunPin;
   plan?: StoredPlan;
 }
-
-const MAX_ABOUT = 1000;
 
 /** Phase that a run is in when an event is told. */
 const STATUS: Record<RunEvent, string> = {
@@ -32,24 +31,25 @@ const STATUS: Record<RunEvent, string> = {
   attention_required: 'running',
 };
 
-/** Puts together what is known. Texts of people are cleaned and cut. */
+/** Puts together what is known. */
 export function eventFacts(
   { event, about }: { event: RunEvent; about?: string },
   pin: RunPin,
-  plan: StoredPlan | undefined,
+  { plan, apply }: { plan: StoredPlan | undefined; apply: OperationRecord | undefined },
 ): EventFacts {
   return {
     event,
-    status: statusOf(event, pin, about),
+    status: statusOf(event, pin, apply),
     pin,
-    ...(about !== undefined && { about: cutText(printable(about), MAX_ABOUT, '…') }),
+    ...(about !== undefined && { about }),
     ...(plan !== undefined && { plan }),
   };
 }
 
-function statusOf(event: RunEvent, { type }: RunPin, about: string | undefined): string {
+function statusOf(event: RunEvent, { type }: RunPin, apply: OperationRecord | undefined): string {
   if (event === 'task_planned' && type === 'plan_and_apply') return 'planned_and_finished';
-  if (event === 'task_failed' && about === 'apply_unknown') return about;
+  if (event === 'task_failed' && apply && judgeApplyRecord(apply)?.phase === 'apply_unknown')
+    return 'apply_unknown';
   return STATUS[event];
 }
 

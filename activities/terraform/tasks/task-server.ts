@@ -1,4 +1,10 @@
 /** What activities of tasks and deliveries ask of `drover-server`. */
+import {
+  OPERATIONS_PATH,
+  type OperationRecord,
+  type OperationView,
+} from '../../../api/terraform/operation.js';
+import { operationId } from '../../../api/terraform/operation-terms.js';
 import { RUNS_PATH, type RunPin, type StoredPlan } from '../../../api/terraform/run-pin.js';
 import type {
   TaskCall,
@@ -15,6 +21,8 @@ export interface TaskServer {
   pin(run: string): Promise<RunPin>;
   /** Undefined: there is none yet. */
   plan(run: string): Promise<StoredPlan | undefined>;
+  /** Undefined: it has none. */
+  apply(run: string): Promise<OperationRecord | undefined>;
   call(run: string, stage: TaskStageName, task: string): Promise<TaskCall>;
   sent(run: string, stage: TaskStageName, task: string, sent: TaskSent): Promise<TaskResultView>;
   /** @param query waits for results other than those */
@@ -31,13 +39,10 @@ export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskSe
     ofStage(run, stage, `/${encodeURIComponent(task)}/${path}`);
   return {
     pin: (run) => requests.json('GET', ofRun(run, 'pin')),
-    async plan(run) {
-      try {
-        return await requests.json<StoredPlan>('GET', ofRun(run, 'plan'));
-      } catch (error) {
-        if (error instanceof ServerRefused && error.reason === 'NotStored') return undefined;
-        throw error;
-      }
+    plan: (run) => unless('NotStored', requests.json<StoredPlan>('GET', ofRun(run, 'plan'))),
+    async apply(run) {
+      const path = `${OPERATIONS_PATH}/${encodeURIComponent(operationId(run, { kind: 'apply' }))}`;
+      return (await unless('UnknownOperation', requests.json<OperationView>('GET', path)))?.record;
     },
     call: (run, stage, task) => requests.json('POST', ofTask(run, stage, task, 'call'), {}),
     sent: (run, stage, task, sent) => requests.json('POST', ofTask(run, stage, task, 'sent'), sent),
@@ -49,3 +54,9 @@ export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskSe
     cancel: (run, stage) => requests.json('POST', ofStage(run, stage, '/cancel'), {}),
   };
 }
+
+const unless = <T>(reason: string, asked: Promise<T>): Promise<T | undefined> =>
+  asked.catch((error: unknown) => {
+    if (error instanceof ServerRefused && error.reason === reason) return undefined;
+    throw error;
+  });

@@ -25,6 +25,13 @@ it('nothing is wrong with a usual workspace', () => {
 
 describe('what a definition lets through is refused with path, value and what is allowed [T1.2] [T5.3] [T5.4]', () => {
   it.each<[string, Partial<WorkspaceSpec>, string, RegExp]>([
+    ['no files', { configuration: { files: {} } }, 'spec.configuration.files', /is empty/],
+    [
+      'a quorum that cannot be reached',
+      { approval: { quorum: 3, approvers: { users: ['ann'] } } },
+      'spec.approval.quorum',
+      /is 3; .* at most 1/,
+    ],
     [
       'a backend',
       files({ 'b.tf': 'terraform {\n  backend "s3" {}\n}' }),

@@ -25,6 +25,7 @@ export function workspaceProblems(spec: WorkspaceSpec): Problem[] {
     ...configurationProblems(spec.configuration, 'spec.configuration', spec.workdir ?? ''),
     ...variableProblems(spec.variables ?? [], 'spec.variables'),
     ...timeProblems(spec),
+    ...quorumProblems(spec.approval),
     ...repeated(spec.runTasks ?? [], 'spec.runTasks'),
     ...repeated(spec.notifications ?? [], 'spec.notifications'),
     ...repeated(
@@ -49,6 +50,8 @@ export function runProblems(spec: TerraformRunSpec): Problem[] {
 function configurationProblems({ files }: ConfigurationSpec, path: string, workdir: string): Problem[] {
   if (files === undefined) return [];
   const entries = Object.entries(files);
+  if (entries.length === 0)
+    return [error(`${path}.files`, 'InvalidField', 'is empty; at least one file is needed, such as main.tf')];
   const bytes = entries.reduce((sum, [, text]) => sum + Buffer.byteLength(text), 0);
   if (bytes > MAX_FILES_BYTES) {
     return [
@@ -126,6 +129,13 @@ function timeProblems(spec: WorkspaceSpec): Problem[] {
       ),
     ];
   });
+}
+
+function quorumProblems({ approvers, quorum = 1 }: WorkspaceSpec['approval'] = {}): Problem[] {
+  const people = new Set(approvers?.users).size;
+  if (approvers === undefined || (approvers.groups ?? []).length > 0 || quorum <= people) return [];
+  const message = `is ${quorum}; allowed are at most ${people}, the users that spec.approval.approvers names`;
+  return [error('spec.approval.quorum', 'InvalidField', message)];
 }
 
 function repeated(entries: readonly { name: string }[], path: string, field = 'name'): Problem[] {

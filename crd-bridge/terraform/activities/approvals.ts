@@ -103,6 +103,7 @@ const DECIDING = [
   'job',
   'serviceAccountName',
   'remoteData',
+  'planOnly',
 ] as const satisfies readonly (keyof WorkspaceSpec)[];
 
 /** Fields of a workspace that are others now than when the run was pinned. */

@@ -155,12 +155,13 @@ async function answer(
   const said = { ...({ kind: 'answer', user, at } as const), ...(comment !== undefined && { comment }) };
   if (verb === 'reject') return { ...said, answer: 'reject', permitted: permit !== undefined };
   const approvals = approvalsOf(requests, plan);
-  // Asked again after an answer that was lost, it is the same approval.
-  if (!approvals.some((each) => each.id === record.id)) {
-    return refused({ reason: 'AlreadyAnswered', message: `${user} has approved this plan already` });
+  // Enough is enough, also where an earlier approval of this user has come to count: its ack is no longer needed.
+  if (approvals.length < (pin?.specs?.workspace.approval?.quorum ?? 1)) {
+    // Asked again after an answer that was lost, it is the same approval.
+    return approvals.some((each) => each.id === record.id)
+      ? { ...said, answer: 'approve', permitted: false }
+      : refused({ reason: 'AlreadyAnswered', message: `${user} has approved this plan already` });
   }
-  const quorum = pin?.specs?.workspace.approval?.quorum ?? 1;
-  if (approvals.length < quorum) return { ...said, answer: 'approve', permitted: false };
   const given = await server.permit(uid, { planDigest, answers: approvals });
   return { ...said, answer: 'approve', permitted: given.planDigest === planDigest };
 }

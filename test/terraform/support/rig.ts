@@ -125,8 +125,8 @@ export interface PieceOptions {
   order?: Partial<RunnerOrder>;
   times?: Partial<RunnerTimes>;
   env?: NodeJS.ProcessEnv;
-  /** Of an apply: default true. */
-  isPermitted?: boolean;
+  /** Of an apply: the digest in its permit, if not that of its plan. */
+  permitted?: string;
 }
 
 /** Quicker than usual, so that no test waits. */

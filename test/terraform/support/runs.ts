@@ -73,14 +73,16 @@ export async function prepare(server: OwnServer, id: string): Promise<Required<P
 export const preparePlan = (server: OwnServer, run: string): Promise<Required<PreparedOperation>> =>
   prepare(server, operationId(run, { kind: 'plan', n: 1 }));
 
-/** Permits the plan of a run, and asks for its apply. */
+/** Permits the plan of a run, or the one with the digest `permitted`, and asks for its apply. */
 export async function prepareApply(
   server: OwnServer,
   run: string,
-  { isPermitted = true }: { isPermitted?: boolean } = {},
+  { permitted }: { permitted?: string } = {},
 ): Promise<Required<PreparedOperation>> {
   const { planDigest } = await good(server.worker('GET', `/runs/v1/${run}/plan`));
-  if (isPermitted) await good(server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest, answers: [] }));
+  await good(
+    server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest: permitted ?? planDigest, answers: [] }),
+  );
   return prepare(server, operationId(run, { kind: 'apply' }));
 }
 
