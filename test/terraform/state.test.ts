@@ -124,11 +124,15 @@ const stateText = (serial: number, more: object = {}): string =>
     ...more,
   });
 /** Stores a state as an engine does. */
-async function post(text: string, id: string): Promise<{ status: number; body: Record<string, unknown> }> {
+async function post(
+  text: string,
+  id: string,
+  token = operator,
+): Promise<{ status: number; body: Record<string, unknown> }> {
   const response = await fetch(`${server.url}/state/v1/${workspace}?ID=${id}`, {
     method: 'POST',
     headers: {
-      authorization: `Basic ${Buffer.from(`x:${operator}`).toString('base64')}`,
+      authorization: `Basic ${Buffer.from(`x:${token}`).toString('base64')}`,
       'content-md5': createHash('md5').update(text).digest('base64'),
     },
     body: text,
@@ -265,7 +269,7 @@ describe('who may do what [T2.1] [T9.2]', () => {
     await good(person()('LOCK', '', { ID: 'mine' }));
     const other = person(planner);
     expect((await other('LOCK', '', { ID: 'mine' })).status).toBe(423);
-    expect((await other('POST', '?ID=mine', JSON.parse(stateText(1)) as object)).body).toMatchObject({
+    expect((await post(stateText(1), 'mine', planner)).body).toMatchObject({
       error: { reason: 'NotHolder' },
     });
     expect((await other('UNLOCK', '', { ID: 'mine' })).status).toBe(403);
