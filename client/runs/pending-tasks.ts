@@ -1,6 +1,7 @@
 /** What a description of a workflow says about tasks that no worker takes, and about tasks that fail on one. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { decodeOptionalFailureToOptionalError } from '@temporalio/common/lib/internal-non-workflow/index.js';
+import { cutText } from '../../api/core/text.js';
 import { WAIT_ACTIVITIES } from '../../api/plan/actions/activities.js';
 import { siteOfQueue } from '../../workflows/core/contract.js';
 
@@ -108,4 +109,19 @@ export async function failingTask(
   );
   const seconds = Number(task.originalScheduledTime?.seconds ?? task.scheduledTime?.seconds ?? 0);
   return { workflowId, since: new Date(seconds * 1000), message: error?.message ?? 'no reason given' };
+}
+
+/** Temporal itself puts off a run that continues another at once, by a second. */
+const MAX_DELAY_MS = 60_000;
+const MAX_MESSAGE = 300;
+
+/** Why an open workflow does not go on, where no worker is missing. */
+export async function standstillOf(
+  client: Client,
+  { workflowId, raw, startTime, executionTime = startTime }: WorkflowExecutionDescription,
+): Promise<string | undefined> {
+  if (executionTime.getTime() - Math.max(startTime.getTime(), Date.now()) > MAX_DELAY_MS)
+    return `somebody has put its workflow off until ${executionTime.toISOString()}`;
+  const failing = await failingTask(client, workflowId, raw);
+  return failing && `its workflow fails at each try: ${cutText(failing.message, MAX_MESSAGE, '…')}`;
 }

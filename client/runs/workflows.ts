@@ -3,6 +3,7 @@ import { WorkflowNotFoundError, WorkflowUpdateFailedError, WorkflowUpdateStage }
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { callsOf, orNone, startOnce, unlessGone } from './calls.js';
+import { standstillOf } from './pending-tasks.js';
 import { readInput } from './run-input.js';
 import type { SignalResult, StartResult } from './calls.js';
 
@@ -19,6 +20,8 @@ export interface WorkflowDescription {
   runId: string;
   /** The run that it began with: continuing as new and a reset do not change it. */
   firstRunId: string;
+  /** Why it does not go on although it is open and has a worker. */
+  standstill?: string | undefined;
   state: 'Running' | 'Completed' | 'Closed';
   type: string;
   taskQueue: string;
@@ -93,6 +96,7 @@ export function createWorkflows(client: Client): Workflows {
         const { status, startTime, closeTime, raw, taskQueue, type } = found;
         return {
           runId: found.runId,
+          standstill: status.name === 'RUNNING' ? await call(() => standstillOf(client, found)) : undefined,
           firstRunId: raw.workflowExecutionInfo?.firstRunId ?? found.runId,
           state: status.name === 'RUNNING' ? 'Running' : status.name === 'COMPLETED' ? 'Completed' : 'Closed',
           startTime,

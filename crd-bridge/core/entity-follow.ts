@@ -39,6 +39,7 @@ export async function followEntity<T extends Cacheable>(
   // Somebody else's workflow under the same id speaks for nobody.
   const isOwn = found?.firstRunId === recorded.firstRunId;
   if (isOwn && found.state === 'Running') {
+    await tellStandstill(context, object, recorded.workflowId, found);
     // What was not observed in all that time is said again.
     delete memory.signalled;
     delete memory.retireSent;
@@ -52,6 +53,21 @@ export async function followEntity<T extends Cacheable>(
   }
   if (found === undefined && isElsewhere(recorded, await where())) return mismatch(context, object, recorded);
   return next(context, epochs, object, { recorded, found });
+}
+
+/** A workflow that cannot go on cannot say so itself. */
+async function tellStandstill<T extends Cacheable>(
+  { kind }: EntityContext<T>,
+  object: T,
+  workflowId: string,
+  { standstill }: WorkflowDescription,
+): Promise<void> {
+  if (standstill === undefined) return;
+  await kind.held(
+    object,
+    'WorkflowStandsStill',
+    `${standstill}. End it, and the next one takes over: temporal workflow terminate -w '${workflowId}'`,
+  );
 }
 
 /** Says what is wanted, and that the object is being deleted, until the workflow has taken it up. */
