@@ -34,9 +34,11 @@ export async function listAll<T extends Resource>(
 
 /** Reads from the API server. */
 export const liveReader = (kube: KubeClient, namespace: string, signal: AbortSignal): Reader => ({
-  // Without a name the request would be that for a list.
+  // No object has such a name, and the request would be one for a list or a subresource.
   get: ({ apiVersion, kind }, name) =>
-    name === '' ? Promise.resolve(undefined) : kube.get({ apiVersion, kind, namespace, name }, { signal }),
+    /^\.{0,2}$|\//.test(name)
+      ? Promise.resolve(undefined)
+      : kube.get({ apiVersion, kind, namespace, name }, { signal }),
   list: (type, labels = {}) =>
     listAll(kube, type, {
       namespace,

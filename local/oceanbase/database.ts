@@ -23,6 +23,8 @@ export interface Database {
 }
 
 const STATEMENTS = new Map(Object.entries({ ...CLUSTER_STATEMENTS, ...TENANT_STATEMENTS }));
+/** All that the database understands. */
+export const STATEMENT_NAMES = ['bootstrap', ...STATEMENTS.keys()];
 const OF_ANY_TENANT = ['list users', 'create user', 'set password'];
 
 /** Whether a statement changes nothing. */

@@ -1,5 +1,6 @@
 /** The knobs of the simulator. */
 import { z } from 'zod';
+import { STATEMENT_NAMES } from './database.js';
 
 /** What each mode does to the calls that it matches. */
 export const FAULT_MODES = {
@@ -20,10 +21,10 @@ export type FaultMode = keyof typeof FAULT_MODES;
 
 export const faultSchema = z.strictObject({
   mode: z.enum(Object.keys(FAULT_MODES) as FaultMode[]),
-  /** A namespace, or `<namespace>/<name>` of an OBCluster. Absent: all. */
+  /** A namespace, the name of an OBCluster, or `<namespace>/<name>`. Absent: all. */
   cluster: z.string().optional(),
   /** One statement, or `writes` for all that change something. Absent: all. */
-  statement: z.string().optional(),
+  statement: z.enum(['writes', ...STATEMENT_NAMES]).optional(),
   /** The `name` in the arguments: a tenant, pool or parameter. */
   name: z.string().optional(),
   times: z.int().positive().optional(),
@@ -51,7 +52,7 @@ export interface Faults {
 
 /** Whether the id of a cluster is within a namespace, or is that of a name. */
 export const isWithin = (cluster: string, place: string | undefined): boolean =>
-  place === undefined || `${cluster}/`.startsWith(`${place}/`);
+  place === undefined || `${cluster}/`.startsWith(`${place}/`) || cluster.split('/')[1] === place;
 
 /** Faults live in memory: a restart clears them. */
 export function createFaults(): Faults {

@@ -19,7 +19,7 @@ export const PAGE = `<!doctype html>
 <h1>Simulated OceanBase</h1>
 <form>
   <label>Fault <select name="mode">${OPTIONS}</select></label>
-  <label>Cluster <input name="cluster" placeholder="all, or a namespace, or namespace/name"></label>
+  <label>Cluster <input name="cluster" placeholder="all, a namespace, or a name"></label>
   <label>Statement <input name="statement" placeholder="all, or one statement, or writes"></label>
   <label>Times <input name="times" type="number" min="1" placeholder="until it is cleared"></label>
   <label>ms <input name="ms" type="number" min="1" placeholder="1000"></label>

@@ -1,8 +1,9 @@
 /** How clusters, zones, servers and parameters belong together. Labels, annotations and finalizers are those of ob-operator. */
-import { isGoing, pending } from 'drover/operator';
-import type { Look, ObjectOf, Pending, Resource } from 'drover/operator';
+import { failed, isGoing, pending } from 'drover/operator';
+import type { Look, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
 import { connect } from './database/session.js';
 import type { Session } from './database/session.js';
+import type { PoolRow } from './database/statements.js';
 import { OBCluster } from './kinds/cluster.js';
 import type { OBServer, Template } from './kinds/cluster.js';
 import { API } from './kinds/shared.js';
@@ -40,7 +41,29 @@ export const inheritedFrom = ({ metadata }: Resource): Record<string, string> =>
 export const clusterNameOf = ({ metadata }: Resource): string => metadata.labels?.['ref-obcluster'] ?? '';
 
 /** A session with the database of a zone, server or parameter. */
-export const databaseOf = (c: Look): Promise<Session> => connect(c, clusterNameOf(c.object));
+export async function databaseOf(c: Look): Promise<Session> {
+  const name = clusterNameOf(c.object);
+  if (name === '')
+    throw failed(
+      'ClusterNotFound',
+      'metadata.labels.ref-obcluster is missing; it has to name an OBCluster of this namespace',
+    );
+  return connect(c, name);
+}
+
+/** The zones, servers or parameters of the same cluster that are not being deleted. */
+export const kinOf = async <T extends Resource>(c: Look, type: ResourceType<T>): Promise<T[]> =>
+  (await c.list(type, { 'ref-obcluster': clusterNameOf(c.object) })).filter((one) => !isGoing(one));
+
+/** For sorting. */
+export const oldestFirst = (a: Resource, b: Resource): number =>
+  Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');
+
+/** A zone that has a pool could be stopped, but never emptied. */
+export const zoneInUse = ({ zone, name }: PoolRow): Pending =>
+  pending(`zone ${zone} still has the pool ${name}; take it out of its OBTenant first`, {
+    reason: 'ZoneInUse',
+  });
 
 /** Wakes a zone, server or parameter when its cluster changes. */
 export const ownCluster = {

@@ -1,6 +1,7 @@
 import { builders, defineResource, pending, Secret } from 'drover/operator';
+import type { Look } from 'drover/operator';
 import { rowsOf } from './database/session.js';
-import { clusterNameOf, databaseOf, MAX_RETRY, ownCluster } from './family.js';
+import { clusterNameOf, databaseOf, kinOf, MAX_RETRY, oldestFirst, ownCluster } from './family.js';
 import { OBParameter } from './kinds/cluster.js';
 
 const { task, flow } = builders(OBParameter);
@@ -16,6 +17,15 @@ const setParameter = task('set obparameter', {
     if (!allHave(rows, value)) await db.run(c, 'set parameter', { name, value });
   },
 });
+
+/** The OBParameter that comes before this one for its parameter: that of the OBCluster, else the oldest. */
+async function rivalOf(c: Look<typeof OBParameter>): Promise<string | undefined> {
+  const all = (await kinOf(c, OBParameter)).filter(
+    ({ spec }) => spec.parameter.name === c.spec.parameter.name,
+  );
+  const first = all.find(({ metadata }) => metadata.ownerReferences?.length) ?? all.toSorted(oldestFirst)[0];
+  return first?.metadata.name === c.name ? undefined : first?.metadata.name;
+}
 
 export const parameter = defineResource(OBParameter, {
   initial: 'new',
@@ -45,15 +55,21 @@ export const parameter = defineResource(OBParameter, {
   async observe(c) {
     const all = await rowsOf(await databaseOf(c), 'parameters');
     const rows = all.filter(({ name }) => name === c.spec.parameter.name);
-    return { facts: { isBootstrapped: all.length > 0, rows }, status: { parameter: rows } };
+    const rival = allHave(rows, c.spec.parameter.value) ? undefined : await rivalOf(c);
+    return { facts: { isBootstrapped: all.length > 0, rows, rival }, status: { parameter: rows } };
   },
-  select({ status, spec, facts: { isBootstrapped, rows } }) {
+  select({ status, spec, facts: { isBootstrapped, rows, rival } }) {
     if (!isBootstrapped)
       return status === 'pending ob' ? pending('the database is not bootstrapped yet') : 'pending ob';
     if (rows.length === 0)
       return pending(`spec.parameter.name is "${spec.parameter.name}"; the database has no such parameter`, {
         reason: 'UnknownParameter',
       });
+    if (rival !== undefined)
+      return pending(
+        `spec.parameter.name is "${spec.parameter.name}", which OBParameter "${rival}" sets; delete one of the two`,
+        { reason: 'ParameterConflict' },
+      );
     return allHave(rows, spec.parameter.value) ? 'matched' : 'not match';
   },
   flows: [flow('set ob parameter', { on: 'not match', tasks: [setParameter] })],

@@ -1,4 +1,5 @@
-/** Words for the rules of admission. */
+/** Words for what is wrong with a spec. */
+import { failed, TaskError } from 'drover/operator';
 import type { Violation } from 'drover/operator';
 
 /** Nothing where the rule holds. */
@@ -30,3 +31,11 @@ export const unchanged = <Spec>(
       `is "${String(spec[field])}"; it cannot change from "${String(old[field])}"`,
     ),
   );
+
+/** Puts the path in the spec before the message of a definite failure. */
+export const about = <T>(path: string, work: Promise<T>): Promise<T> =>
+  work.catch((error: unknown) => {
+    throw error instanceof TaskError && error.kind === 'failed'
+      ? failed(error.reason, `${path}: ${error.message}`)
+      : error;
+  });

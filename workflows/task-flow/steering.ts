@@ -83,7 +83,10 @@ export function refusalOf(state: FlowState, { verb }: Rescue): Notice | undefine
     }
     case 'reset':
       if (state.standing.deletion?.way === 'flow' || state.standing.deletion?.way === 'release')
-        return { reason: 'Deleting', message: 'the object is being deleted; use retry, skip or delete' };
+        return {
+          reason: 'Deleting',
+          message: 'the object is being deleted; use retry, skip or delete (`drover flow abandon`)',
+        };
       return state.ending === undefined
         ? undefined
         : { reason: 'Ended', message: `it has ended as "${status}"; create a new object` };

@@ -8,7 +8,7 @@ import {
   Service,
 } from 'drover/operator';
 import { connect } from '../database/session.js';
-import { MAX_RETRY, NOTHING_TO_DO } from '../family.js';
+import { MAX_RETRY, NOTHING_TO_DO, zoneInUse } from '../family.js';
 import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
 import * as admission from './admission.js';
 import * as b from './bootstrap-tasks.js';
@@ -55,11 +55,7 @@ export const cluster = defineResource(OBCluster, {
         reason: 'UnsupportedChange',
       });
     if (zones.missing.length > 0) return 'add obzone';
-    if (inTheWay !== undefined)
-      return pending(
-        `zone ${inTheWay.zone} still has the pool ${inTheWay.name}; take it out of its OBTenant first`,
-        { reason: 'ZoneInUse' },
-      );
+    if (inTheWay !== undefined) return zoneInUse(inTheWay);
     if (zones.surplus.length > 0) return 'delete obzone';
     if (zones.moved.length > 0) return 'rolling update observers';
     if (zones.resized.length > 0) return 'modify obzone replica';

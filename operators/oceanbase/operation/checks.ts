@@ -3,6 +3,7 @@ import { failed } from 'drover/operator';
 import type { Look, SpecOf } from 'drover/operator';
 import { connect, passwordIn, unless } from '../database/session.js';
 import type { OBTenantOperation } from '../kinds/tenant.js';
+import { about } from '../rules.js';
 import { findTenant, follows } from '../tenant/lookup.js';
 import type { Found } from '../tenant/lookup.js';
 
@@ -24,6 +25,12 @@ function demandRole(tenant: Found | undefined, role: string): void {
     );
 }
 
+const SECTIONS: Record<string, string> = {
+  SWITCHOVER: 'switchover',
+  FAILOVER: 'failover',
+  CHANGE_PASSWORD: 'changePwd',
+};
+
 /** @throws the failure that the operation ends with */
 export async function checkOperation(c: Look<Operation>): Promise<void> {
   const { type, changePwd } = c.spec;
@@ -33,6 +40,17 @@ export async function checkOperation(c: Look<Operation>): Promise<void> {
       'UnsupportedType',
       `spec.type is "${type}"; allowed are SWITCHOVER with spec.switchover, FAILOVER with spec.failover, CHANGE_PASSWORD with spec.changePwd`,
     );
+  // It would stand for an empty password.
+  if (type === 'CHANGE_PASSWORD' && !changePwd?.secretRef)
+    throw failed(
+      'SecretNotFound',
+      'spec.changePwd.secretRef is ""; it has to name a Secret with the key "password"',
+    );
+  await about(`spec.${SECTIONS[type]}`, checkTenants(c, names));
+}
+
+async function checkTenants(c: Look<Operation>, names: readonly string[]): Promise<void> {
+  const { type, changePwd } = c.spec;
   // What a silent side means is for the flow to decide.
   const [first, second] = await Promise.all(
     names.map((name) => unless(['PeerUnreachable'], findTenant(c, name))),

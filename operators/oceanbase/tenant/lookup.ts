@@ -5,6 +5,8 @@ import type { Login } from '../database/client.js';
 import { connect, passwordIn, rowsOf, sessionOf } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { TenantRow } from '../database/statements.js';
+import { oldestFirst } from '../family.js';
+import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
 
 type Tenant = ObjectOf<typeof OBTenant>;
@@ -18,43 +20,65 @@ export interface Found {
 
 export const STANDBY_USER = 'standbyro';
 
-/** The row of that name, whoever has made it. */
-export async function lookUp(c: Look, object: Tenant): Promise<Omit<Found, 'row'> & { row?: TenantRow }> {
-  const db = await connect(c, object.spec.obcluster);
-  return {
-    object,
-    db,
-    row: (await rowsOf(db, 'tenants')).find(({ name }) => name === object.spec.tenantName),
-  };
+/** What the database has under the name of a tenant. */
+export interface LookedUp extends Omit<Found, 'row'> {
+  /** Whoever has made it. */
+  row?: TenantRow;
+  isOwn: boolean;
+  /** The name of another OBTenant that looks after the row. */
+  rival?: string;
 }
 
-/** Whether a row is that of an OBTenant, and not another of the same name. */
-export const isOwnRow = ({ metadata, status }: Tenant, row: TenantRow): boolean =>
-  row.comment === metadata.uid || row.id === status?.tenantRecordInfo?.tenantID;
+/** Finds the row of that name, and whose it is. */
+export async function lookUp(c: Look, object: Tenant): Promise<LookedUp> {
+  const db = await connect(c, object.spec.obcluster);
+  const row = (await rowsOf(db, 'tenants')).find(({ name }) => name === object.spec.tenantName);
+  const owner = row && (await ownerOf(c, object, row))?.metadata;
+  const isOwn = owner?.uid === object.metadata.uid;
+  return { object, db, row, isOwn, rival: isOwn ? undefined : owner?.name };
+}
 
-/** @throws the failure `TenantNotFound` unless both the OBTenant and its row exist */
+/**
+ * The OBTenant that has created a row; without that one, the oldest that has adopted it. Numbers of tenants start over in each
+ * database, so that of an OBTenant which is older than its cluster proves nothing.
+ */
+async function ownerOf(c: Look, object: Tenant, row: TenantRow): Promise<Tenant | undefined> {
+  if (row.comment === object.metadata.uid) return object;
+  const { obcluster } = object.spec;
+  const cluster = await c.get(OBCluster, obcluster);
+  const namesakes = (await c.list(OBTenant))
+    .filter(({ spec }) => spec.obcluster === obcluster && spec.tenantName === row.name)
+    .toSorted(oldestFirst);
+  const hasAdopted = (one: Tenant): boolean =>
+    one.status?.tenantRecordInfo?.tenantID === row.id &&
+    cluster !== undefined &&
+    oldestFirst(cluster, one) <= 0;
+  return namesakes.find(({ metadata }) => metadata.uid === row.comment) ?? namesakes.find(hasAdopted);
+}
+
+/** Whether an OBTenant has had a row, so that it does not adopt another. */
+export const hasHadRow = ({ status }: Tenant): boolean => Boolean(status?.tenantRecordInfo?.tenantID);
+
+/** @throws the failure `TenantNotFound` unless both the OBTenant and its row exist; `TenantExists` */
 export async function findTenant(c: Look, name: string): Promise<Found> {
   const object = await c.get(OBTenant, name);
   if (object === undefined)
     throw failed('TenantNotFound', `there is no OBTenant "${name}" in this namespace`);
-  const { db, row } = await lookUp(c, object);
-  if (row === undefined)
-    throw failed('TenantNotFound', `the database has no tenant ${object.spec.tenantName}`);
-  await refuseOthersRow(c, object, row);
+  const found = await lookUp(c, object);
+  refuseOthersRow(found);
+  const { db, row, isOwn } = found;
+  if (row === undefined || (!isOwn && hasHadRow(object)))
+    throw failed(
+      'TenantNotFound',
+      `the database has no tenant ${object.spec.tenantName} of OBTenant "${name}"`,
+    );
   return { object, db, row };
 }
 
 /** @throws the failure `TenantExists` where another OBTenant looks after the row */
-export async function refuseOthersRow(c: Look, object: Tenant, row: TenantRow): Promise<void> {
-  if (isOwnRow(object, row)) return;
-  const owner = (await c.list(OBTenant)).find(
-    (other) =>
-      other.metadata.uid !== object.metadata.uid &&
-      other.spec.obcluster === object.spec.obcluster &&
-      isOwnRow(other, row),
-  );
-  if (owner !== undefined)
-    throw failed('TenantExists', `tenant ${row.name} belongs to OBTenant "${owner.metadata.name}"`);
+export function refuseOthersRow({ object, rival }: LookedUp): void {
+  if (rival !== undefined)
+    throw failed('TenantExists', `tenant ${object.spec.tenantName} belongs to OBTenant "${rival}"`);
 }
 
 /** The Secret with the present password of root. */

@@ -3,7 +3,7 @@ import { canLogIn, unless } from '../database/session.js';
 import type { PoolRow, TenantRow } from '../database/statements.js';
 import { annotationOf } from '../family.js';
 import type { OBTenant } from '../kinds/tenant.js';
-import { enter, isOwnRow, lookUp, refuseOthersRow, rootSecretOf } from './lookup.js';
+import { enter, hasHadRow, lookUp, refuseOthersRow, rootSecretOf } from './lookup.js';
 import type { Found } from './lookup.js';
 
 type Shown = ShownOf<typeof OBTenant>;
@@ -12,10 +12,11 @@ type Shown = ShownOf<typeof OBTenant>;
 export async function observe(
   c: Look<typeof OBTenant>,
 ): Promise<{ facts: { row: TenantRow; pools: PoolRow[] } | undefined; status?: Shown }> {
-  const { object, db, row } = await lookUp(c, c.object);
-  const adopts = c.status === 'running' && !object.status?.tenantRecordInfo?.tenantID;
-  if (row === undefined || !(adopts || isOwnRow(object, row))) return { facts: undefined };
-  await refuseOthersRow(c, object, row);
+  const found = await lookUp(c, c.object);
+  const { object, db, row, isOwn } = found;
+  const adopts = c.status === 'running' && !hasHadRow(object);
+  if (row === undefined || !(adopts || isOwn)) return { facts: undefined };
+  refuseOthersRow(found);
   const pools = (await db.list('pools')).filter(({ name }) => row.pools.includes(name));
   const { id, primaryZone, locality, whiteList, charset } = row;
   return {

@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import { builders, failed, pending, TaskError } from 'drover/operator';
+import { builders, failed, goTo, pending, TaskError } from 'drover/operator';
 import type { Attempt, Look, Task } from 'drover/operator';
 import type { Login } from '../database/client.js';
 import { canLogIn, connect, ensureUser, passwordIn, rowsOf, unless } from '../database/session.js';
-import type { TenantSettings } from '../database/statements.js';
+import type { PoolRow, TenantSettings } from '../database/statements.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { enter, findTenant, isOwnRow, logSource, lookUp, STANDBY_USER } from './lookup.js';
-import { poolName, sourceOf, wantedPools, wantedSettings } from './wanted.js';
+import { about } from '../rules.js';
+import { enter, findTenant, logSource, lookUp, refuseOthersRow, STANDBY_USER } from './lookup.js';
+import { isStandby, poolName, sourceOf, wantedPools, wantedSettings } from './wanted.js';
 
 type Context = Attempt<typeof OBTenant>;
 /** A failed creation does not clear what was there before it. */
@@ -28,6 +29,8 @@ const nameIsTaken = ({ spec }: Look<typeof OBTenant>): TaskError =>
 
 export const checkTenant = wait('check tenant', {
   async until(c) {
+    if (c.status === 'creating' && isStandby(c.spec))
+      return goTo('creating empty standby', { reason: 'Standby', message: 'spec.tenantRole is STANDBY' });
     const { obcluster, credentials = {} } = c.spec;
     const cluster = await c.get(OBCluster, obcluster);
     if (cluster === undefined)
@@ -42,8 +45,8 @@ export const checkTenant = wait('check tenant', {
           { reason: 'SecretNotFound' },
         );
     }
-    const { row } = await lookUp(c, c.object);
-    if (row !== undefined && !isOwnRow(c.object, row)) throw nameIsTaken(c);
+    const { row, isOwn } = await lookUp(c, c.object);
+    if (row !== undefined && !isOwn) throw nameIsTaken(c);
     return true;
   },
 });
@@ -72,11 +75,17 @@ export const checkPrimary = wait('check primary tenant ls integrity', {
   },
 });
 
+const pathOf = ({ spec }: Context, pool: PoolRow): string =>
+  `spec.pools[${spec.pools.findIndex(({ zone }) => zone === pool.zone)}]`;
+
 async function ensurePools(c: Context): Promise<void> {
-  const db = await connect(c, c.spec.obcluster);
+  const found = await lookUp(c, c.object);
+  refuseOthersRow(found);
+  const { db } = found;
   const present = await db.list('pools');
   for (const pool of wantedPools(c.spec))
-    if (!present.some(({ name }) => name === pool.name)) await db.run(c, 'create pool', pool);
+    if (!present.some(({ name }) => name === pool.name))
+      await about(pathOf(c, pool), db.run(c, 'create pool', pool));
 }
 
 /** Drops the pools that are named after the tenant and are not in use. */
@@ -102,7 +111,7 @@ const withClear = (work: (c: Context) => Promise<void>) => async (c: Attempt<typ
 };
 
 async function ensureTenant(c: Context, source?: Login): Promise<void> {
-  const { db, row } = await lookUp(c, c.object);
+  const { db, row, isOwn } = await lookUp(c, c.object);
   if (row === undefined) {
     await ensurePools(c);
     await db.run(c, 'create tenant', {
@@ -112,7 +121,7 @@ async function ensureTenant(c: Context, source?: Login): Promise<void> {
       comment: c.object.metadata.uid ?? '',
       source,
     });
-  } else if (!isOwnRow(c.object, row) && !(c.takenUp && row.comment === '')) {
+  } else if (!isOwn && !(c.takenUp && row.comment === '')) {
     // ob-operator leaves no comment on what it creates.
     throw nameIsTaken(c);
   }
@@ -154,11 +163,11 @@ const tenantTask = (name: string, ...fields: (keyof TenantSettings)[]): Task<typ
 const poolTask = (name: string, field: 'unit' | 'unitNum'): Task<typeof OBTenant> =>
   task(name, {
     async run(c) {
-      const db = await connect(c, c.spec.obcluster);
+      const { db } = await findTenant(c, c.name);
       for (const pool of await db.list('pools')) {
         const wanted = wantedPools(c.spec).find((one) => one.name === pool.name);
         if (wanted !== undefined && !isDeepStrictEqual(pool[field], wanted[field]))
-          await db.run(c, 'alter pool', { name: pool.name, [field]: wanted[field] });
+          await about(pathOf(c, pool), db.run(c, 'alter pool', { name: pool.name, [field]: wanted[field] }));
       }
     },
   });
@@ -189,9 +198,9 @@ export const deletePools = task('delete pool', {
 
 export const deleteTenant = task('delete tenant', {
   async run(c) {
-    const { db, row } = await lookUp(c, c.object);
+    const { db, row, isOwn } = await lookUp(c, c.object);
     // An OBTenant that has failed because its name was taken must not take the other tenant with it.
-    if (row !== undefined && !isOwnRow(c.object, row)) return;
+    if (row !== undefined && !isOwn) return;
     if (row !== undefined) await db.run(c, 'drop tenant', { name: row.name, force: c.spec.forceDelete });
     await dropFreePools(c);
   },

@@ -76,6 +76,15 @@ export function validate(spec: Spec, { name, namespace = '' }: Resource['metadat
       spec.pools.map(({ zone }) => zone),
       (index) => `spec.pools[${index}].zone`,
     ),
+    ...spec.pools.flatMap(({ resource }, index) =>
+      (['maxCPU', 'memorySize'] as const).flatMap((field) =>
+        rule(
+          amountOf(resource[field]) > 0,
+          `spec.pools[${index}].resource.${field}`,
+          `is ${resource[field]}; it has to be more than 0`,
+        ),
+      ),
+    ),
     ...rule(wantedSettings(spec).locality !== '', 'spec.pools', 'has no active pool; one is needed'),
     ...rule(
       !isStandby(spec) || source !== '',

@@ -1,4 +1,4 @@
-import { builders, defineResource, Secret } from 'drover/operator';
+import { builders, defineResource, pending, Secret } from 'drover/operator';
 import {
   clusterNameOf,
   FINALIZERS,
@@ -29,13 +29,18 @@ export const zone = defineResource(OBZone, {
       server: shownAddress(server),
       status: server.status?.status ?? '',
     }));
-    const isUnknown = c.status === 'running' && (await t.stateInDatabase(c)) === undefined;
-    return { facts: { servers, isUnknown }, status: { image: c.spec.observerTemplate.image, observers } };
+    const state = c.status === 'running' ? await t.stateInDatabase(c) : 'ACTIVE';
+    return { facts: { servers, state }, status: { image: c.spec.observerTemplate.image, observers } };
   },
-  select({ spec, facts: { servers, isUnknown } }) {
-    if (isUnknown) return 'new';
+  select({ spec, facts: { servers, state } }) {
+    if (state === undefined) return 'new';
     if (servers.filter(isSound).length < spec.topology.replica) return 'add observer';
     if (servers.length > spec.topology.replica) return 'delete observer';
+    // Somebody may have stopped it for maintenance.
+    if (state !== 'ACTIVE')
+      return pending(`the database says that the zone is ${state}; reset the status to new to start it`, {
+        reason: 'ZoneStopped',
+      });
     return servers.some((server) => isOutdated(server, spec)) ? 'rolling update servers' : 'running';
   },
   flows: [

@@ -1,7 +1,16 @@
 import { builders, failed, isGoing, refOf } from 'drover/operator';
 import type { Attempt, Look } from 'drover/operator';
 import { rowsOf } from '../database/session.js';
-import { allAre, clusterNameOf, databaseOf, FINALIZERS, inheritedFrom, isSound } from '../family.js';
+import {
+  allAre,
+  clusterNameOf,
+  databaseOf,
+  FINALIZERS,
+  inheritedFrom,
+  isSound,
+  kinOf,
+  zoneInUse,
+} from '../family.js';
 import { OBServer, OBZone } from '../kinds/cluster.js';
 import type { Growth, Replacement, Shrinkage } from './plans.js';
 
@@ -19,8 +28,16 @@ const zoneTask = (
 ) =>
   task(name, {
     async run(c) {
-      if (isDue(await stateInDatabase(c)))
-        await (await databaseOf(c)).run(c, statement, { zone: c.spec.topology.zone });
+      if (!isDue(await stateInDatabase(c))) return undefined;
+      const db = await databaseOf(c);
+      const { zone } = c.spec.topology;
+      if (c.status === 'deleting') {
+        // A second OBZone for one zone takes only its own servers with it.
+        if ((await kinOf(c, OBZone)).some(({ spec }) => spec.topology.zone === zone)) return undefined;
+        const pool = (await db.list('pools')).find((one) => one.zone === zone);
+        if (pool !== undefined) return zoneInUse(pool);
+      }
+      return db.run(c, statement, { zone });
     },
   });
 

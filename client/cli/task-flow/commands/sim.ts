@@ -16,8 +16,8 @@ export function addSim(program: Command, perform: Perform): void {
         'log, state, faults, clear, or a fault to add such as dead, slow, refuse, lost, late, lag',
       ),
     )
-    .option('--cluster <namespace[/name]>', 'only these clusters')
-    .option('--statement <statement>', 'only this statement, or "writes"')
+    .option('--cluster <place>', 'only these clusters: a namespace, a name, or namespace/name')
+    .option('--statement <statement>', 'only this statement, such as "add zone", or "writes"')
     .option('--times <count>', 'only so many calls', Number)
     .option('--ms <milliseconds>', 'of slow', Number)
     .action((what: string, flags: SimFlags, self: Command) =>
