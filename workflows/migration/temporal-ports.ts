@@ -19,6 +19,7 @@ import { HUB_REPORT, type HubReport } from './contract-events.js';
 import { gatewayQueue, hubQueues, type MigrationInput } from './contract.js';
 import { isWait } from './contract-steps.js';
 import type { EventPorts } from './event-exchange.js';
+import { isHubReport } from './hub-report.js';
 import { callsOver, CANCELLED, type Answer, type Bounds, type Ports } from './ports.js';
 
 /** The ports of a workflow. */
@@ -65,8 +66,8 @@ export function openPorts({ voucher, times }: Pick<MigrationInput, 'voucher' | '
 /** Makes what reaches agents through the gateway, and listens for their reports. */
 export function openEventPorts({ voucher }: MigrationInput): EventPorts {
   const reports: HubReport[] = [];
-  setHandler(defineSignal<[HubReport | undefined]>(HUB_REPORT), (report) => {
-    if (typeof report?.eventId === 'string' && !reports.some(({ eventId }) => eventId === report.eventId))
+  setHandler(defineSignal<[unknown]>(HUB_REPORT), (report) => {
+    if (isHubReport(report) && !reports.some(({ eventId }) => eventId === report.eventId))
       reports.push(report);
   });
   const gateway = { who: 'the gateway', taskQueue: gatewayQueue(voucher.value.cluster) };

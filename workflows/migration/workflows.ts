@@ -31,7 +31,7 @@ interface BatchInput extends Pick<MigrationInput, 'voucher' | 'times'> {
 }
 
 /** From a batch to its run. It changes messages only (M11.6). */
-const batchProgress = defineSignal<[{ batch: string; done: number } | undefined]>('batchProgress');
+const batchProgress = defineSignal<[{ batch: string; done: number } | null | undefined]>('batchProgress');
 
 const nameOf = ({ kind, number }: Batch): string => `${kind}/${number}`;
 
@@ -85,7 +85,8 @@ export function migrationBatch(input: BatchInput): Promise<BatchResult> {
 function childBatches(ports: TemporalPorts, { voucher, times }: MigrationInput): RunPorts['runBatch'] {
   const listeners = new Map<string, ((done: number) => void) | undefined>();
   setHandler(batchProgress, (progress) => {
-    if (typeof progress?.done === 'number') listeners.get(progress.batch)?.(progress.done);
+    if (progress && Number.isInteger(progress.done) && progress.done >= 0)
+      listeners.get(progress.batch)?.(progress.done);
   });
   return async (batch, onProgress) => {
     const name = nameOf(batch);

@@ -1,0 +1,18 @@
+import { isObject } from '../../api/core/json.js';
+import type { HubReport } from './contract-events.js';
+
+const isText = (value: unknown): boolean => typeof value === 'string';
+const areTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
+
+/**
+ * Whether a run can work with the argument of a signal (M11.6). A wrong type would throw at every replay, and stop the run for
+ * good. Fields that are only compared need no check.
+ */
+export function isHubReport(value: unknown): value is HubReport {
+  if (!isObject(value)) return false;
+  const { eventId, errMessage = '', managedClusters = [], failedClusters = [], clusterErrors = {} } = value;
+  return (
+    isObject(clusterErrors) &&
+    [[eventId, errMessage], managedClusters, failedClusters, Object.values(clusterErrors)].every(areTexts)
+  );
+}
