@@ -60,6 +60,16 @@ export function missingForSecured(copy: ManagedCluster, work: Work): Missing {
   );
 }
 
+/** On the target: no klusterlet is connected. One that is reports Available as True or False; the hub makes its silence Unknown. */
+export function missingForDisconnected(copy: ManagedCluster): Missing {
+  const isReporting = copy.status?.conditions?.some(
+    ({ type, status }) => type === 'ManagedClusterConditionAvailable' && status !== 'Unknown',
+  );
+  return isReporting === true && isTrue(copy, 'HubAcceptedManagedCluster')
+    ? 'the target still counts it as connected; that ends five lease periods after it has left'
+    : undefined;
+}
+
 /** On the source: the klusterlet has forgotten the target. */
 export function missingForBack(cluster: ManagedCluster, work: Work, to: string): Missing {
   if (cluster.spec.hubAcceptsClient !== true) return 'the source does not accept it';

@@ -43,13 +43,24 @@ export function beforeOf({ metadata }: ManagedCluster): Before {
 export const noting = (cluster: ManagedCluster, more: Before): ManagedCluster =>
   annotated(cluster, { [CLUSTER_ANNOTATIONS.before]: JSON.stringify({ ...beforeOf(cluster), ...more }) });
 
+/** Whether the source has sent a cluster away. The mark says so too, for people can remove the note. */
+export const wasFlipped = (cluster: ManagedCluster): boolean =>
+  beforeOf(cluster).flipped === true ||
+  [RANKS.flip, RANKS.remove].some((rank) => cluster.metadata.annotations?.[MARK]?.endsWith(`/${rank}`));
+
+const markOf = ({ run }: StepContext, write: Write): string => `${run.uid}/${run.epoch}/${RANKS[write]}`;
+
+/** The command that puts a lost mark back. Only a person may decide that an unmarked cluster is the migration's (M8.4). */
+export const markCommand = (context: StepContext, name: string, write: Write): string =>
+  `kubectl annotate managedcluster ${name} ${MARK}=${markOf(context, write)}`;
+
 /** The cluster with the mark of a write. */
-export const marked = ({ run }: StepContext, cluster: ManagedCluster, write: Write): ManagedCluster =>
+export const marked = (context: StepContext, cluster: ManagedCluster, write: Write): ManagedCluster =>
   annotated(
     cluster,
     write === 'release'
       ? { [MARK]: undefined, [CLUSTER_ANNOTATIONS.before]: undefined }
-      : { [MARK]: `${run.uid}/${run.epoch}/${RANKS[write]}` },
+      : { [MARK]: markOf(context, write) },
   );
 
 /** The cluster, accepted by its hub. */

@@ -37,6 +37,8 @@ export interface StepContext extends Hub {
   run: Pick<MigrationRun, 'uid' | 'epoch' | 'name' | 'to'>;
   step: string;
   signal: AbortSignal;
+  /** In a step that brings a credential: when the global hub stated it. */
+  issuedAt?: number;
 }
 
 /** The same for a task from Temporal, whose voucher says more. */

@@ -1,5 +1,5 @@
 /** The only file of the agent that may delete; lint refuses it elsewhere. */
-import { HUB_KINDS, type HubObject, type ManagedCluster } from '../api/migration/hub-kinds.js';
+import { holderOf, HUB_KINDS, type HubObject, type ManagedCluster } from '../api/migration/hub-kinds.js';
 import { Refused } from '../api/migration/voucher.js';
 import { keyOf } from '../kube/client.js';
 import { checkFence } from './fence.js';
@@ -33,7 +33,9 @@ export async function deleteObject(
   if (object.kind === HUB_KINDS.cluster.kind)
     throw new Refused('a ManagedCluster is deleted only with evidence');
   signal.throwIfAborted();
-  await kube.delete(keyOf(object), { uid: object.metadata.uid });
+  const { uid, resourceVersion } = object.metadata;
+  // A marked object keeps its uid when another migration takes it over.
+  await kube.delete(keyOf(object), holderOf(object) === undefined ? { uid } : { uid, resourceVersion });
 }
 
 /** What keeps a deleted object from going. */

@@ -73,9 +73,12 @@ async function ensureAccount(context: GlobalContext, validMs: number): Promise<v
   await kube.replace({ ...found, metadata: { ...found.metadata, annotations }, spec });
 }
 
-/** Deletes the account if it is this migration's. */
+/** Deletes the account if it is this migration's, and no other takes it over meanwhile. */
 export async function revokeCredential(context: GlobalContext): Promise<void> {
   const found = await context.kube.get<HubObject>(accountKey(context));
   if (holderOf(found) === context.run.uid)
-    await context.kube.delete(accountKey(context), { uid: found?.metadata.uid });
+    await context.kube.delete(accountKey(context), {
+      uid: found?.metadata.uid,
+      resourceVersion: found?.metadata.resourceVersion,
+    });
 }

@@ -1,12 +1,12 @@
 /** The source's part of each stage, from the same writes as the native steps. It keeps what one hub can keep alone (M9.8). */
-import { holderOf } from '../../api/migration/hub-kinds.js';
+import { holderOf, type ManagedCluster } from '../../api/migration/hub-kinds.js';
 import type { AgentStage, Findings } from '../../api/migration/messages.js';
 import type { MigrationSpec } from '../../api/migration/schema.js';
 import { Refused } from '../../api/migration/voucher.js';
 import { eachCluster } from '../each-cluster.js';
-import { beforeOf, findOwn } from '../fence.js';
+import { findOwn, wasFlipped } from '../fence.js';
 import { readCluster } from '../hub.js';
-import { putBootstrap, readBootstrap, removeBootstrap } from '../source/bootstrap.js';
+import { namesBootstrap, putBootstrap, readBootstrap, removeBootstrap } from '../source/bootstrap.js';
 import { checkSource, select } from '../source/checks.js';
 import {
   annotate,
@@ -27,13 +27,15 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
     const { clusters, claims, objections } = await checkSource(job, specOf(job, listed));
     if (job.order.placement) job.sightings.set(selectionKey(job), clusters.join());
     const claimed = [];
-    for (const [cluster, uid] of Object.entries(claims))
-      if ((await abandonedBy(job, cluster)) === undefined)
+    for (const [cluster, uid] of Object.entries(claims)) {
+      const found = await readCluster(job, cluster);
+      if (found !== undefined && !isAbandoned(found))
         claimed.push({
           cluster,
           message: `the migration with uid ${uid} has sent it away; ask that to roll back, or see docs/migration.md#by-hand`,
         });
-    return { managedClusters: clusters, ...objecting([...objections, ...claimed]) };
+    }
+    return { managedClusters: clusters, ...objecting([...claimed, ...objections]) };
   },
   // The claims are made here: nothing tells the source that Validating has failed on the target.
   async Initializing(job, clusters) {
@@ -42,7 +44,7 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
     await putBootstrap(job, Buffer.from(job.order.kubeconfig, 'base64').toString());
     return findingsOf(
       await forClusters(job, clusters, async (name) => {
-        await claim(job, name, await abandonedBy(job, name));
+        await claim(job, name, isAbandoned);
         return annotate(job, name);
       }),
     );
@@ -67,8 +69,9 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
   },
   async Rollbacking(job, clusters) {
     const returned = await forClusters(job, clusters, async (name) => {
-      if ((await findOwn(job, name)) === undefined) return undefined;
-      await restore(job, name);
+      const cluster = await readCluster(job, name);
+      if (cluster === undefined || !needsRollback(job, cluster)) return undefined;
+      await restore(job, name, cluster);
       return (await lookForReturn(job, name)) ?? releaseClaim(job, name);
     });
     await removeBootstrap(job);
@@ -77,10 +80,10 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
   // The order itself is the evidence that the clusters are on the target.
   async Cleaning(job, clusters) {
     const removed = await forClusters(job, clusters, async (name) => {
-      const cluster = await findOwn(job, name);
-      if (cluster !== undefined && beforeOf(cluster).flipped !== true)
+      const cluster = await readCluster(job, name);
+      if (cluster !== undefined && holderOf(cluster) === job.run.uid && !wasFlipped(cluster))
         throw new Refused('it was never sent away');
-      await remove(job, name, () => clusters);
+      await remove(job, cluster, () => clusters);
       return lookForRemoval(job, name);
     });
     await removeBootstrap(job);
@@ -107,7 +110,14 @@ async function requireSelected(job: Job, clusters: readonly string[]): Promise<v
 }
 
 /** A hub is the source of one migration at a time, so another's claim is over. It stands where the cluster was sent away (M2.5). */
-async function abandonedBy(job: Job, name: string): Promise<string | undefined> {
-  const cluster = await readCluster(job, name);
-  return cluster === undefined || beforeOf(cluster).flipped === true ? undefined : holderOf(cluster);
+const isAbandoned = (cluster: ManagedCluster): boolean => !wasFlipped(cluster);
+
+/** A cluster without a mark was never claimed or is released, unless it shows that somebody has only removed the mark. */
+function needsRollback(job: Job, cluster: ManagedCluster): boolean {
+  const holder = holderOf(cluster);
+  if (holder !== undefined) return holder === job.run.uid;
+  return (
+    namesBootstrap(job, cluster) ||
+    (job.order.rollbackStage === 'Registering' && cluster.spec.hubAcceptsClient !== true)
+  );
 }

@@ -53,13 +53,16 @@ async function settle(job: Job, name: string): Promise<Missing> {
 }
 
 async function rollBack(job: Job, clusters: string[]): Promise<Findings> {
+  const wereFlipped = job.order.rollbackStage === 'Registering';
   const arrived = new Set<string>();
   const turnAway = (): Promise<Tally> =>
     forClusters(job, clusters, async (name): Promise<undefined> => {
-      if ((await findOwn(job, name))?.metadata.deletionTimestamp === undefined && (await refuse(job, name)))
+      if (
+        (await findOwn(job, name))?.metadata.deletionTimestamp === undefined &&
+        (await refuse(job, name, { wasFlipped: wereFlipped }))
+      )
         arrived.add(name);
     });
-  const wereFlipped = job.order.rollbackStage === 'Registering';
   if (wereFlipped)
     await turnAway().then(() => new Promise<void>((resolve) => job.clock.after(NOTICE_MS, resolve)));
   const refused = await turnAway();

@@ -58,17 +58,25 @@ export async function readBootstrap(context: StepContext): Promise<string> {
   return kubeconfig;
 }
 
-/** Deletes both unless a cluster names them. Then the migration of that cluster deletes them when it is finished. */
+/** Whether a cluster names the KlusterletConfig. */
+export const namesBootstrap = ({ run }: StepContext, { metadata }: Pick<HubObject, 'metadata'>): boolean =>
+  metadata.annotations?.[CLUSTER_ANNOTATIONS.klusterletConfig] === klusterletConfigName(run.to);
+
+/**
+ * Deletes both, unless a cluster names them or they belong to another migration that has claimed a cluster. Then the migration of
+ * that cluster deletes them when it is finished.
+ */
 export async function removeBootstrap(context: StepContext): Promise<void> {
   const name = klusterletConfigName(context.run.to);
-  // Read first: objects that a later migration creates meanwhile have other uids, and stay.
+  // Read first: objects that a later migration creates or takes over meanwhile stay.
   const objects = await Promise.all(
     [
       { ...HUB_KINDS.klusterletConfig, name },
       { ...HUB_KINDS.secret, ...secretOf(context) },
     ].map((key) => context.kube.get<HubObject>(key)),
   );
-  for await (const { metadata } of objectsOf(context, HUB_KINDS.cluster, { metadataOnly: true }))
-    if (metadata.annotations?.[CLUSTER_ANNOTATIONS.klusterletConfig] === name) return;
+  const others = objects.map(holderOf).filter((uid) => uid !== undefined && uid !== context.run.uid);
+  for await (const cluster of objectsOf(context, HUB_KINDS.cluster, { metadataOnly: true }))
+    if (namesBootstrap(context, cluster) || others.includes(holderOf(cluster))) return;
   for (const object of objects) if (holderOf(object) !== undefined) await deleteObject(context, object);
 }

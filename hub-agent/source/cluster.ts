@@ -10,10 +10,12 @@ import {
   checkFence,
   compareMark,
   findOwn,
+  markCommand,
   marked,
   noting,
   readOwn,
   refusing,
+  wasFlipped,
   writeCluster,
 } from '../fence.js';
 import {
@@ -26,6 +28,7 @@ import {
 } from '../hub.js';
 import { MAX_MOVED_BYTES, portable, sizeOf, withFormerAnnotations, type Moved } from '../moved-objects.js';
 import { deleteCluster, deleteObject, heldBy } from '../removal.js';
+import { namesBootstrap } from './bootstrap.js';
 import { objectionTo } from './checks.js';
 
 const { klusterletConfig, migrating, guard } = CLUSTER_ANNOTATIONS;
@@ -36,14 +39,19 @@ const readLease = (
 ): Promise<(HubObject & { spec?: { renewTime?: string } }) | undefined> =>
   kube.get({ ...HUB_KINDS.lease, namespace: cluster, name: 'managed-cluster-lease' });
 
-/** Marks a cluster as this migration's (M2.5). @param abandonedBy the migration whose claim may be taken over */
-export async function claim(context: StepContext, name: string, abandonedBy?: string): Promise<undefined> {
+const claimedBy = (uid: string): Refused => new Refused(`the migration with uid ${uid} has claimed it`);
+
+/** Marks a cluster as this migration's (M2.5). @param isAbandoned whether another's claim on it may be taken over */
+export async function claim(
+  context: StepContext,
+  name: string,
+  isAbandoned: (cluster: ManagedCluster) => boolean,
+): Promise<undefined> {
   const cluster = await readCluster(context, name);
   if (cluster === undefined) throw new Refused('it has been deleted');
   const holder = holderOf(cluster);
   if (holder === context.run.uid) return;
-  if (holder !== undefined && holder !== abandonedBy)
-    throw new Refused(`the migration with uid ${holder} has claimed it`);
+  if (holder !== undefined && !isAbandoned(cluster)) throw claimedBy(holder);
   const objection = objectionTo(cluster);
   if (objection !== undefined) throw new Refused(objection);
   await writeCluster(context, marked(context, cluster, 'claim'), 'claim');
@@ -101,25 +109,72 @@ export async function flip(context: StepContext, name: string, kubeconfig: strin
   return missing;
 }
 
-/** Accepts the cluster again. It writes even where nothing was changed, since its mark stops a flip that is still under way. */
-export async function restore(context: StepContext, name: string): Promise<undefined> {
-  const cluster = await readOwn(context, name);
-  if (compareMark(context, cluster, 'restore') === 0) return;
+/** @throws Refused, with the way out, unless the cluster is there and claimed by this migration */
+function requireClaim(
+  context: StepContext,
+  name: string,
+  cluster: ManagedCluster | undefined,
+): ManagedCluster {
+  if (cluster === undefined)
+    throw new Refused(
+      `it was deleted on the source; let it reach ${context.run.to}, or give it up there: kubectl delete managedcluster ${name}`,
+    );
+  const holder = holderOf(cluster);
+  if (holder === undefined)
+    throw new Refused(`its mark is gone; on ${context.name} run: ${markCommand(context, name, 'flip')}`);
+  if (holder !== context.run.uid) throw claimedBy(holder);
+  return cluster;
+}
+
+/** The cluster without the migration's annotations. Where the note of their former values is lost, they are removed. */
+const unannotated = (context: StepContext, cluster: ManagedCluster): ManagedCluster =>
+  withFormerAnnotations(
+    namesBootstrap(context, cluster)
+      ? annotated(cluster, { [klusterletConfig]: undefined, [migrating]: undefined, [guard]: undefined })
+      : cluster,
+  );
+
+/**
+ * Accepts the cluster again. It writes even where nothing was changed, since its mark stops a flip that is still under way.
+ *
+ * @param found the cluster, as just read
+ * @throws Refused unless it ends up accepted: its copy will refuse on this word (M4.5)
+ */
+export async function restore(
+  context: StepContext,
+  name: string,
+  found: ManagedCluster | undefined,
+): Promise<undefined> {
+  const cluster = requireClaim(context, name, found);
   checkFence(context, cluster, 'restore');
   if (cluster.metadata.deletionTimestamp !== undefined)
     throw new Refused('it is being deleted on the source');
-  const isFlipped = beforeOf(cluster).flipped === true && cluster.spec.hubAcceptsClient !== true;
-  if (isFlipped) await deleteObject(context, await readLease(context, name));
-  const restored = noting(withFormerAnnotations(cluster), { annotations: undefined });
-  await writeCluster(context, isFlipped ? accepting(restored) : restored, 'restore');
+  const restored =
+    compareMark(context, cluster, 'restore') === 0 ? cluster : await undoChanges(context, cluster);
+  if (restored.spec.hubAcceptsClient !== true)
+    throw new Refused(
+      `${context.name} refuses it; there run: kubectl patch managedcluster ${name} --type merge -p '{"spec":{"hubAcceptsClient":true}}'`,
+    );
+}
+
+const isFlipped = (cluster: ManagedCluster): boolean =>
+  wasFlipped(cluster) && cluster.spec.hubAcceptsClient !== true;
+
+async function undoChanges(context: StepContext, cluster: ManagedCluster): Promise<ManagedCluster> {
+  if (isFlipped(cluster)) await deleteObject(context, await readLease(context, cluster.metadata.name));
+  const restored = noting(unannotated(context, cluster), {
+    annotations: undefined,
+    flipped: wasFlipped(cluster),
+  });
+  return writeCluster(context, isFlipped(cluster) ? accepting(restored) : restored, 'restore');
 }
 
 /** Whether the klusterlet is here again. Available stays True for a while after it has left, so its lease must be seen to move. */
 export async function lookForReturn(context: StepContext, name: string): Promise<Missing> {
   const { run, sightings } = context;
-  const cluster = await readOwn(context, name);
+  const cluster = requireClaim(context, name, await readCluster(context, name));
   if (compareMark(context, cluster, 'restore') !== 0) return 'it has not been restored on the source';
-  if (beforeOf(cluster).flipped === true) {
+  if (wasFlipped(cluster)) {
     const lease = await readLease(context, name);
     const key = `${run.uid} ${run.epoch} ${name} ${lease?.metadata.uid}`;
     const renewed = lease?.spec?.renewTime ?? '';
@@ -132,16 +187,17 @@ export async function lookForReturn(context: StepContext, name: string): Promise
 /**
  * Deletes a cluster that has moved (M5.5).
  *
+ * @param found the cluster, as just read
  * @param proven gives the clusters that the target has; it throws once that knowledge is too old
  */
 export async function remove(
   context: StepContext,
-  name: string,
+  found: ManagedCluster | undefined,
   proven: () => readonly string[],
 ): Promise<undefined> {
-  const found = await readCluster(context, name);
   if (found === undefined) return;
-  checkFence(context, found, 'remove');
+  const { name } = found.metadata;
+  checkFence(context, requireClaim(context, name, found), 'remove');
   if (!proven().includes(name)) throw new Refused('it is not proven on the target');
   const cluster =
     found.spec.hubAcceptsClient === true
@@ -175,7 +231,6 @@ export async function lookForRemoval(context: StepContext, name: string): Promis
 export async function releaseClaim(context: StepContext, name: string): Promise<undefined> {
   const cluster = await findOwn(context, name);
   if (cluster === undefined) return;
-  if (beforeOf(cluster).flipped === true && cluster.spec.hubAcceptsClient !== true)
-    throw new Refused('it is still flipped');
+  if (isFlipped(cluster)) throw new Refused('it is still flipped');
   await writeCluster(context, withFormerAnnotations(cluster), 'release');
 }

@@ -1,7 +1,9 @@
+import { holderOf } from '../../api/migration/hub-kinds.js';
 import { Refused, specDigest } from '../../api/migration/voucher.js';
 import type { Handlers, SourceSteps } from '../../workflows/migration/contract-steps.js';
 import { eachCluster } from '../each-cluster.js';
-import type { TaskContext } from '../hub.js';
+import { wasFlipped } from '../fence.js';
+import { readCluster, type TaskContext } from '../hub.js';
 import { state, verified } from '../statements.js';
 import { survey } from '../survey.js';
 import { putBootstrap, readBootstrap, removeBootstrap } from './bootstrap.js';
@@ -34,11 +36,16 @@ export const SOURCE_STEPS: Handlers<Omit<SourceSteps, 'hello'>, TaskContext> = {
     if (!input.clusters.every((name) => selected.has(name)))
       throw new Refused('the task names clusters that the spec does not select');
     const abandoned = verified(context, 'abandoned', input.abandoned);
-    return eachCluster(context, input, (name) => claim(context, name, abandoned[name]));
+    return eachCluster(context, input, (name) =>
+      claim(context, name, (cluster) => holderOf(cluster) === abandoned[name]),
+    );
   },
   async prepareSource(context, { credential }) {
     const { kubeconfig } = verified(context, 'credential', credential);
-    await putBootstrap(context, await context.identity.decrypt(kubeconfig, context.run.uid));
+    await putBootstrap(
+      { ...context, issuedAt: credential.value.at },
+      await context.identity.decrypt(kubeconfig, context.run.uid),
+    );
   },
   async annotateClusters(context, input) {
     await readBootstrap(context);
@@ -60,8 +67,13 @@ export const SOURCE_STEPS: Handlers<Omit<SourceSteps, 'hello'>, TaskContext> = {
     return eachCluster(context, input, (name) => flip(context, name, kubeconfig));
   },
   async restoreSource(context, input) {
-    const tally = await eachCluster(context, input, (name) => restore(context, name));
-    return { ...tally, accepted: state(context, 'accepted', tally.done) };
+    const flipped: string[] = [];
+    const tally = await eachCluster(context, input, async (name): Promise<undefined> => {
+      const cluster = await readCluster(context, name);
+      await restore(context, name, cluster);
+      if (cluster !== undefined && wasFlipped(cluster)) flipped.push(name);
+    });
+    return { ...tally, flipped, accepted: state(context, 'accepted', tally.done) };
   },
   async awaitBack(context, input) {
     const tally = await eachCluster(context, input, (name) => lookForReturn(context, name));
@@ -77,7 +89,9 @@ export const SOURCE_STEPS: Handlers<Omit<SourceSteps, 'hello'>, TaskContext> = {
         );
       return clusters;
     };
-    return eachCluster(context, { clusters, waitMs: 0 }, (name) => remove(context, name, proven));
+    return eachCluster(context, { clusters, waitMs: 0 }, async (name) =>
+      remove(context, await readCluster(context, name), proven),
+    );
   },
   awaitSourceGone: (context, input) => eachCluster(context, input, (name) => lookForRemoval(context, name)),
   removeBootstrap,

@@ -18,6 +18,7 @@ import {
   checkFence,
   compareMark,
   findOwn,
+  markCommand,
   marked,
   noting,
   readOwn,
@@ -117,10 +118,24 @@ export async function welcome(context: StepContext, name: string): Promise<Sight
   };
 }
 
-/** Turns a klusterlet away unless it has arrived. @returns whether it has, be it just before the refusal */
-export async function refuse(context: StepContext, name: string): Promise<boolean> {
-  const copy = await findOwn(context, name);
+/**
+ * Turns a klusterlet away unless it has arrived.
+ *
+ * @returns whether it has, be it just before the refusal
+ * @throws Refused where an unmarked ManagedCluster accepts it: a klusterlet that finds no copy makes one
+ */
+export async function refuse(
+  context: StepContext,
+  name: string,
+  { wasFlipped }: { wasFlipped: boolean },
+): Promise<boolean> {
+  const copy = await readCluster(context, name);
   if (copy === undefined) return false;
+  if (wasFlipped && holderOf(copy) === undefined && copy.spec.hubAcceptsClient === true)
+    throw new Refused(
+      `it may be on ${context.name}, unmarked; there run: ${markCommand(context, name, 'copy')}`,
+    );
+  if (holderOf(copy) !== context.run.uid) return false;
   if (compareMark(context, copy, 'remove') === 0) return false;
   if (!hasArrived(await readKlusterletWork(context, name)))
     await writeCluster(context, refusing(context, copy), 'refuse');
@@ -133,11 +148,17 @@ export async function accept(context: StepContext, name: string): Promise<undefi
   if (copy !== undefined) await writeCluster(context, accepting(copy), 'keep');
 }
 
-/** Deletes the copy and what came with it. @param back the clusters that are known to be on the source */
+/**
+ * Deletes the copy and what came with it.
+ *
+ * @param back the clusters that are known to be on the source
+ * @param waitsFor what the copy itself must show first
+ */
 export async function removeCopy(
   context: StepContext,
   name: string,
   back: readonly string[],
+  waitsFor?: (copy: ManagedCluster) => Missing,
 ): Promise<Missing> {
   if (!back.includes(name)) throw new Refused('the source has not stated that it is back');
   const found = await findOwn(context, name);
@@ -145,6 +166,8 @@ export async function removeCopy(
     // The source's word may be old. What this hub sees now outweighs it.
     if (missingForSecured(found, await readKlusterletWork(context, name)) === undefined)
       throw new Refused('it is secured on the target');
+    const missing = waitsFor?.(found);
+    if (missing !== undefined) return missing;
     const copy = await writeCluster(context, refusing(context, found), 'remove');
     const { ownsAddonConfig, ownsNamespace } = beforeOf(copy);
     if (ownsAddonConfig === true) await deleteObject(context, await readAddonConfig(context, name));

@@ -8,7 +8,7 @@ import type {
 } from '../../workflows/migration/contract-steps.js';
 import type { Warning } from '../../workflows/migration/contract.js';
 import { eachCluster, inParallel } from '../each-cluster.js';
-import { hasArrived, missingForProven, missingForSecured } from '../evidence.js';
+import { hasArrived, missingForDisconnected, missingForProven, missingForSecured } from '../evidence.js';
 import { readKlusterletWork, type StepContext, type TaskContext } from '../hub.js';
 import type { Moved } from '../moved-objects.js';
 import { state, verified } from '../statements.js';
@@ -23,8 +23,10 @@ const MAX_PROBE_MS = 5000;
 /** The steps of a target. They verify what the task brings, and sign what the source will rely on. */
 export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
   validateTarget: (context, { selected }) => checkTarget(context, verified(context, 'selected', selected)),
-  prepareTarget: (context, { credential }) =>
-    grantAccess(context, verified(context, 'credential', credential).namespace),
+  prepareTarget(context, { credential }) {
+    const { namespace } = verified(context, 'credential', credential);
+    return grantAccess({ ...context, issuedAt: credential.value.at }, namespace);
+  },
   async applyParcel(context, input) {
     await requireAccess(context);
     const parcel = JSON.parse(
@@ -38,7 +40,12 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
     });
     return { ...tally, warnings };
   },
-  awaitProven: (context, input) => awaitCopies(context, input, missingForProven),
+  awaitProven: (context, input) =>
+    awaitCopies(context, input, (copy, work) => {
+      if (copy.metadata.deletionTimestamp !== undefined) throw new Refused('its copy is being deleted');
+      if (copy.spec.hubAcceptsClient !== true) throw new Refused('its copy does not accept it');
+      return missingForProven(copy, work);
+    }),
   awaitSecured: (context, input) => awaitCopies(context, input, missingForSecured),
   async probe(context, input) {
     const at = context.kube.now();
@@ -56,7 +63,8 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
     const arrived: string[] = [];
     const tally = await eachCluster(context, input, async (name): Promise<undefined> => {
       if (!accepted.includes(name)) throw new Refused('the source has not stated that it accepts it again');
-      if (await refuse(context, name)) arrived.push(name);
+      if (await refuse(context, name, { wasFlipped: input.flipped?.includes(name) === true }))
+        arrived.push(name);
     });
     return { ...tally, arrived };
   },
@@ -64,7 +72,7 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
   acceptCopies: (context, input) => eachCluster(context, input, (name) => accept(context, name)),
   removeCopies(context, input) {
     const back = input.back.flatMap((statement) => verified(context, 'back', statement));
-    return eachCluster(context, input, (name) => removeCopy(context, name, back));
+    return eachCluster(context, input, (name) => removeCopy(context, name, back, missingForDisconnected));
   },
   removeAccess,
   releaseCopies: (context, input) => eachCluster(context, input, (name) => releaseCopy(context, name)),

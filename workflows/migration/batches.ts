@@ -2,7 +2,7 @@
 import type { Statement } from '../../api/migration/voucher.js';
 import type { Arrivals } from './contract-steps.js';
 import type { Warning } from './contract.js';
-import { startDeadline, timedOut, type Deadline } from './deadline.js';
+import { errorsOf, startDeadline, timedOut, type Deadline } from './deadline.js';
 import { failing, without, type Batch, type BatchResult, type Ports } from './ports.js';
 
 /** A deletion that is not done within this time after it was ordered needs a new proof (M4.3). */
@@ -64,11 +64,16 @@ async function register(
     for (const name of answer.done) proven.add(name);
     if (answer.done.length > 0 && proven.size < clusters.length) onProgress(proven.size);
   };
-  const look = async (): Promise<void> => {
+  const withoutCopy: BatchResult['failures'] = {};
+  /** @returns the clusters that the target cannot take, and that must not be flipped */
+  const look = async (): Promise<string[]> => {
     const answer = await target.awaitProven({ clusters: without(clusters, proven), waitMs: 0 })({
       withinMs: times.lastAttemptMs,
     });
-    if (answer.ok) note(answer.value);
+    if (!answer.ok) return [];
+    note(answer.value);
+    Object.assign(withoutCopy, errorsOf(answer.value));
+    return Object.keys(withoutCopy);
   };
 
   // A cluster that was flipped late would have no time to arrive (M3.5). Early ones are secured while others are waited for.
@@ -84,7 +89,7 @@ async function register(
   const waited = await deadline.each(without(flips.done, proven), target.awaitProven, note);
   // A cancel has cut the wait short, or a flip has happened whose answer was lost.
   if (proven.size < clusters.length) await look();
-  const failures = Object.entries({ ...flips.failures, ...waited.failures }).filter(
+  const failures = Object.entries({ ...withoutCopy, ...flips.failures, ...waited.failures }).filter(
     ([name]) => !proven.has(name),
   );
   return { done: [...proven], arrived: [...arrived], failures: Object.fromEntries(failures) };
@@ -94,11 +99,13 @@ async function register(
 async function withdraw(ports: Ports, { clusters, skipsTarget }: Batch): Promise<BatchResult> {
   const { source, target, times } = ports;
   const accepted: Statement<'accepted'>[] = [];
+  const flipped: string[] = [];
   const restored = await startDeadline(ports, times.switchMs).each(
     clusters,
     source.restoreSource,
     (answer) => {
       if (answer.done.length > 0) accepted.push(answer.accepted);
+      flipped.push(...(answer.flipped ?? []));
     },
   );
   if (skipsTarget === true) return restored;
@@ -106,7 +113,7 @@ async function withdraw(ports: Ports, { clusters, skipsTarget }: Batch): Promise
   const arrived: string[] = [];
   const refused = await deadline.each(
     restored.done,
-    (selection) => target.refuseCopies({ ...selection, accepted }),
+    (selection) => target.refuseCopies({ ...selection, accepted, flipped }),
     (answer) => void arrived.push(...answer.arrived),
   );
   const secured = await deadline.each([...new Set(arrived)], target.awaitSecured);
@@ -178,8 +185,7 @@ async function removeProven(ports: Ports, deadline: Deadline, clusters: string[]
         return;
       }
       done.push(...answer.value.done);
-      for (const [name, message] of Object.entries(answer.value.failed))
-        failures[name] = { reason: 'Error', message };
+      Object.assign(failures, errorsOf(answer.value));
       if (isLast)
         for (const [name, message] of Object.entries(answer.value.open)) failures[name] = timedOut(message);
     });

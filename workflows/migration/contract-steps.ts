@@ -5,7 +5,7 @@ import type { Statement, Voucher } from '../../api/migration/voucher.js';
 import type { Warning } from './contract.js';
 
 /** Version of these steps. An agent with another major version is refused (M8.2). */
-export const PROTOCOL = '1.0';
+export const PROTOCOL = '1.1';
 
 /** A reason not to begin. */
 export interface Objection {
@@ -75,7 +75,8 @@ export interface SourceSteps {
   /** Packs as many of the clusters as fit into one parcel. */
   collect(input: { clusters: string[] }): { packed: string[]; parcel: Statement<'parcel'> };
   flipPrepared(input: Selection): Tally;
-  restoreSource(input: Selection): Tally & { accepted: Statement<'accepted'> };
+  /** `flipped`: those that had been sent away. Protocol 1.0 does not have it. */
+  restoreSource(input: Selection): Tally & { accepted: Statement<'accepted'>; flipped?: string[] };
   awaitBack(input: Selection): Tally & { back: Statement<'back'> };
   removeSource(input: { proof: Statement<'proven'> }): Tally;
   awaitSourceGone(input: Selection): Tally;
@@ -93,7 +94,7 @@ export interface TargetSteps {
   awaitProven(input: Selection): Arrivals;
   awaitSecured(input: Selection): Arrivals;
   probe(input: Selection): Tally & { proof: Statement<'proven'> };
-  refuseCopies(input: Selection & { accepted: Statement<'accepted'>[] }): Arrivals;
+  refuseCopies(input: Selection & { accepted: Statement<'accepted'>[]; flipped?: string[] }): Arrivals;
   awaitRevoked(input: object): void;
   acceptCopies(input: Selection): Tally;
   removeCopies(input: Selection & { back: Statement<'back'>[] }): Tally;

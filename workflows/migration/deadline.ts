@@ -85,8 +85,7 @@ export function startDeadline(
         }
         const { done, failed, open: waiting } = answer.value;
         result.done.push(...done);
-        for (const [name, message] of Object.entries(failed))
-          result.failures[name] = { reason: 'Error', message };
+        Object.assign(result.failures, errorsOf(answer.value));
         open = without(open, done, Object.keys(failed), (await onAnswer?.(answer.value)) ?? []);
         if (!isLast) continue;
         for (const name of open) result.failures[name] = timedOut(waiting[name]);
@@ -102,3 +101,7 @@ export const timedOut = (message = 'it was not done in time'): Failure => ({
   reason: 'Timeout',
   message,
 });
+
+/** The failures of the clusters that no further attempt helps. */
+export const errorsOf = ({ failed }: Tally): Record<string, Failure> =>
+  Object.fromEntries(Object.entries(failed).map(([name, message]) => [name, { reason: 'Error', message }]));

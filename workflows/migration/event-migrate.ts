@@ -106,7 +106,8 @@ async function rollBack(run: EventRun, rollbackStage: Stage): Promise<void> {
     clusters.length === 0
       ? undefined
       : await ask(run, { ...question, role: 'source', clusters }, spanOf(run, ports.times.switchMs));
-  const failure = source?.failure ?? unrevoked;
+  // Where the target has not turned a cluster away, that is why it is not back.
+  const failure = target.failure ?? source?.failure ?? unrevoked;
   if (failure === undefined) {
     ledger.set(clusters, 'RolledBack');
     return ledger.pass(`${clusters.length} clusters rolled back`);

@@ -63,8 +63,9 @@ async function undo(
   const released = await deadline.each(without(returned.done, Object.keys(copiesLeft)), source.releaseClaims);
   ledger.set(released.done, 'RolledBack');
   const failures = Object.entries({
-    ...withdrawn.failures,
     ...returned.failures,
+    // Where the target has not turned a cluster away, that is why it is not back.
+    ...withdrawn.failures,
     ...copiesLeft,
     ...released.failures,
   });

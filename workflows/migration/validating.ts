@@ -97,7 +97,8 @@ async function checkClusters(run: Run, deadline: Deadline): Promise<Answer<Clear
   if (!target.ok) return target;
   const holders = await askGlobal(run, deadline, ports.global.lookUpHolders({ claims }));
   if (!holders.ok) return holders;
-  const failure = judge(ledger, [...objections, ...target.value, ...holders.value.objections]);
+  // Another migration's claim comes first: it explains what else is wrong with the cluster.
+  const failure = judge(ledger, [...holders.value.objections, ...objections, ...target.value]);
   return failure === undefined
     ? { ok: true, value: { selected, abandoned: holders.value.abandoned } }
     : { ok: false, failure };

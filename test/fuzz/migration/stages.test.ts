@@ -409,7 +409,9 @@ it('the tasks of a migration that is over claim and copy nothing when they are s
     },
   });
   await world.clock.drive(world.clock.sleep(15 * MINUTE));
-  await expect(again.get('lookUpHolders')?.()).rejects.toThrow('not Validating');
+  await expect(again.get('lookUpHolders')?.()).rejects.toThrow(
+    /^the migration is gone, or is not Validating$/,
+  );
   await expect(again.get('claimClusters')?.()).rejects.toThrow('too old');
   await expect(again.get('applyParcel')?.()).rejects.toThrow('not open for this migration');
   expect(await auditWorld(world, outcome)).toEqual([]);
@@ -443,7 +445,7 @@ describe('an agent', () => {
     );
     await expect(
       perform(world, voucher, { party: 'global', step: 'issueCredential', input: {} }),
-    ).rejects.toThrow('not Initializing');
+    ).rejects.toThrow(/^the migration is gone, or is not Initializing$/);
     expect(world.source.peek('ManagedCluster', 'a')?.metadata.annotations?.[MARK]).toBe(
       `${voucher.value.uid}/1/4`,
     );

@@ -126,3 +126,10 @@ it.each([undefined, 'Failed'])(
     expect(resultsOf(await runEpoch(world, place(world, ['a'])))).toEqual({ a: 'Migrated' });
   },
 );
+
+it("another migration's claim is named before the refusal that it explains [M2.5]", async () => {
+  const world = await createWorld({ a: {} });
+  claim(world, 'Registering');
+  cluster({ spec: { hubAcceptsClient: false } })(world);
+  expect((await runEpoch(world)).clusters.a?.message).toContain('global/earlier has claimed it');
+});

@@ -1,0 +1,207 @@
+/** People change the hubs under a migration, or send its tasks again. */
+import { describe, expect, it } from 'vitest';
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
+import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
+import { issueVoucher, makeStatement } from '../../../api/migration/voucher.js';
+import { createBroker } from './broker.js';
+import {
+  auditWorld,
+  perform,
+  resultsOf,
+  runEpoch,
+  voucherFor,
+  type Attempt,
+  type Faults,
+  type Outcome,
+} from './driver.js';
+import type { MemoryApi } from './memory-api.js';
+import { createWorld, GLOBAL_SIGNER, IDENTITIES, type World } from './world.js';
+
+const LOST = { reconnect: 'never' };
+const MINUTE = 60_000;
+const CLUSTER = { ...HUB_KINDS.cluster, name: 'a' };
+const SPEC = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
+const REFUSING = { spec: { hubAcceptsClient: false } };
+const HOME = { clusters: { a: 'hub-a' }, violations: {} };
+
+const credential = (world: World) => world.global.peek('ManagedServiceAccount', 'move', 'hub-b');
+const annotate = (hub: MemoryApi, key: string, value?: string) =>
+  hub.edit('ManagedCluster', 'a', { metadata: { annotations: { [key]: value as string } } });
+const at = (wanted: string, act: () => unknown): Faults => ({
+  before: (step) => Promise.resolve(step === wanted && act()),
+});
+
+/** Does what the cluster's message says to type. */
+function markAsTold(hub: MemoryApi, { clusters }: Outcome): void {
+  const command = /kubectl annotate managedcluster a (\S+)=(\S+)$/;
+  expect(clusters.a).toMatchObject({ result: 'RollbackPending', message: expect.stringMatching(command) });
+  const [, key = '', value] = command.exec(clusters.a?.message ?? '') ?? [];
+  annotate(hub, key, value);
+}
+
+describe.each([
+  { agents: 'native agents', orderFor: () => ({}), price: [] },
+  // The target lets go before the source takes back (M9.8).
+  {
+    agents: 'CloudEvents',
+    orderFor: (world: World) => createBroker(world, {}),
+    price: [expect.stringContaining('stranded')],
+  },
+])('with $agents, a flipped cluster', ({ orderFor, price }) => {
+  async function spoiled(spoil: (world: World) => void) {
+    const world = await createWorld({ a: LOST });
+    const order = orderFor(world);
+    world.clock.after(2 * MINUTE, () => spoil(world));
+    const first = await runEpoch(world, order);
+    return { world, first, again: () => runEpoch(world, { ...order, after: first }) };
+  }
+
+  it('comes back although its note is removed [M4.5]', async () => {
+    const { world, first } = await spoiled(({ source }) => annotate(source, CLUSTER_ANNOTATIONS.before));
+    expect(await auditWorld(world, first)).toEqual(price);
+  });
+
+  it('whose mark is removed comes back by the command in its message [M4.7] [M6.4]', async () => {
+    const { world, first, again } = await spoiled(({ source }) => annotate(source, MARK));
+    markAsTold(world.source, first);
+    expect(await auditWorld(world, await again())).toEqual(price);
+  });
+
+  it('that is on the target without a mark keeps the token, and can be adopted [M4.7] [M5.4]', async () => {
+    const { world, first, again } = await spoiled((one) => {
+      annotate(one.target, MARK);
+      one.setKnobs('a', {});
+    });
+    expect(credential(world)).toBeDefined();
+    markAsTold(world.target, first);
+    const last = await again();
+    expect([resultsOf(last), ...(await auditWorld(world, last))]).toEqual([{ a: 'Migrated' }]);
+  });
+});
+
+it('a source that refuses again does not state that it accepts [M4.5]', async () => {
+  const world = await createWorld({ a: LOST });
+  const { clusters } = await runEpoch(world, {
+    async attempt({ step }, work) {
+      if (step === 'restoreSource')
+        await work().then(() => world.source.edit('ManagedCluster', 'a', REFUSING));
+      return work();
+    },
+  });
+  expect(clusters.a?.message).toContain('hub-a refuses it; there run: kubectl patch');
+  expect(world.oracle().violations).toEqual({});
+});
+
+it.each<[string, (world: World) => unknown]>([
+  ['Migrated', (world) => world.setKnobs('a', {})],
+  ['Deleted', (world) => world.target.remove(CLUSTER)],
+])('a flipped cluster that is deleted on the source can end %s [M6.4]', async (result, act) => {
+  const world = await createWorld({ a: LOST });
+  const after = await runEpoch(
+    world,
+    at('restoreSource', () => world.source.remove(CLUSTER)),
+  );
+  expect(after.clusters.a?.message).toMatch(/deleted on the source.*kubectl delete managedcluster a$/);
+  act(world);
+  await world.clock.drive(world.clock.sleep(MINUTE));
+  expect(resultsOf(await runEpoch(world, { after }))).toEqual({ a: result });
+  expect(credential(world)).toBeUndefined();
+});
+
+it.each<[string, (target: MemoryApi) => unknown]>([
+  ['is gone', (target) => target.remove(CLUSTER)],
+  [
+    'is being deleted',
+    (target) =>
+      target.edit('ManagedCluster', 'a', { metadata: { finalizers: ['held'], deletionTimestamp: 'now' } }),
+  ],
+  [
+    'refuses',
+    (target) =>
+      target.edit('ManagedCluster', 'a', {
+        ...REFUSING,
+        metadata: { annotations: { [CLUSTER_ANNOTATIONS.acceptedOn]: 'once' } },
+      }),
+  ],
+])('a cluster whose copy %s is not flipped [M3.5]', async (_, spoil) => {
+  const world = await createWorld({ a: { prepare: '2m' } });
+  world.clock.after(MINUTE, () => void spoil(world.target));
+  expect((await runEpoch(world)).stages.Registering?.reason).toBe('Error');
+  expect(world.oracle()).toEqual(HOME);
+});
+
+it.each([{}, { available: 'never' }, { apply: 'never' }])(
+  'old words of the source do not delete the copy of a connected cluster: %j [M4.4] [M8.4]',
+  async (knobs) => {
+    const world = await createWorld({ a: { ...knobs, secure: 'never', notice: '20s' } });
+    const voucher = voucherFor(world, SPEC);
+    const by = { run: voucher.value, now: world.clock.now(), signer: IDENTITIES.source.signer };
+    const input = {
+      clusters: ['a'],
+      waitMs: 0,
+      accepted: [makeStatement('accepted', ['a'], by)],
+      back: [makeStatement('back', ['a'], by)],
+    };
+    const ask = (step: string) => perform(world, voucher, { party: 'target', step, input });
+    const attack = world.clock.sleep(MINUTE).then(async () => {
+      const before = await ask('removeCopies');
+      await ask('refuseCopies');
+      return [before, await ask('removeCopies')];
+    });
+    await runEpoch(world);
+    const kept = { open: { a: expect.stringContaining('connected') } };
+    expect(await attack).toMatchObject([kept, kept]);
+  },
+);
+
+it.each<[Attempt['party'], string, string | undefined]>([
+  ['source', 'removeBootstrap', undefined],
+  ['target', 'removeAccess', undefined],
+  ['global', 'revokeCredential', undefined],
+  ['source', 'prepareSource', expect.stringContaining('a later migration')],
+  ['target', 'prepareTarget', expect.stringContaining('a later migration')],
+])(
+  "on the %s, an earlier migration's %s does not disturb a later one [M1.6] [M8.4]",
+  async (party, step, expected) => {
+    const world = await createWorld({ a: {} });
+    const now = world.clock.now() - MINUTE;
+    const voucher = issueVoucher(GLOBAL_SIGNER, { ...voucherFor(world, SPEC).value, uid: 'earlier' }, now);
+    const kubeconfig = await world.clock.drive(
+      world.encrypt('old', { publicKey: IDENTITIES.source.publicKey, context: 'earlier' }),
+    );
+    const input = {
+      credential: makeStatement(
+        'credential',
+        { namespace: 'old', kubeconfig },
+        { run: voucher.value, now, signer: GLOBAL_SIGNER },
+      ),
+    };
+    let answer: unknown;
+    const outcome = await runEpoch(
+      world,
+      at('annotateClusters', async () => {
+        answer = await perform(world, voucher, { party, step, input }).catch(String);
+      }),
+    );
+    expect([answer, outcome.phase, ...(await auditWorld(world, outcome))]).toEqual([expected, 'Completed']);
+  },
+);
+
+it('a Secret that is taken over just before its deletion stays [M1.6]', async () => {
+  const world = await createWorld({ a: {} });
+  const metadata = { namespace: 'multicluster-engine', name: 'bootstrap-hub-b' };
+  world.source.create({ ...HUB_KINDS.secret, metadata: { ...metadata, annotations: { [MARK]: 'earlier' } } });
+  const removal = perform(
+    world,
+    voucherFor(world, SPEC),
+    { party: 'source', step: 'removeBootstrap', input: {} },
+    ({ verb }, work) => {
+      if (verb === 'delete')
+        world.source.edit('Secret', metadata.name, {
+          metadata: { ...metadata, annotations: { [MARK]: 'later' } },
+        });
+      return Promise.resolve().then(work);
+    },
+  );
+  await expect(removal).rejects.toThrow('Conflict');
+});
