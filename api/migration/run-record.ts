@@ -55,10 +55,38 @@ export function recordCondition({
 /** The record of a migration; undefined before its start, and in a copy of another one. */
 export function recordOf(migration: Migration): RunRecord | undefined {
   const condition = conditionOf(migration, TYPE);
-  if (condition === undefined) return undefined;
+  if (condition === undefined) return repeatedRecord(migration);
   const fields = Object.fromEntries(
     condition.message.split(' ').map((pair) => pair.split('=') as [string, string]),
   );
   const record = { ...fields, epoch: Number(fields.epoch), operation: condition.reason } as RunRecord;
   return record.uid === migration.metadata.uid && record.epoch >= 1 ? record : undefined;
+}
+
+/**
+ * The record from its annotations, where somebody has erased the condition. They count only past Pending, so that those who cannot
+ * write status cannot make a migration live. The operation matters only for a start, which is over: it is inferred.
+ */
+function repeatedRecord({ metadata, spec, status }: Migration): RunRecord | undefined {
+  const { uid, annotations = {} } = metadata;
+  const phase = status?.phase ?? 'Pending';
+  if (phase === 'Pending' || uid === undefined || annotations[ANNOTATIONS.stamp] !== uid) return undefined;
+  const epoch = Number(annotations[MIGRATION_ANNOTATIONS.epoch]);
+  const runId = annotations[MIGRATION_ANNOTATIONS.runId];
+  if (!Number.isInteger(epoch) || epoch < 1 || runId === undefined) return undefined;
+  const [clusterId, namespaceId] = (annotations[MIGRATION_ANNOTATIONS.temporal] ?? '')
+    .split('/')
+    .map((id) => id || undefined);
+  // Global Hub's own definition lets an object in without a spec.
+  const { from, to } = { ...spec };
+  return {
+    uid,
+    epoch,
+    operation: epoch === 1 ? 'Migrate' : 'Rollback',
+    from,
+    to,
+    runId,
+    clusterId,
+    namespaceId,
+  };
 }
