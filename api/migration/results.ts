@@ -11,6 +11,13 @@ export function readResults(data: Record<string, string> | undefined): ClusterRe
   ) as ClusterResults;
 }
 
+/** Whether {@link readResults} leaves something out. Drover writes no ConfigMap without a result. */
+export function areResultsDamaged(data: Record<string, string> | undefined): boolean {
+  const read = Object.keys(readResults(data)).length;
+  const all = parseJson(data?.['all-clusters'] ?? '');
+  return read === 0 || (Array.isArray(all) && read < all.length);
+}
+
 /** The data with newer results laid over it. No cluster is dropped, and none goes back to Pending. */
 export function withResults(
   data: Record<string, string> | undefined,

@@ -1,6 +1,6 @@
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { GLOBAL_HUB_NAMESPACE, MIGRATION } from '../../../api/migration/names.js';
-import { readResults } from '../../../api/migration/results.js';
+import { areResultsDamaged, readResults } from '../../../api/migration/results.js';
 import type { Migration } from '../../../api/migration/schema.js';
 import type { ClusterResults } from '../../../api/migration/stages.js';
 import { clusterId } from '../../../api/plan/naming.js';
@@ -16,7 +16,8 @@ import type { CommandContext } from '../core/context.js';
 export interface GlobalHub extends Cluster {
   /** @throws CliError when there is none of this name */
   read(name: string): Promise<Migration>;
-  results(name: string): Promise<ClusterResults>;
+  /** Warns of a damaged ConfigMap. @throws CliError instead, with `mustBeWhole` */
+  results(name: string, options?: { mustBeWhole?: boolean }): Promise<ClusterResults>;
   /** For administrators: it reads a Secret in the namespace of the installation. */
   identity(): Promise<VoucherKeys & { id: string }>;
 }
@@ -46,11 +47,22 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
         });
       return migration;
     },
-    results: async (name) =>
-      readResults(
-        (await kube.get<{ data?: Record<string, string> }>({ ...HUB_KINDS.configMap, namespace, name }))
-          ?.data,
-      ),
+    async results(name, { mustBeWhole = false } = {}) {
+      const map = await kube.get<{ data?: Record<string, string> }>({
+        ...HUB_KINDS.configMap,
+        namespace,
+        name,
+      });
+      if (map !== undefined && areResultsDamaged(map.data)) {
+        const message = `entry "clusters" of ConfigMap ${namespace}/${name} is damaged, so results are missing`;
+        if (mustBeWhole)
+          throw new CliError(message, {
+            hints: [`for what is still known: ${context.say(`migration describe ${name}`)}`],
+          });
+        context.terminal.note(message);
+      }
+      return readResults(map?.data);
+    },
     identity: async () => ({
       id: clusterId(await readClusterUid(kube)),
       ...(await readVoucherKeys(kube, {

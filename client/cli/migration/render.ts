@@ -10,6 +10,7 @@ import {
   RESULTS,
   STAGES,
   type ClusterResults,
+  type Result,
 } from '../../../api/migration/stages.js';
 import { fieldLines, type Field } from '../core/render/fields.js';
 import type { Style } from '../core/render/style.js';
@@ -100,8 +101,24 @@ export const clusterLines = (results: ClusterResults): string[] =>
     ]),
   );
 
-/** What has happened, and what to do. */
-export function explainLines(migration: Migration): string[] {
+function whereaboutLines(results: ClusterResults): string[] {
+  const words: Record<Result, string> = {
+    Pending: 'Under way',
+    Migrated: 'Moved to the target',
+    CleanupPending: 'On the target, with something left to clean',
+    RolledBack: 'Safely back on the source',
+    RollbackPending: 'Not known to be back, or with a copy left',
+    Deleted: 'Deleted on both hubs',
+    Untouched: 'Not touched',
+  };
+  return RESULTS.flatMap((result) => {
+    const names = namesWhere(results, (one) => one.result === result);
+    return names.length === 0 ? [] : [printable(`  ${words[result]}: ${firstFive(names)}`)];
+  });
+}
+
+/** What has happened, where the clusters are, and what to do. */
+export function explainLines(migration: Migration, results: ClusterResults): string[] {
   if (migration.status === undefined)
     return [
       'No bridge has taken it up. Check --systems and --migration-namespaces of the bridge, and the Events of the migration.',
@@ -113,6 +130,7 @@ export function explainLines(migration: Migration): string[] {
   ]);
   return [
     `The migration is ${migration.status.phase}.`,
+    ...whereaboutLines(results),
     ...(lines.length > 0 ? lines : ['Nothing needs doing.']),
   ];
 }

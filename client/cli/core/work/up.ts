@@ -138,6 +138,12 @@ function firstSteps(flags: UpFlags): string[] {
       'kubectl apply -f examples/placement/00-policy.yaml -f examples/placement/10-shop.yaml',
       'placement watch shop -n retail',
     ];
+  const [from, to] = flags.hubs?.split(',') ?? [];
+  if (to !== undefined)
+    return [
+      `hubs add ${from} cluster1 cluster2`,
+      `migration run cluster1 cluster2 --from ${from} --to ${to} --watch`,
+    ];
   return ['kubectl apply -f examples/minimal/plan.yaml', 'run hello --watch'];
 }
 

@@ -54,9 +54,9 @@ export async function look(
 ): Promise<number> {
   const hub = await openGlobalHub(context);
   const migration = withoutManagedFields(await hub.read(name));
+  const clusters = await hub.results(name, { mustBeWhole: verb === 'clusters' });
   if (verb === 'explain')
-    return show(context, flags, { value: explain(migration), lines: explainLines(migration) });
-  const clusters = await hub.results(name);
+    return show(context, flags, { value: explain(migration), lines: explainLines(migration, clusters) });
   if (verb === 'clusters') return show(context, flags, { value: clusters, lines: clusterLines(clusters) });
   return show(context, flags, {
     value: { migration, clusters },
