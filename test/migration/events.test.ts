@@ -40,6 +40,25 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
     expect(history).not.toMatch(/eyJhcGlWZXJzaW9u|eyJhbGci/);
   });
 
+  it('reports with wrong types do not stop a run [M11.6]', async () => {
+    const [cluster] = await stand.clusters(1, { reconnect: 'never' });
+    const migration = await stand.migrate([cluster]);
+    await stand.flipped(cluster);
+    const run = stand.temporal.workflow.getHandle(await migration.workflowId());
+    const unprintable = { toString: 7 };
+    await run.signal('hubReport', null);
+    for (const fields of [{ errMessage: unprintable }, { clusterErrors: { [cluster]: unprintable } }])
+      await run.signal('hubReport', {
+        eventId: fresh('event'),
+        role: 'target',
+        stage: 'Registering',
+        round: 0,
+        ...fields,
+      });
+    await stand.setKnobs([cluster], { reconnect: '0s' });
+    expect((await migration.ended()).status?.phase).toBe('Completed');
+  });
+
   describe('over Kafka', () => {
     beforeAll(() => stand.revive(KAFKA).then(() => undefined), 600_000);
 

@@ -11,12 +11,6 @@ import { openStand, until, type Stand } from './support/stand.js';
 const SHORT = { supportedConfigs: { stageTimeout: '8s' } };
 let stand: Stand;
 
-const flipped = (name: string) =>
-  until(
-    () => stand.oracle(),
-    ({ clusters }) => clusters[name] === null,
-  );
-
 describe('with short limits', { tags: ['nightly'] }, () => {
   beforeAll(async () => {
     stand = await openStand(await mkdtemp(join(tmpdir(), 'limits-')), {
@@ -30,7 +24,7 @@ describe('with short limits', { tags: ['nightly'] }, () => {
   it('a deleted migration goes in time, whether it waits or cannot finish its rollback [M6.2]', async () => {
     const [cluster] = await stand.clusters(1, { reconnect: 'never', return: 'never' });
     const migration = await stand.migrate([cluster]);
-    await flipped(cluster);
+    await stand.flipped(cluster);
     const waiting = await stand.migrate([cluster]);
     await waiting.says('MigrationStarted', migration.name);
     for (const one of [waiting, migration]) {
@@ -58,7 +52,7 @@ describe('with short limits', { tags: ['nightly'] }, () => {
   it("a migration completes after Temporal was away for longer than the stage's time [M4.6]", async () => {
     const [cluster] = await stand.clusters(1, { reconnect: 'never' });
     const migration = await stand.migrate([cluster], SHORT);
-    await flipped(cluster);
+    await stand.flipped(cluster);
     await stand.kill('temporal');
     await stand.setKnobs([cluster], { reconnect: '0s' });
     await sleep(25_000);

@@ -41,17 +41,12 @@ beforeAll(async () => {
 afterAll(() => stand.close());
 
 const drover = (line: string) => droverIn(stand.dataDir, ...line.split(' '));
-const flipped = (...names: string[]) =>
-  until(
-    () => stand.oracle(),
-    ({ clusters }) => names.every((name) => clusters[name] === null),
-  );
 
 /** A migration that stays in Registering, with its one cluster between the hubs. */
 async function held(metadata = {}): Promise<{ cluster: string; migration: Handle }> {
   const [cluster] = await stand.clusters(1, { reconnect: 'never' });
   const migration = await stand.migrate([cluster], {}, metadata);
-  await flipped(cluster);
+  await stand.flipped(cluster);
   return { cluster, migration };
 }
 
@@ -62,7 +57,7 @@ describe('moving', () => {
     const key = { ...HUB_KINDS.cluster, name: clusters[0] };
     await stand.hub('hub-a').patch(key, { metadata: { labels: { canary } } }, { kind: 'merge' });
     const migration = await stand.migrate(clusters);
-    await flipped(...clusters);
+    await stand.flipped(...clusters);
     const workflowId = await migration.workflowId();
     expect(await stand.temporal.workflow.getHandle(workflowId).query('progress')).toMatchObject({
       phase: 'Registering',
@@ -297,7 +292,7 @@ describe('deletion', NIGHTLY, () => {
       await target.delete(namespace);
     }
     const migration = await stand.migrate([cluster]);
-    if (phase === 'Rollbacking') await flipped(cluster).then(migration.cancel);
+    if (phase === 'Rollbacking') await stand.flipped(cluster).then(migration.cancel);
     expect((await migration.says(type, '')).status?.phase).toBe(phase);
     await stand.global.delete(migration.key);
     if (phase === 'Deploying') {

@@ -103,6 +103,12 @@ export async function openStand(
       if (isHeld) await hubs.setKnobs(names, knobs);
       return names as [string, ...string[]];
     },
+    /** Waits until the clusters have left their hub. */
+    flipped: (...names: string[]) =>
+      until(
+        () => hubs.oracle(),
+        ({ clusters }) => names.every((name) => clusters[name] === null),
+      ),
     async migrate(
       clusters: string[] | undefined,
       spec: Partial<MigrationSpec> = {},
