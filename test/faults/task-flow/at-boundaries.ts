@@ -23,11 +23,11 @@ const GATHER_MS = 6000;
 const WRITE_HOLD_MS = 25_000;
 const MAX_ROUNDS = 3;
 
-/** Strikes until no boundary is left. */
-export async function strikeAtBoundaries(): Promise<Outcome> {
+/** Strikes until no boundary is left whose name matches. */
+export async function strikeAtBoundaries(only: RegExp): Promise<Outcome> {
   // One bootstrap comes to fifty boundaries, and waits for a strike at many of them.
   process.env.DROVER_TEST_PATIENCE ??= '1800';
-  const holds = createHolds(BOUNDARIES);
+  const holds = createHolds(BOUNDARIES.filter((boundary) => only.test(boundary)));
   const program = {
     args: [fileURLToPath(new URL('held-operator.js', import.meta.url))],
     env: { FAULTS_HOLDS_URL: await holdTasks(holds), DROVER_BACKOFF: '500ms' },

@@ -2,6 +2,7 @@
 import type { Step } from '../../../api/task-flow/context.js';
 import type { AnyTask, Awaitable } from '../../../api/task-flow/flow.js';
 import { runOperator } from '../../../operator/run-operator.js';
+import { switchRoles } from '../../../operators/oceanbase/operation/switchover.js';
 import oceanbase from '../../../operators/oceanbase/operator.js';
 import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
 
@@ -14,7 +15,8 @@ async function pass(boundary: string, { object, signal }: Step): Promise<void> {
 const held =
   <Context extends Step, Result>(place: string, work: (c: Context) => Awaitable<Result>) =>
   async (c: Context): Promise<Result> => {
-    const { sending } = (c.notes ?? {}) as { sending?: string };
+    const notes = place.endsWith(switchRoles.name) ? c.notes : undefined;
+    const { sending } = (notes ?? {}) as { sending?: string };
     await pass(`before ${sending ?? place}`, c);
     const result = await work(c);
     const isDone = result === undefined || result === true || Array.isArray(result);

@@ -20,7 +20,9 @@ Each strike comes with a lost answer, errors 500 and conflicts; every third also
   --from N       number of the first strike (0)
 
 At boundaries: a flow is held at each of ${BOUNDARIES.length} places. The worker is frozen before each task, and killed after it.
-The bridge is killed in its writes.`;
+The bridge is killed in its writes.
+
+  --only REGEXP  those of these names, such as "after OBZone" (all)`;
 
 /** @returns the exit code: 1 for a violation, 2 for wrong arguments, 3 if nothing was struck */
 export async function strikeFlows(args: string[]): Promise<number> {
@@ -32,6 +34,7 @@ export async function strikeFlows(args: string[]): Promise<number> {
       strikes: { type: 'string', default: '24' },
       journeys: { type: 'string', default: '4' },
       from: { type: 'string', default: '0' },
+      only: { type: 'string', default: '' },
       help: { type: 'boolean' },
     },
   });
@@ -47,7 +50,9 @@ export async function strikeFlows(args: string[]): Promise<number> {
     from: Number(values.from),
   };
   for (const name of sessions) {
-    const code = report(await (name === 'statements' ? strikeAtStatements(sizes) : strikeAtBoundaries()));
+    const code = report(
+      await (name === 'statements' ? strikeAtStatements(sizes) : strikeAtBoundaries(new RegExp(values.only))),
+    );
     if (code !== 0) return code;
   }
   return 0;

@@ -65,9 +65,10 @@ async function operations(space: Space): Promise<string[]> {
   };
   const answers = [
     await operate('failover', { type: 'FAILOVER', force: true, failover: { standbyTenant } }),
+    // The log hides passwords: at the primary this would look like a repeat of its creation.
     await operate('password', {
       type: 'CHANGE_PASSWORD',
-      changePwd: { tenant: primaryTenant, secretRef: 'renewed' },
+      changePwd: { tenant: standbyTenant, secretRef: 'renewed' },
     }),
     await space.rescue('reset', OBCluster, 'east', { targetStatus: 'modify parameter' }),
     await space.rescue('delete', OBTenant, primaryTenant),
