@@ -228,7 +228,9 @@ async function carryOn(
   const isDue = ended || historyLength >= maxEvents || entity.isLong();
   if (!isDue || words.length > 0) return;
   if (reporter.isBusy() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
-  await reporter.flush();
+  // A cancel that comes meanwhile adds an Event.
+  do await reporter.flush();
+  while (reporter.isBusy());
   // The very list: what is said until the end goes along.
   await entity.carryOn({ state, words, sent });
 }
