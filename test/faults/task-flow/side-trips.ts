@@ -74,6 +74,9 @@ async function operations(space: Space): Promise<string[]> {
     await space.rescue('delete', OBTenant, primaryTenant),
   ];
   await space.gone(OBTenant, primaryTenant);
+  // A rescue is answered before it is carried out.
+  await eventually('the reset', () => space.trace(OBCluster, 'east').includes('modify parameter'));
+  await space.ready(OBCluster, 'east');
   return [
     ...compare('the answers', answers, ['SUCCESSFUL', 'SUCCESSFUL', 'Successful', 'Successful']),
     ...compare(
