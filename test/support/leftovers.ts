@@ -31,7 +31,9 @@ export async function removeRoot(root: string): Promise<void> {
   const files = await readdir(root, { recursive: true });
   const dataDirs = files
     .filter((file) => basename(file) === 'state.json')
-    .map((file) => join(root, dirname(file)));
+    .map((file) => join(root, dirname(file)))
+    // A further cluster goes down with its data dir. Two at once would collide at its state, and leave servers running.
+    .filter((dataDir) => basename(dirname(dataDir)) !== 'clusters');
   await Promise.all(
     dataDirs.map((dataDir) =>
       down({ dataDir, progress: () => undefined, graceMs: 2000 }).catch(() => undefined),
