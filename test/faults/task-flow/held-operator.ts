@@ -9,7 +9,7 @@ import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
 async function pass(boundary: string, { object, signal }: Step): Promise<void> {
   const query = new URLSearchParams({ boundary, workflowId: workflowIdOf(object) });
   // An attempt that was given up meanwhile goes on too: it is the kit that has to stop it.
-  await fetch(`${process.env.FAULTS_HOLDS_URL}?${query}`, { signal }).catch(() => undefined);
+  await fetch(`${process.env.FAULTS_HOLDS_URL}?${String(query)}`, { signal }).catch(() => undefined);
 }
 
 const held =

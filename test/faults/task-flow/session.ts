@@ -36,7 +36,11 @@ export async function onStand(
         program: { ...operator.program, ...program, env: { ...TIMES, ...program.env } },
       },
     });
-    return await session(stand).finally(() => stand.close());
+    try {
+      return await session(stand);
+    } finally {
+      await stand.close();
+    }
   } finally {
     await removeRoot(root);
   }
