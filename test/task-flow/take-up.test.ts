@@ -139,6 +139,20 @@ const ROWS: Record<string, Row> = {
       expect(await rolesOf(space, ['p', 's'])).toEqual(['STANDBY', 'PRIMARY']);
     },
   },
+  'empty-password-called-running': {
+    stop: { mode: 'hold-after', statement: 'create tenant' },
+    begin: (space) => space.create(OBTenant, 'p', { spec: tenantSpec('p', 'db') }),
+    async spoil(space) {
+      await space.create(OBTenantOperation, 'o', {
+        spec: { type: 'CHANGE_PASSWORD', changePwd: { tenant: 'p', secretRef: '' } },
+      });
+      await leave(space, OBTenantOperation, 'o', 'RUNNING');
+    },
+    check: async (space) =>
+      expect(await space.says(OBTenantOperation, 'o', 'SecretNotFound')).toContain(
+        'spec.changePwd.secretRef',
+      ),
+  },
 };
 
 test(

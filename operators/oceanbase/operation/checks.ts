@@ -17,6 +17,15 @@ export function tenantsOf({ type, switchover, failover, changePwd }: SpecOf<Oper
   return type === 'CHANGE_PASSWORD' && changePwd !== undefined ? [changePwd.tenant] : [];
 }
 
+/** The Secret with the new password. @throws `SecretNotFound` for an empty name, which would stand for an empty password */
+export function newSecretOf({ changePwd }: SpecOf<Operation>): string {
+  if (changePwd?.secretRef) return changePwd.secretRef;
+  throw failed(
+    'SecretNotFound',
+    'spec.changePwd.secretRef is ""; it has to name a Secret with the key "password"',
+  );
+}
+
 function demandRole(tenant: Found | undefined, role: string): void {
   if (tenant !== undefined && tenant.row.role !== role)
     throw failed(
@@ -33,19 +42,14 @@ const SECTIONS: Record<string, string> = {
 
 /** @throws the failure that the operation ends with */
 export async function checkOperation(c: Look<Operation>): Promise<void> {
-  const { type, changePwd } = c.spec;
+  const { type } = c.spec;
   const names = tenantsOf(c.spec);
   if (names.length === 0)
     throw failed(
       'UnsupportedType',
       `spec.type is "${type}"; allowed are SWITCHOVER with spec.switchover, FAILOVER with spec.failover, CHANGE_PASSWORD with spec.changePwd`,
     );
-  // It would stand for an empty password.
-  if (type === 'CHANGE_PASSWORD' && !changePwd?.secretRef)
-    throw failed(
-      'SecretNotFound',
-      'spec.changePwd.secretRef is ""; it has to name a Secret with the key "password"',
-    );
+  if (type === 'CHANGE_PASSWORD') newSecretOf(c.spec);
   await about(`spec.${SECTIONS[type]}`, checkTenants(c, names));
 }
 

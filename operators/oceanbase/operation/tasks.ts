@@ -6,7 +6,7 @@ import { annotationOf } from '../family.js';
 import { API } from '../kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { enter, findTenant, rootSecretOf, STANDBY_USER } from '../tenant/lookup.js';
-import { checkPrimaryIsDown, tenantsOf } from './checks.js';
+import { checkPrimaryIsDown, newSecretOf, tenantsOf } from './checks.js';
 
 const { task } = builders(OBTenantOperation);
 const targetOf = (c: Look<typeof OBTenantOperation>) => findTenant(c, tenantsOf(c.spec)[0] ?? '');
@@ -38,7 +38,7 @@ export const createUsers = task('create users for activated standby', {
 
 export const changePassword = task('change tenant root password', {
   async run(c) {
-    const secret = c.spec.changePwd?.secretRef;
+    const secret = newSecretOf(c.spec);
     const tenant = await targetOf(c);
     const { object } = tenant;
     const renewed = await enter(c, tenant, secret);
