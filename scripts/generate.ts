@@ -11,6 +11,7 @@ import { dirname, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import type { KindDescriptor } from '../api/core/kind-descriptor.js';
 import { ALL_KINDS, FOREIGN_SYSTEMS, KINDS, kindsOfSystem } from '../api/kinds.js';
+import { MANAGED_KINDS } from '../api/placement/kinds.js';
 import { webhookConfigurations } from '../crd-bridge/webhook/configuration.js';
 import { operatorFiles } from '../operator/generate/files.js';
 import oceanbase from '../operators/oceanbase/operator.js';
@@ -59,14 +60,19 @@ export function generatedFiles(): Map<string, string> {
   return files;
 }
 
+/** Kinds that a system has on the clusters that it manages. */
+const MANAGED: Record<string, readonly KindDescriptor[]> = { placement: MANAGED_KINDS };
+
 /** Definitions, reference and rights of a system that takes over another project's kinds. */
 function systemFiles(system: string): [string, string][] {
   const kinds = kindsOfSystem(system);
+  const managed = MANAGED[system] ?? [];
   const path = `deploy/${system}/rbac.yaml`;
   const rights = withKindRules(readFileSync(path, 'utf8'), kinds);
   return [
     ...kinds.map((kind) => definitionFile(`deploy/crds/${system}`, kind)),
-    [`docs/${system}-reference.md`, reference(kinds, `Reference of ${system} fields`)],
+    ...managed.map((kind) => definitionFile(`deploy/crds/${system}/managed`, kind)),
+    [`docs/${system}-reference.md`, reference([...kinds, ...managed], `Reference of ${system} fields`)],
     [path, rights],
     systemRights(system, rights),
   ];

@@ -3,8 +3,10 @@ import { ANNOTATIONS } from '../core/group.js';
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_GROUP, RECORDED_ANNOTATIONS } from './names.js';
 import { clusterSpecSchema, clusterStatusSchema } from './schema/cluster.js';
+import { modeSpecSchema, modeStatusSchema } from './schema/maintenance-mode.js';
 import { controlSpecSchema, controlStatusSchema } from './schema/placement-control.js';
 import { policySpecSchema, policyStatusSchema } from './schema/policy.js';
+import { groupSpecSchema, groupStatusSchema } from './schema/replication-group.js';
 
 const column = (name: string, jsonPath: string, description: string): PrinterColumn => ({
   name,
@@ -95,3 +97,41 @@ export const PLACEMENT_KINDS = [
     access: ACCESS,
   },
 ] as const satisfies readonly KindDescriptor[];
+
+/** The kinds on managed clusters. The hub writes them inside ManifestWorks and sees them through views, so no bridge serves them. */
+export const MANAGED_KINDS: readonly KindDescriptor[] = [
+  {
+    ...SHARED,
+    kind: 'VolumeReplicationGroup',
+    plural: 'volumereplicationgroups',
+    shortName: 'vrg',
+    word: 'replication-group',
+    words: 'replication-groups',
+    scope: 'Namespaced',
+    description:
+      "The volumes of an application on a managed cluster. Drover writes its spec, Ramen's cluster operator its status.",
+    spec: groupSpecSchema,
+    status: groupStatusSchema,
+    columns: [
+      column('desiredState', '.spec.replicationState', 'What the hub wants'),
+      column('currentState', '.status.state', 'What the volumes are'),
+    ],
+    reviewed: false,
+    access: [],
+  },
+  {
+    ...SHARED,
+    kind: 'MaintenanceMode',
+    plural: 'maintenancemodes',
+    word: 'maintenance-mode',
+    words: 'maintenance-modes',
+    scope: 'Cluster',
+    description:
+      'Gets the storage of a managed cluster ready for a failover. Drover writes its spec, the storage its status.',
+    spec: modeSpecSchema,
+    status: modeStatusSchema,
+    columns: [AGE],
+    reviewed: false,
+    access: [],
+  },
+];

@@ -24,6 +24,8 @@ export interface Knobs {
   leaseDead: boolean;
   /** Before a VRG's new generation is looked at. */
   vrgDelay: number;
+  /** Between two looks at a VRG with which all is well. */
+  vrgAgain: number;
   restoreDelay: number;
   prepareDelay: number;
   finalSyncDelay: number;
@@ -61,6 +63,7 @@ export const DEFAULT_KNOBS: Knobs = {
   viewDead: false,
   leaseDead: false,
   vrgDelay: 0,
+  vrgAgain: 5000,
   restoreDelay: 0,
   prepareDelay: 0,
   finalSyncDelay: 0,

@@ -97,8 +97,8 @@ async function startPlane(plane: ControlPlane, runner: Runner): Promise<void> {
   const known = runner.started.length;
   await runner.ensure(plane.specs.apiserver);
   if (runner.started.length === known) return;
-  const folder = join(packageRoot(), 'local', 'placement', 'crds', 'managed');
-  await applyDefinitions(plane.admin, await readObjects(folder));
+  for (const folder of ['local/placement/crds/managed', 'deploy/crds/placement/managed'])
+    await applyDefinitions(plane.admin, await readObjects(join(packageRoot(), folder)));
 }
 
 /** A store: a bucket is a folder. Keys are in its environment, where other users of the machine do not read them. */

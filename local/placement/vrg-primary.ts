@@ -6,7 +6,6 @@ import { saidBefore, type Finding, type Looking } from './look.js';
 
 const UNIT_MS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 const BUSY_MS = 100;
-const IDLE_MS = 5000;
 /** Claims of this storage class want a maintenance mode at a failover. */
 const MODE_CLASS = 'regional-mode';
 
@@ -113,7 +112,7 @@ export async function lookAsPrimary(looking: Looking, vrg: Vrg): Promise<Finding
         lastGroupSyncBytes: images.reduce((sum, image) => sum + (image?.lastSyncBytes ?? 0), 0),
       }),
     },
-    again: isReady && failures.length === 0 && allFlagsDone(vrg, flags) ? IDLE_MS : BUSY_MS,
+    again: isReady && failures.length === 0 && allFlagsDone(vrg, flags) ? at.knobs.now.vrgAgain : BUSY_MS,
   };
 }
 

@@ -4,7 +4,6 @@ import type { Finding, Looking } from './look.js';
 import { protectedPvc } from './vrg-primary.js';
 
 const BUSY_MS = 100;
-const IDLE_MS = 5000;
 const TEST = 'drplacementcontrol.ramendr.openshift.io/test-failover-dryrun';
 
 /** How far a claim has come. */
@@ -76,7 +75,7 @@ export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Findi
       }),
       ...(vrg.status?.lastGroupSyncTime !== undefined && { lastGroupSyncTime: vrg.status.lastGroupSyncTime }),
     },
-    again: isSecondary && unprotected.length === 0 && selected.length === 0 ? IDLE_MS : BUSY_MS,
+    again: isSecondary && unprotected.length === 0 && selected.length === 0 ? at.knobs.now.vrgAgain : BUSY_MS,
   };
 }
 

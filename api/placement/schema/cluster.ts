@@ -1,8 +1,8 @@
 /** The fields of a DRCluster (P1.2). */
 import { z } from 'zod';
 import { conditionsSchema } from '../../core/schema.js';
-import { MODE_STATES } from '../names.js';
 import { immutable, MAX_ITEMS, text, texts } from './common.js';
+import { modeStatusSchema } from './maintenance-mode.js';
 
 export const clusterSpecSchema = z
   .object({
@@ -25,10 +25,8 @@ const maintenanceMode = z
   .object({
     storageProvisioner: text('The storage driver.'),
     targetID: text('The replication that it is for.'),
-    state: z.enum(MODE_STATES).optional().describe('How far the storage is.'),
-    conditions: conditionsSchema
-      .optional()
-      .describe('FailoverActivated: the storage is ready for a failover.'),
+    state: modeStatusSchema.shape.state,
+    conditions: modeStatusSchema.shape.conditions,
   })
   .describe('A MaintenanceMode on the cluster.');
 

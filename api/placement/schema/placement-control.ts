@@ -2,22 +2,8 @@
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE, time } from '../../core/schema.js';
 import { DRPC_PHASES } from '../names.js';
-import { immutable, MAX_ITEMS, reference, selector, text, texts } from './common.js';
-
-const kubeObjectProtection = z
-  .object({
-    captureInterval: text('Time between two captures, such as 5m.'),
-    recipeRef: z
-      .object({ name: text('Name of the Recipe.'), namespace: text('Its namespace.') })
-      .optional()
-      .describe('The Recipe that orders capture and recovery. It must exist on both clusters.'),
-    recipeParameters: z
-      .record(z.string(), z.array(z.string()).max(MAX_ITEMS))
-      .optional()
-      .describe('Parameters of the Recipe.'),
-    kubeObjectSelector: selector('The objects to protect.').optional(),
-  })
-  .describe('How Kubernetes objects are protected. Passed to the managed clusters unchanged.');
+import { immutable, reference, selector, text, texts } from './common.js';
+import { kubeObjectProtection, lastGroupSync, pvcgroups } from './replication-group.js';
 
 export const controlSpecSchema = z
   .object({
@@ -55,13 +41,7 @@ const resourceMeta = z
     generation: z.int().describe('Its generation.'),
     resourceVersion: text('Not written.'),
     protectedpvcs: texts('The claims that it protects.'),
-    pvcgroups: z
-      .array(
-        z.object({ grouped: texts('Claims that are synced together.') }).describe('A consistency group.'),
-      )
-      .max(MAX_ITEMS)
-      .optional()
-      .describe('Its consistency groups.'),
+    pvcgroups,
   })
   .describe('Which object the conditions are of.');
 
@@ -84,9 +64,7 @@ export const controlStatusSchema = z
       .optional()
       .describe('What the VolumeReplicationGroup of the home cluster reports.'),
     lastUpdateTime: time('When the workflow last reported.'),
-    lastGroupSyncTime: time('The peer has all data that was written before this time.'),
-    lastGroupSyncDuration: text('How long the last sync took.'),
-    lastGroupSyncBytes: z.int().optional().describe('How many bytes it moved.'),
+    ...lastGroupSync,
     lastKubeObjectProtectionTime: time('When Kubernetes objects were last captured.'),
   })
   .describe('Where the application runs, and how well it is protected.');

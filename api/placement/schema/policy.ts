@@ -38,7 +38,8 @@ const peerClass = z
   .meta(PRESERVE)
   .describe('A storage class that both clusters have.');
 
-const peerClasses = (meaning: string) =>
+/** An optional object with a list of the storage classes that both clusters have. */
+export const peerClasses = (meaning: string) =>
   z
     .object({
       peerClasses: z
