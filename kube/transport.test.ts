@@ -45,6 +45,18 @@ const starting = (times: number, doubtful: { status: number; body: string }): Re
   };
 };
 
+it('keeps its connection after a deletion with options', async () => {
+  const ports = new Set<number | undefined>();
+  const transport = await serve(({ socket }, response) => {
+    ports.add(socket.remotePort);
+    response.end('{}');
+  });
+  for (let count = 0; count < 10; count += 1)
+    await transport.json({ ...get, method: 'DELETE', body: { propagationPolicy: 'Background' } });
+  // A connection is free again only a moment after its answer.
+  expect(ports.size).toBeLessThanOrEqual(2);
+});
+
 describe('an API server that has just started', () => {
   it.each([
     ['refuses what is allowed', { status: 403, body: forbidden }],

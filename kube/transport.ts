@@ -202,6 +202,8 @@ function ask(
     ...(raw.body !== undefined && { body: jsonBody(raw.body) }),
     ...(dispatcher !== undefined && { dispatcher }),
     ...(raw.signal !== undefined && { signal: raw.signal }),
+    // By itself undici closes the connection after a DELETE that has a body.
+    reset: false,
     headersTimeout: timeout,
     bodyTimeout: timeout,
   });
