@@ -2,16 +2,23 @@ import type { KubeClient } from '../../../kube/client.js';
 
 const PAGE = 500;
 
+interface Type {
+  apiVersion: string;
+  kind: string;
+}
+
 /**
- * All objects of a kind, in a namespace or (undefined) in all. The items of a list come without apiVersion and kind; they
- * are added.
+ * Reads all objects of a kind page by page, and holds only what `keep` makes of each page. The items of a list come without
+ * apiVersion and kind; they are added.
+ *
+ * @param options.namespace undefined: all
  */
-export async function listAll<T extends object>(
+export async function collect<T extends object, Kept>(
   kube: KubeClient,
-  type: { apiVersion: string; kind: string },
-  namespace: string | undefined,
-): Promise<(T & { apiVersion: string; kind: string })[]> {
-  const items: (T & { apiVersion: string; kind: string })[] = [];
+  type: Type,
+  { namespace, keep }: { namespace: string | undefined; keep: (page: (T & Type)[]) => Kept[] },
+): Promise<Kept[]> {
+  const kept: Kept[] = [];
   let next: string | undefined;
   do {
     const page = await kube.list<T>(type, {
@@ -19,8 +26,15 @@ export async function listAll<T extends object>(
       ...(namespace !== undefined && { namespace }),
       ...(next !== undefined && { continue: next }),
     });
-    items.push(...page.items.map((item) => ({ ...type, ...item })));
+    kept.push(...keep(page.items.map((item) => ({ ...type, ...item }))));
     next = page.metadata.continue || undefined;
   } while (next !== undefined);
-  return items;
+  return kept;
 }
+
+/** All objects of a kind, whole, in a namespace or (undefined) in all. */
+export const listAll = <T extends object>(
+  kube: KubeClient,
+  type: Type,
+  namespace: string | undefined,
+): Promise<(T & Type)[]> => collect<T, T & Type>(kube, type, { namespace, keep: (page) => page });

@@ -6,7 +6,7 @@ import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/type
 import type { KubeClient } from '../../../kube/client.js';
 import type { ObjectKey } from '../../../kube/object.js';
 import { CliError } from './cli-error.js';
-import { listAll } from './list-all.js';
+import { collect } from './list-all.js';
 import { nearNames } from '../../../api/core/near.js';
 
 /** Types of the kinds, by name. */
@@ -48,13 +48,24 @@ export const keyFor = (kind: Kind, namespace: string, name: string): ObjectKey =
   name,
 });
 
-/** All objects of a kind, in a namespace or (undefined) in all. */
+/** What `keep` makes of each page of the objects of a kind, in a namespace or (undefined) in all. */
+export const collectObjects = <K extends Kind, Kept>(
+  kube: KubeClient,
+  kind: K,
+  { namespace, keep }: { namespace: string | undefined; keep: (page: ObjectOf[K][]) => Kept[] },
+): Promise<Kept[]> =>
+  collect<ObjectOf[K], Kept>(
+    kube,
+    { apiVersion: API_VERSION, kind },
+    { namespace: isNamespaced(kind) ? namespace : undefined, keep },
+  );
+
+/** All objects of a kind, whole, in a namespace or (undefined) in all. */
 export const listObjects = <K extends Kind>(
   kube: KubeClient,
   kind: K,
   namespace: string | undefined,
-): Promise<ObjectOf[K][]> =>
-  listAll<ObjectOf[K]>(kube, { apiVersion: API_VERSION, kind }, isNamespaced(kind) ? namespace : undefined);
+): Promise<ObjectOf[K][]> => collectObjects(kube, kind, { namespace, keep: (page) => page });
 
 /**
  * An object by name.
@@ -81,14 +92,17 @@ export async function notFound(
 ): Promise<CliError> {
   const words = kinds.map(wordOf).join(' or ');
   const message = `there is no ${words} "${name}"${kinds.some(isNamespaced) ? ` in namespace ${namespace}` : ''}`;
-  const lists = await Promise.all(kinds.map((kind) => listObjects(kube, kind, undefined)));
+  const lists = await Promise.all(
+    kinds.map((kind) =>
+      collectObjects(kube, kind, {
+        namespace: undefined,
+        keep: (page) => page.map(({ metadata }) => ({ name: metadata.name, namespace: metadata.namespace })),
+      }),
+    ),
+  );
   const all = lists.flat();
-  const here = all
-    .filter(({ metadata }) => metadata.namespace === undefined || metadata.namespace === namespace)
-    .map(({ metadata }) => metadata.name);
-  const elsewhere = all
-    .filter(({ metadata }) => metadata.name === name)
-    .flatMap(({ metadata }) => metadata.namespace ?? []);
+  const here = all.filter((one) => (one.namespace ?? namespace) === namespace).map((one) => one.name);
+  const elsewhere = all.filter((one) => one.name === name).flatMap((one) => one.namespace ?? []);
   const near = nearNames(name, [...new Set(here)]);
   const hints: string[] = [];
   if (near.length > 0) hints.push(`did you mean ${near.map((other) => `"${other}"`).join(', ')}?`);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlan, DRPlanStatus, DRWorkflow } from '../../../../api/plan/types.js';
 import { describePlan, describeWorkflow } from './describe-plan.js';
-import { rowsOf } from './rows.js';
+import { tableOf } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -20,8 +20,8 @@ const described = (status: DRPlanStatus): string =>
   describePlan(plan(status), () => undefined, { style, now: NOW, width: undefined }).join('\n');
 
 function cellsOf(status: DRPlanStatus): Record<string, string | undefined> {
-  const { header, rows } = rowsOf('DRPlan', [plan(status)], { style, now: NOW, withNamespace: false });
-  return Object.fromEntries(header.map((name, index) => [name, rows[0]?.[index]]));
+  const { header, rowOf } = tableOf('DRPlan', { style, now: NOW, withNamespace: false });
+  return Object.fromEntries(header.map((name, index) => [name, rowOf(plan(status))[index]]));
 }
 
 describe('the last execution of a plan', () => {

@@ -83,18 +83,17 @@ const COLUMNS: { [K in Kind]: Columns<ObjectOf[K]> } = {
   DRPolicy: policies,
 };
 
-/** Header and rows of a table of one kind; with namespaces in front when several are shown. */
-export function rowsOf<K extends Kind>(
+/** The header of a table of one kind, and what makes its rows; with namespaces in front when several are shown. */
+export function tableOf<K extends Kind>(
   kind: K,
-  objects: readonly ObjectOf[K][],
   options: { style: Style; now: number; withNamespace: boolean },
-): { header: string[]; rows: string[][] } {
+): { header: string[]; rowOf: (object: ObjectOf[K]) => string[] } {
   const columns = COLUMNS[kind];
   return {
     header: [...(options.withNamespace ? ['NAMESPACE'] : []), ...columns.header],
-    rows: objects.map((object) => [
+    rowOf: (object) => [
       ...(options.withNamespace ? [object.metadata.namespace ?? ''] : []),
       ...columns.row(object, options),
-    ]),
+    ],
   };
 }

@@ -3,7 +3,7 @@ import { summarize } from '../../../../api/plan/progress.js';
 import type { DRPlanExecution, StageStatus } from '../../../../api/plan/types.js';
 import { describeExecution } from './describe-execution.js';
 import { headline } from './live.js';
-import { rowsOf } from './rows.js';
+import { tableOf } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -34,9 +34,9 @@ function execution(phase: string, ...actions: string[]): DRPlanExecution {
 }
 
 function shown(of: DRPlanExecution): { cell: string | undefined; head: string; line: string | undefined } {
-  const { header, rows } = rowsOf('DRPlanExecution', [of], { style, now: 0, withNamespace: false });
+  const { header, rowOf } = tableOf('DRPlanExecution', { style, now: 0, withNamespace: false });
   return {
-    cell: rows[0]?.[header.indexOf('PROGRESS')],
+    cell: rowOf(of)[header.indexOf('PROGRESS')],
     head: headline(of, 0, style),
     line: describeExecution(of, { style, now: 0, width: undefined }).find((line) =>
       line.startsWith('Progress:'),

@@ -1,14 +1,15 @@
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
+import type { KubeClient } from '../../../../kube/client.js';
 import { usageError } from '../../core/cli-error.js';
 import { anyKindOf, anyKinds, listAny, rowsOfAny } from '../../core/any-kind.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { rowsOf } from '../render/rows.js';
-import { table } from '../../core/render/table.js';
-import { cut, visibleWidth } from '../../core/render/text.js';
-import { isNamespaced, kindOf, KINDS, listObjects, wordsOf } from '../../core/resources.js';
+import { tableOf } from '../render/rows.js';
+import { columnWidths, table } from '../../core/render/table.js';
+import { cut } from '../../core/render/text.js';
+import { collectObjects, isNamespaced, kindOf, KINDS, wordsOf } from '../../core/resources.js';
 import type { Kind, ObjectOf } from '../../core/resources.js';
 
 /** Options of `drover get`. */
@@ -29,19 +30,26 @@ export async function get(
   const kinds = await kindsOf(word, options);
   const cluster = await context.openCluster();
   const namespace = options.allNamespaces === true ? undefined : cluster.namespace;
-  const groups = await Promise.all(
-    kinds.map(async (kind) => ({
-      kind,
-      objects: arrange(kind, await listObjects(cluster.kube, kind, namespace), options),
-    })),
-  );
   const { terminal } = context;
+  const which = { namespace, plan: options.plan };
   if (options.output !== undefined) {
-    const objects = groups.flatMap((group) => group.objects.map(withoutManagedFields));
-    await printValue(terminal, asList(objects), options.output);
+    const lists = await Promise.all(
+      kinds.map((kind) => inOrder(cluster.kube, kind, which, withoutManagedFields)),
+    );
+    await printValue(terminal, asList(lists.flat()), options.output);
     return EXIT.ok;
   }
-  const shown = groups.filter((group) => group.objects.length > 0);
+  const tables = await Promise.all(
+    kinds.map(async (kind) => {
+      const { header, rowOf } = tableOf(kind, {
+        style: terminal.outStyle,
+        now: context.now(),
+        withNamespace: namespace === undefined && isNamespaced(kind),
+      });
+      return { header, rows: await inOrder(cluster.kube, kind, which, rowOf) };
+    }),
+  );
+  const shown = tables.filter(({ rows }) => rows.length > 0);
   if (shown.length === 0) {
     noteNone(context, {
       words: kinds.map(wordsOf).join(', '),
@@ -50,13 +58,8 @@ export async function get(
     });
     return EXIT.ok;
   }
-  shown.forEach(({ kind, objects }, index) => {
+  shown.forEach(({ header, rows }, index) => {
     if (index > 0) terminal.out('');
-    const { header, rows } = rowsOf(kind, objects, {
-      style: terminal.outStyle,
-      now: context.now(),
-      withNamespace: namespace === undefined && isNamespaced(kind),
-    });
     for (const line of table(...fitted(header, rows, terminal.width))) terminal.out(line);
   });
   return EXIT.ok;
@@ -107,13 +110,22 @@ async function kindsOf(word: string | undefined, options: GetOptions): Promise<K
   return [kind];
 }
 
-function arrange(kind: Kind, objects: ObjectOf[Kind][], options: GetOptions): ObjectOf[Kind][] {
-  if (kind !== 'DRPlanExecution') {
-    return objects.sort((a, b) => placeOf(a).localeCompare(placeOf(b)));
-  }
-  return objects
-    .filter(({ spec }) => options.plan === undefined || ('planRef' in spec && spec.planRef === options.plan))
-    .sort((a, b) => created(b) - created(a));
+/** What is shown of each object: executions newest first, others by name. The objects are not held: there may be 100,000. */
+async function inOrder<Shown>(
+  kube: KubeClient,
+  kind: Kind,
+  { namespace, plan }: { namespace: string | undefined; plan: string | undefined },
+  show: (object: ObjectOf[Kind]) => Shown,
+): Promise<Shown[]> {
+  const all = await collectObjects(kube, kind, {
+    namespace,
+    keep: (page) =>
+      page
+        .filter(({ spec }) => plan === undefined || ('planRef' in spec && spec.planRef === plan))
+        .map((object) => ({ place: placeOf(object), created: created(object), shown: show(object) })),
+  });
+  all.sort((a, b) => (kind === 'DRPlanExecution' ? b.created - a.created : a.place.localeCompare(b.place)));
+  return all.map(({ shown }) => shown);
 }
 
 const placeOf = ({ metadata }: ObjectOf[Kind]): string => `${metadata.namespace ?? ''}/${metadata.name}`;
@@ -129,13 +141,7 @@ function fitted(header: string[], rows: string[][], width: number | undefined): 
   if (width === undefined) return [header, rows];
   const GAP = 2;
   const MIN_MESSAGE = 16;
-  const before = header
-    .slice(0, last)
-    .reduce(
-      (sum, title, column) =>
-        sum + GAP + Math.max(title.length, ...rows.map((row) => visibleWidth(row[column]!))),
-      0,
-    );
+  const before = columnWidths(header.slice(0, last), rows).reduce((sum, one) => sum + GAP + one, 0);
   const room = Math.max(MIN_MESSAGE, width - before);
   return [header, rows.map((row) => [...row.slice(0, last), cut(row[last]!, room)])];
 }
