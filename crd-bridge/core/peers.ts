@@ -12,6 +12,8 @@ import type { Log } from './log.js';
 export interface Peers {
   /** Whether this bridge is the one that begins with an object; the others wait a moment for it. */
   isFirst(uid: string): boolean;
+  /** How many there are, this one included. */
+  count(): number;
   /** Says that this bridge is there, until the signal aborts; then that it is gone. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
@@ -86,6 +88,7 @@ export function createPeers(options: PeersOptions): Peers {
       const own = weightOf(self, uid);
       return others.every((other) => weightOf(other, uid) < own);
     },
+    count: () => others.length + 1,
     async run(signal) {
       let isThere = false;
       let hasWarned = false;

@@ -19,8 +19,8 @@ export interface Memory {
   deleteAcceptedAt?: number;
   /** Since when a start by another replica may be under way. */
   startingSince?: number;
-  /** Since when another bridge is to start its run. */
-  leftSince?: number;
+  /** Since when another bridge is to start its run, and whether it had begun by then. */
+  left?: { since: number; goesOn: boolean };
   /** Since when it waits for a place in the start room. */
   waitingSince?: number;
   /** Whether the status shows already that it waits. */

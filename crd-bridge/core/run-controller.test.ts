@@ -33,6 +33,7 @@ function setup(view: Partial<RunView> = {}) {
     starting: false,
     isOwn: true,
     mayBegin: true,
+    isFirst: true,
     where: { clusterId: 'this', namespaceId: 'here' },
     decision: undefined as StartDecision | undefined,
     refusal: undefined as Error | undefined,
@@ -115,6 +116,7 @@ function setup(view: Partial<RunView> = {}) {
     onStart: silent,
     room,
     mayBegin: () => world.mayBegin,
+    isFirst: () => world.isFirst,
     now: () => world.now,
   });
   const reconcile = async () => {
@@ -191,6 +193,26 @@ describe('an object without a run', () => {
   it('is prepared, started and recorded, and looked at once more if nothing is heard [S5.2]', async () => {
     const { reconcile } = setup();
     expect(await reconcile()).toEqual({ after: 30_000, calls: ['prepareStart', 'start', 'record'] });
+  });
+
+  it('is left to the bridge whose turn it is for two seconds, and for as long as this one has no room [S6.26]', async () => {
+    const { world, reconcile, room } = setup();
+    world.isFirst = false;
+    expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
+    room.enter('another', 'ns/another');
+    world.now += 10_000;
+    expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
+    expect(room.waiting).toBe(0);
+    room.leave('another');
+    expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
+  });
+
+  it('is left for two seconds to the bridge that has begun its start [S6.26]', async () => {
+    const { world, reconcile } = setup({ goesOn: true });
+    world.isFirst = false;
+    expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
+    world.now += 2_000;
+    expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
   it('is recorded from a run that an interrupted start has left', async () => {

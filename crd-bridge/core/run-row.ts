@@ -39,6 +39,7 @@ export function runRow<T extends Cacheable>(services: Services, options: RunRowO
     places: config['start-window'],
     holdMs: START_HOLD_MS,
     quietMs: options.quietMs,
+    bridges: () => services.peers.count(),
     wake: (key) => {
       wake(key);
     },

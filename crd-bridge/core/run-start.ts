@@ -31,9 +31,11 @@ export async function startRun<T extends Cacheable>(
     goesOn = true;
   }
   const uid = object.metadata.uid ?? '';
-  if (!goesOn && context.isFirst?.(uid) === false) {
-    const left = waitForOther(context, object);
+  if (context.isFirst?.(uid) === false) {
+    const left = waitForOther(context, object, goesOn);
     if (left > 0) return left;
+    // In a burst the other is not gone but busy. Queued here too, the object would be started by both at the same moment.
+    if (!goesOn && !room.hasRoomFor(uid)) return OTHERS_TURN_MS;
   }
   if (!goesOn && !room.enter(uid, keyOf(object))) return awaitTurn(context, object);
   const memory = memoryOf(object);
@@ -45,11 +47,15 @@ export async function startRun<T extends Cacheable>(
 /** How long another bridge is left alone with a start that is its turn. */
 const OTHERS_TURN_MS = 2_000;
 
-/** @returns how many milliseconds the other one still has */
-function waitForOther<T extends Cacheable>({ memoryOf, now }: RunContext<T>, object: T): number {
+/** @returns how many milliseconds the other one still has: to begin, and as many again to finish what it has begun */
+function waitForOther<T extends Cacheable>(
+  { memoryOf, now }: RunContext<T>,
+  object: T,
+  goesOn: boolean,
+): number {
   const memory = memoryOf(object);
-  memory.leftSince ??= now();
-  return memory.leftSince + OTHERS_TURN_MS - now();
+  if (memory.left?.goesOn !== goesOn) memory.left = { since: now(), goesOn };
+  return memory.left.since + OTHERS_TURN_MS - now();
 }
 
 /** The room wakes the object when its turn comes; until then its status shows what it waits for. */

@@ -42,6 +42,20 @@ describe('a start room', () => {
     expect(room.waiting).toBe(0);
   });
 
+  it('divides its places among the bridges that there are now [S6.26]', () => {
+    let bridges = 2;
+    const room = createStartRoom({
+      places: 4,
+      holdMs: 60_000,
+      wake: () => undefined,
+      bridges: () => bridges,
+    });
+    expect(['a', 'b', 'c', 'd', 'e'].filter((uid) => room.enter(uid, uid))).toEqual(['a', 'b']);
+    bridges = 1;
+    room.leave('a');
+    expect(room.waiting).toBe(0);
+  });
+
   it('forgets who does not wait any more', () => {
     const { room, woken } = setup(1);
     for (const uid of ['a', 'b', 'c', 'd']) room.enter(uid, uid);

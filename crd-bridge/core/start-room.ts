@@ -8,6 +8,8 @@ export interface StartRoomOptions {
   holdMs: number;
   /** How long a run sends nothing even if it is taken up at once, in milliseconds (default 0). */
   quietMs?: () => number;
+  /** Among how many bridges the places are divided: all of them feed the same workers (default 1). */
+  bridges?: () => number;
   /** Brings an object up whose turn has come. */
   wake: (key: string) => void;
   now?: () => number;
@@ -40,17 +42,20 @@ export interface StartRoom {
   leave(uid: string): void;
   /** The object no longer waits. It keeps a place that it already has. */
   giveUp(uid: string): void;
+  /** Whether an object has a place, or would get one at once. */
+  hasRoomFor(uid: string): boolean;
   /** Objects that wait. */
   readonly waiting: number;
 }
 
 /** A room in memory. Each replica has its own, and a bridge that restarts begins with an empty one. */
 export function createStartRoom(options: StartRoomOptions): StartRoom {
-  const { now = Date.now, quietMs = () => 0 } = options;
+  const { now = Date.now, quietMs = () => 0, bridges = () => 1 } = options;
   const taken = new Map<string, { timer: NodeJS.Timeout; since: number }>();
   const waiting = new Map<string, string>();
   const minPlaces = Math.min(MIN_PLACES, options.places);
   let places = minPlaces;
+  const isFull = (): boolean => taken.size >= places / bridges();
 
   function take(uid: string): void {
     const timer = setTimeout(() => {
@@ -68,7 +73,7 @@ export function createStartRoom(options: StartRoomOptions): StartRoom {
     clearTimeout(place.timer);
     taken.delete(uid);
     for (const [next, key] of waiting) {
-      if (taken.size >= places) return;
+      if (isFull()) return;
       waiting.delete(next);
       take(next);
       options.wake(key);
@@ -78,10 +83,11 @@ export function createStartRoom(options: StartRoomOptions): StartRoom {
   return {
     enter(uid, key) {
       if (taken.has(uid)) return true;
-      if (taken.size >= places) {
+      if (isFull()) {
         waiting.set(uid, key);
         return false;
       }
+      waiting.delete(uid);
       take(uid);
       return true;
     },
@@ -97,6 +103,7 @@ export function createStartRoom(options: StartRoomOptions): StartRoom {
     giveUp: (uid) => {
       waiting.delete(uid);
     },
+    hasRoomFor: (uid) => taken.has(uid) || !isFull(),
     get waiting() {
       return waiting.size;
     },
