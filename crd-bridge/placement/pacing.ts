@@ -10,8 +10,11 @@ import type { Wake } from '../core/row.js';
 
 /** The pause between two, in reads of the hub. An action makes some hundred requests in a row, so about ten are at work. */
 const PAUSE_IN_READS = 12;
-/** However slow the hub is, or if it does not answer. */
-const MAX_PAUSE_MS = 1000;
+/**
+ * However slow the hub is, or if it does not answer. Well above what a small hub needs for one action: where this bound sets the
+ * pace, nothing holds requests back any more.
+ */
+const MAX_PAUSE_MS = 3000;
 
 /** As a wake, it brings up the object whose turn has come. */
 export interface Pacing extends Wake {

@@ -8,7 +8,13 @@ import {
 } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
 import { cutSummary } from '../core/text.js';
-import type { Observation, ObserveTask, PlacementActivities } from './contract-activities.js';
+import type {
+  Observation,
+  ObserveTask,
+  PlacementActivities,
+  WriteResult,
+  WriteTask,
+} from './contract-activities.js';
 
 const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 
@@ -46,14 +52,37 @@ export async function observeHub(
     return placementActivity(task.authority.entity, 'placement.observe', summary)(task);
   };
   if (task.fresh === 'both' || task.fresh.length > 0) return patiently();
-  const local = proxyLocalActivities<PlacementActivities>({
+  return onceHere(summary)['placement.observe'](task).catch(patiently);
+}
+
+/**
+ * Writes on the hub. History has an activity before its effect, and a local one only after it. So only a namespace, which does no
+ * harm where the plan then takes another course, is tried as a local activity.
+ *
+ * @param options.onSlow called when the first attempt has failed
+ */
+export function writeOnHub(
+  task: WriteTask,
+  { summary, onSlow }: { summary: string; onSlow: () => void },
+): Promise<WriteResult> {
+  const { entity } = task.authority;
+  const once =
+    task.mutation.kind === 'namespace'
+      ? onceHere(summary)['placement.write']
+      : placementActivity(entity, 'placement.write', summary, { maximumAttempts: 1 });
+  return once(task).catch(() => {
+    onSlow();
+    return placementActivity(entity, 'placement.write', summary)(task);
+  });
+}
+
+const onceHere = (summary: string): PlacementActivities =>
+  proxyLocalActivities<PlacementActivities>({
     startToCloseTimeout: '4s',
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: { maximumAttempts: 1 },
     summary: cutSummary(summary),
   });
-  return local['placement.observe'](task).catch(patiently);
-}
 
 /** Whether the bridge has said what a person is said to have said. */
 export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchResolve'> =>

@@ -2,7 +2,7 @@
 import type { PlacementUpdate } from './contract.js';
 
 /** What `kubectl get -w` and `kubectl wait` see of an update. */
-const lineOf = ({ phase, progression, observedGeneration, conditions }: PlacementUpdate): string =>
+export const lineOf = ({ phase, progression, observedGeneration, conditions }: PlacementUpdate): string =>
   JSON.stringify([
     phase,
     progression,
@@ -12,10 +12,21 @@ const lineOf = ({ phase, progression, observedGeneration, conditions }: Placemen
     ),
   ]);
 
-/** A backlog with one more update. One that differs from the last in words alone takes its place, and its Events along. */
-export function withUpdate(backlog: readonly PlacementUpdate[], update: PlacementUpdate): PlacementUpdate[] {
+/**
+ * A backlog with one more update. It takes the place of the last, and its Events along, where that would show nothing but words of
+ * its own: it differs no more than that from this one, or from what status shows.
+ *
+ * @param shown the line of the update that was sent last
+ */
+export function withUpdate(
+  backlog: readonly PlacementUpdate[],
+  update: PlacementUpdate,
+  shown: string,
+): PlacementUpdate[] {
   const last = backlog.at(-1);
-  if (last === undefined || lineOf(last) !== lineOf(update)) return [...backlog, update];
+  if (last === undefined) return [update];
+  const isWords = lineOf(last) === lineOf(update) || (backlog.length === 1 && lineOf(last) === shown);
+  if (!isWords) return [...backlog, update];
   const events = [...(last.events ?? []), ...(update.events ?? [])];
   const ended = [...(last.ended ?? []), ...(update.ended ?? [])];
   return [...backlog.slice(0, -1), { ...update, events, ended }];

@@ -1,6 +1,6 @@
 /** A running plan, step by step (P4.2). */
 import type { Observation } from './contract-activities.js';
-import { clearWait, record, tell, waitFor, write } from './life.js';
+import { clearWait, record, tell, timesFor, waitFor, write } from './life.js';
 import type { Life } from './life.js';
 import { isPrimary, answerOf, otherOf, found } from './facts.js';
 import { giveWay } from './pause.js';
@@ -9,6 +9,7 @@ import { end, enter, shows } from './planning.js';
 import { showsOurs } from './checks.js';
 import type { RunningPlan } from './state.js';
 import { stepOf } from './steps.js';
+import { pollAfter } from './waits.js';
 
 /** Where a plan is: an observation counts for the place that it was made at. */
 export const placeOf = ({ record: { plan }, index, part, write: n }: RunningPlan): string =>
@@ -30,7 +31,7 @@ export async function carryOut(life: Life): Promise<void> {
     if (plan === undefined || obs === undefined) return;
     if (isHeldBack(plan)) return holdBack(life, plan);
     const isSeen = life.lookedFor === placeOf(plan) || (hasJustLooked && serves(life, plan, obs));
-    if (checkOf(plan) !== undefined && !isSeen) return;
+    if (checkOf(plan) !== undefined && !isSeen) return giveAgentsTime(life, plan);
     const context = { plan, state, obs, ...(life.store !== undefined && { store: life.store }) };
     const step = next(context, effects.now());
     hasJustLooked &&= step.kind === 'move' || step.kind === 'proven';
@@ -77,6 +78,16 @@ export async function carryOut(life: Life): Promise<void> {
       }
     }
   }
+}
+
+/**
+ * No cluster shows a manifest in the moment that it is written: the look comes when a view changes, or with the first poll. A deploy
+ * looks at once, since only that makes its views quick (P3.6).
+ */
+async function giveAgentsTime(life: Life, plan: RunningPlan): Promise<void> {
+  const isAwaited = life.hasWritten === true && plan.part === 'proof' && lastWrittenOf(plan) !== undefined;
+  if (isAwaited && plan.sequence !== 'deploy' && !isUnjudged(life))
+    await life.effects.wait(pollAfter(0, timesFor(life)));
 }
 
 /** Whether the look of one check does for the next: it has what that reads, and no request waits for the place between. */

@@ -14,7 +14,7 @@ import { listenForCancel } from '../core/cancel.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { forbiddenBy, observeHub, placementActivity, vouchActivities } from './activities.js';
+import { forbiddenBy, observeHub, placementActivity, vouchActivities, writeOnHub } from './activities.js';
 import { PLACEMENT_PROGRESS_QUERY, PLACEMENT_SIGNALS } from './contract.js';
 import type {
   PlacementAuthority,
@@ -180,17 +180,13 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
     now: () => Date.now(),
     observe(task, summary) {
       entity.forgetLooks();
-      return observeHub({ ...who(), ...task }, { summary, onSlow: flush });
+      const onSlow = (): void => (reporter.hasNewLine() ? flush() : undefined);
+      return observeHub({ ...who(), ...task }, { summary, onSlow });
     },
     write(mutation, token, summary) {
       const task = { ...who(), mutation, ...(token !== undefined && { token }) };
       // Status has to show the step of a write that does not go through.
-      return placementActivity(identity, 'placement.write', summary, { maximumAttempts: 1 })(task).catch(
-        () => {
-          flush();
-          return placementActivity(identity, 'placement.write', summary)(task);
-        },
-      );
+      return writeOnHub(task, { summary, onSlow: flush });
     },
     remove(target, summary) {
       flush();

@@ -3,7 +3,7 @@ import { CancellationScope } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { EntityBridgeActivities } from '../core/contract-entity.js';
 import type { Entity } from '../core/entity.js';
-import { withUpdate } from './backlog.js';
+import { lineOf, withUpdate } from './backlog.js';
 import type { PlacementUpdate } from './contract.js';
 
 /** Once a report has failed, the bridge does not vouch for this workflow: all later ones reject with that failure. */
@@ -12,6 +12,8 @@ export interface Reporter {
   note: (update: PlacementUpdate) => void;
   /** Sends what is kept; to be called before anything that may take long. Need not be awaited. */
   flush: () => Promise<void>;
+  /** Whether what is kept differs from the last report in more than words. */
+  hasNewLine: () => boolean;
   /** Writes annotations and status, after what is kept. */
   record: (annotations: Record<string, string | null>, status: PlacementUpdate) => Promise<void>;
   /** Takes the finalizer off, after what is kept. */
@@ -29,6 +31,7 @@ export function startReporter(
   let backlog: PlacementUpdate[] = [];
   let last: Promise<void> = Promise.resolve();
   let open = 0;
+  let line = '';
 
   function inTurn(job: () => Promise<unknown>): Promise<void> {
     open += 1;
@@ -45,19 +48,22 @@ export function startReporter(
   async function send(): Promise<void> {
     const newest = backlog.pop();
     if (newest === undefined) return;
+    line = lineOf(newest);
     onSend();
     await bridge.mirror(entity.say(newest, backlog.splice(0)));
   }
 
   return {
     note(update) {
-      backlog = withUpdate(backlog, update);
+      backlog = withUpdate(backlog, update, line);
     },
     flush: () => (backlog.length === 0 ? last : inTurn(send)),
+    hasNewLine: () => backlog.some((update) => lineOf(update) !== line || (update.events ?? []).length > 0),
     record: (annotations, update) =>
       inTurn(() => {
-        const earlier = withUpdate(backlog.splice(0), update);
+        const earlier = withUpdate(backlog.splice(0), update, line);
         const status = earlier.pop();
+        line = lineOf(update);
         onSend();
         return bridge.record(entity.say({ annotations, status }, earlier));
       }),

@@ -172,7 +172,7 @@ it('updates that travel together lose no step and no Event [P10.1]', async () =>
     all.map((one) => `${one.phase} ${one.progression}`).filter((line, n, lines) => line !== lines[n - 1]),
     all.flatMap(({ events = [] }) => events),
   ];
-  const backlog = updates.reduce<typeof updates>(withUpdate, []);
+  const backlog = updates.reduce<typeof updates>((backlog, update) => withUpdate(backlog, update, ''), []);
   expect(told(backlog)).toEqual(told(updates));
   expect(backlog.length).toBeLessThan(updates.length);
 });
