@@ -84,8 +84,9 @@ export async function assemble(
       sinks: workflowSinks(tracing),
       maxCachedWorkflows: config['max-cached-workflows'],
       maxConcurrentWorkflowTaskExecutions: config['max-workflow-tasks'],
-      // The price of a worker that dies: its cached runs wait this long before another worker may take them.
-      stickyQueueScheduleToStartTimeout: '3s',
+      // The price of a worker that dies: its cached runs wait this long before another worker may take them. A stage
+      // and its run wait one after the other, and after an attempt that was lost: 10 s are promised for all of it.
+      stickyQueueScheduleToStartTimeout: '1500ms',
     },
     slots: { actions: config['max-activities'], waits: config['max-waits'] },
   });

@@ -8,7 +8,7 @@ import type { FloorInput, StatusActivities, WorkActivities } from './contract.js
 
 const { act } = proxyActivities<WorkActivities>({
   startToCloseTimeout: '1m',
-  heartbeatTimeout: '8s',
+  heartbeatTimeout: '6s',
   cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
 });
 const { finish } = proxyActivities<StatusActivities>({

@@ -9,7 +9,7 @@ import { routeOf, withFallback, withLastResort } from './site.js';
 /** Time that the server grants an attempt beyond its own timeout: the attempt ends itself, so that outputs survive. */
 export const SERVER_GRACE_MS = 30_000;
 /** An attempt that gives no sign of life for this long is lost. */
-export const HEARTBEAT_TIMEOUT_MS = 8_000;
+export const HEARTBEAT_TIMEOUT_MS = 6_000;
 /**
  * Attempts that may be lost (worker killed, machine gone) on top of those that the retry policy grants. The activity
  * counts what was really tried and ends the series; this bounds an action that kills its worker each time.

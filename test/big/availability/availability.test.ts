@@ -25,11 +25,11 @@ const KILLING_MS = seconds('DROVER_BIG_KILLING_SECONDS', 240);
 /** Lanes of each shape. */
 const LANES = 2;
 /**
- * Longest that a run may wait for a kill, by shape: 8 s until an attempt without a sign of life is lost, half a second until
- * the next one, 3 s until another worker may take a run that the dead one had in its cache, and the rest for a busy
+ * Longest that a run may wait for a kill, by shape: 6 s until an attempt without a sign of life is lost, half a second until
+ * the next one, twice 1.5 s until another worker may take a stage and a run that the dead one had in its cache, and the rest for a busy
  * machine. A Wait gives fewer signs.
  */
-const BOUND_MS: Record<Shape, number> = { calls: 15_000, object: 15_000, job: 15_000, wait: 37_000 };
+const BOUND_MS: Record<Shape, number> = { calls: 12_000, object: 12_000, job: 12_000, wait: 35_000 };
 /** A killed program stays away for so long, so that another one has to take over. */
 const AWAY_MS = { least: 6_000, most: 14_000 };
 /** After it is back: a run meets one kill at most. */
