@@ -9,6 +9,7 @@ import module from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {
@@ -23,6 +24,8 @@ const config = join(root, 'tsconfig.build.json');
 /** An installed package has no sources: what is in dist/ is all there is. */
 if (existsSync(config) && isOutdated()) build();
 keepCompiled();
+// The parser of HTTP is WebAssembly. Optimising it takes a quarter of a short command's time, and the exit waits for that.
+setFlagsFromString('--liftoff-only');
 const { main: run } = await import(pathToFileURL(main).href);
 await run(process);
 
