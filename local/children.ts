@@ -44,9 +44,9 @@ export function childSpec(
       DROVER_METRICS_PORT: String(context.ports[`${name}Metrics`]),
       DROVER_HEALTH_PORT: String(healthPort),
       DROVER_SEAL_RING: context.paths.sealRing,
-      // Only here, where everything is the user's own machine, may plans act as the controller and reach loopback.
+      // Only here, where everything is the user's own machine, may plans act as the controller, and reach loopback unasked.
       DROVER_CONTROLLER_IDENTITY: context.embedded ? 'true' : undefined,
-      DROVER_EGRESS_ALLOW_LOOPBACK: context.embedded ? 'true' : undefined,
+      DROVER_EGRESS_ALLOW_LOOPBACK: context.embedded ? 'true' : process.env.DROVER_EGRESS_ALLOW_LOOPBACK,
       ...(name === 'bridge' &&
         context.systems !== undefined && { DROVER_SYSTEMS: context.systems.join(',') }),
       ...(name === 'worker' && egressEnvironment(context)),

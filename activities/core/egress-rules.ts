@@ -56,8 +56,9 @@ const REFUSED_RANGES: Record<string, string> = {
 /** etcd, kubelet, controller-manager, scheduler, Temporal: nothing else has a reason to listen there on a private address. */
 const CONTROL_PLANE_PORTS = new Set([2379, 2380, 10250, 10255, 10257, 10259, 7233, 7243]);
 /** Said only where it would help. */
-const LISTING = "; an administrator can list it in the worker's egress allow list";
-const LISTING_ADDRESS = "; an administrator can list the address in the worker's egress allow list";
+const LISTING = "; an administrator can list it in the worker's egress allow list, DROVER_EGRESS_ALLOW";
+const LISTING_ADDRESS =
+  "; an administrator can list the address in the worker's egress allow list, DROVER_EGRESS_ALLOW";
 /** Whether a refusal says that an administrator's list would lift it. */
 export const isListable = (refusal: string): boolean =>
   [LISTING, LISTING_ADDRESS].some((words) => refusal.endsWith(words));

@@ -56,7 +56,11 @@ function unknown(path: string, key: string, fields: readonly string[]): Problem 
     (field) => plain(field) === wanted || (wanted.length > 3 && isNear(plain(field), wanted)),
   );
   const hint = near === undefined ? '' : `; did you mean ${near}?`;
-  return warning(path, 'UnknownField', `is no field of this object and is dropped when it is stored${hint}`);
+  return warning(
+    path,
+    'UnknownField',
+    `is no field of this object: kubectl refuses it, and other clients drop it${hint}`,
+  );
 }
 
 /** One letter more, less, other, or two swapped. */

@@ -277,12 +277,22 @@ describe('drover uninstall without a bridge', () => {
       code: 3,
       err: expect.stringContaining('--abandon-runs') as string,
     });
-    expect(await drover('uninstall', '--abandon-runs', '--yes')).toMatchObject({ code: 0 });
-    const kinds = await stack.kube.list(
-      { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
-      {},
-    );
-    expect(kinds.items.filter(({ metadata }) => metadata.name.endsWith(GROUP))).toEqual([]);
+    const task = { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'RunTask' };
+    const place = { namespace: stack.namespace, name: 'kept' };
+    await stack.kube.create({ ...task, metadata: place, spec: { url: 'https://tasks.example.com/' } });
+    expect(await drover('uninstall', '--abandon-runs', '--yes')).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('kept: the kinds of iac.drover.dev, which have objects') as string,
+    });
+    const kindsOf = async (group: string): Promise<unknown[]> =>
+      (
+        await stack.kube.list({ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' })
+      ).items.filter(({ metadata }) => metadata.name.endsWith(group));
+    expect(await kindsOf(GROUP)).toEqual([]);
+    expect(await kindsOf('iac.drover.dev')).toHaveLength(5);
+    await stack.kube.delete({ ...task, ...place });
+    expect(await drover('uninstall', '--yes')).toMatchObject({ code: 0 });
+    expect(await kindsOf('iac.drover.dev')).toEqual([]);
     const revisions = await stack.kube.list(
       { apiVersion: 'apps/v1', kind: 'ControllerRevision' },
       { labelSelector: LABELS.snapshot },

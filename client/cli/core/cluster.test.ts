@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CliError } from './cli-error.js';
 import { chooseKubeconfig, openCluster } from './cluster.js';
 
@@ -41,6 +41,24 @@ describe('the choice of a cluster', () => {
     expect(cluster.namespace).toBe('default');
     expect(cluster.embedded?.endpoints.temporal).toBe('127.0.0.1:7233');
   });
+
+  it.for([
+    ['http://127.0.0.1:1', '127.0.0.1:7233'],
+    ['http://127.0.0.1:2', undefined],
+  ])(
+    'is the current one, and a data dir that is up for %s adds Temporal %s',
+    async ([kubernetes, temporal]) => {
+      await writeFile(
+        join(folder, 'endpoints.json'),
+        JSON.stringify({ kubernetes, temporal: '127.0.0.1:7233' }),
+      );
+      vi.stubEnv('KUBECONFIG', own);
+      onTestFinished(() => void vi.unstubAllEnvs());
+      const cluster = await openCluster({ dataDir: folder, useCurrentCluster: true }, plainly);
+      expect(cluster.context).toBe('production');
+      expect(cluster.embedded?.endpoints.temporal).toBe(temporal);
+    },
+  );
 
   it('is a kubeconfig that was named, though a data dir is up', async () => {
     await bringUp();

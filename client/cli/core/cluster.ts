@@ -22,7 +22,7 @@ export interface Cluster {
   kube: KubeClient;
   context: string;
   namespace: string;
-  /** The embedded default it belongs to, when it was found through a data dir. */
+  /** The data dir in which `up` runs Drover for it, where the choice leads there. */
   embedded: { paths: DataPaths; endpoints: Endpoints } | undefined;
 }
 
@@ -65,12 +65,24 @@ export async function openCluster(choice: ClusterChoice, environment: ClusterEnv
       hints: ['choose one with --context NAME, or "kubectl config use-context NAME"'],
     });
   }
+  const kube = createKubeClient(config);
   return {
-    kube: createKubeClient(config),
+    kube,
     context: context.name,
     namespace: choice.namespace ?? context.namespace ?? 'default',
-    embedded: source.kind === 'embedded' ? { paths: source.paths, endpoints: source.endpoints } : undefined,
+    embedded:
+      source.kind === 'embedded'
+        ? { paths: source.paths, endpoints: source.endpoints }
+        : await dataDirServing(kube.server, choice),
   };
+}
+
+/** After `up --use-current-cluster` people go on giving that flag, and mean the Temporal and the keys that `up` has. */
+async function dataDirServing(server: string, choice: ClusterChoice): Promise<Cluster['embedded']> {
+  if (choice.useCurrentCluster !== true) return undefined;
+  const paths = dataPaths(choice.dataDir ?? DEFAULT_DATA_DIR);
+  const endpoints = await readEndpoints(paths.endpoints);
+  return endpoints?.kubernetes === server ? { paths, endpoints } : undefined;
 }
 
 /**

@@ -10,7 +10,9 @@ import {
   PLURALS,
   POLICY_PLURAL,
 } from '../../../api/core/group.js';
+import type { KindName } from '../../../api/core/kind-descriptor.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { KINDS as OWN_KINDS } from '../../../api/kinds.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { isConflict, isNotFound, KubeError } from '../../../kube/error.js';
@@ -35,8 +37,13 @@ export interface Installation {
   /** Deployments of bridge and worker. */
   programs: readonly ObjectKey[];
   webhooks: readonly ObjectKey[];
+  /** Definitions that go: those of plans, and those of each other group of ours that has no objects. */
   kinds: readonly ObjectKey[];
+  /** Other groups of ours that have objects. These stand for what exists elsewhere, so their definitions stay. */
+  groupsInUse: readonly string[];
 }
+
+type Type = Pick<ObjectKey, 'apiVersion' | 'kind'>;
 
 const HELD_BY: readonly string[] = Object.values(FINALIZERS);
 const PROGRAM_LABEL = 'app.kubernetes.io/name=drover';
@@ -49,18 +56,21 @@ const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguratio
  * @throws KubeError where something may not be read
  */
 export async function findInstallation(kube: KubeClient): Promise<Installation> {
+  const others = OWN_KINDS.filter(({ group }) => group !== GROUP);
+  const groupsInUse = await findGroupsInUse(kube, others);
+  const unused = others.filter(({ group }) => !groupsInUse.includes(group));
   const [executions, plans, workflows, deployments, webhooks, kinds] = await Promise.all([
     findExecutions(kube),
-    count(kube, 'DRPlan'),
-    count(kube, 'DRWorkflow'),
+    count(kube, { apiVersion: API_VERSION, kind: 'DRPlan' }),
+    count(kube, { apiVersion: API_VERSION, kind: 'DRWorkflow' }),
     kube.list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { labelSelector: PROGRAM_LABEL }),
     findWebhooks(kube),
     present(
       kube,
-      KINDS.map((plural) => ({
+      [...KINDS.map((plural) => ({ plural, group: GROUP })), ...unused].map(({ plural, group }) => ({
         apiVersion: 'apiextensions.k8s.io/v1',
         kind: 'CustomResourceDefinition',
-        name: `${plural}.${GROUP}`,
+        name: `${plural}.${group}`,
       })),
     ),
   ]);
@@ -70,7 +80,14 @@ export async function findInstallation(kube: KubeClient): Promise<Installation> 
     namespace,
     name,
   }));
-  return { executions, plans, workflows, programs, webhooks, kinds };
+  return { executions, plans, workflows, programs, webhooks, kinds, groupsInUse };
+}
+
+async function findGroupsInUse(kube: KubeClient, kinds: readonly KindName[]): Promise<string[]> {
+  const groups = new Set<string>();
+  for (const { group, version, kind } of kinds)
+    if ((await count(kube, { apiVersion: `${group}/${version}`, kind })) > 0) groups.add(group);
+  return [...groups];
 }
 
 /** Webhook configurations of ours that are there. */
@@ -82,7 +99,10 @@ export const findWebhooks = (kube: KubeClient): Promise<ObjectKey[]> =>
 
 async function findExecutions(kube: KubeClient): Promise<FoundExecution[]> {
   const found: FoundExecution[] = [];
-  for await (const { metadata, status } of objectsOf<DRPlanExecution>(kube, 'DRPlanExecution')) {
+  for await (const { metadata, status } of objectsOf<DRPlanExecution>(kube, {
+    apiVersion: API_VERSION,
+    kind: 'DRPlanExecution',
+  })) {
     found.push({
       namespace: metadata.namespace ?? '',
       name: metadata.name,
@@ -94,17 +114,16 @@ async function findExecutions(kube: KubeClient): Promise<FoundExecution[]> {
   return found;
 }
 
-async function count(kube: KubeClient, kind: string): Promise<number> {
+async function count(kube: KubeClient, type: Type): Promise<number> {
   let objects = 0;
-  for await (const _ of objectsOf(kube, kind, true)) objects += 1;
+  for await (const _ of objectsOf(kube, type, true)) objects += 1;
   return objects;
 }
 
 /** All objects of a kind of ours; none where the kind is gone already. */
-async function* objectsOf<T>(kube: KubeClient, kind: string, metadataOnly = false): AsyncGenerator<T> {
+async function* objectsOf<T>(kube: KubeClient, type: Type, metadataOnly = false): AsyncGenerator<T> {
   try {
-    for await (const page of listPages<T>(kube, { apiVersion: API_VERSION, kind }, { metadataOnly }))
-      yield* page.items;
+    for await (const page of listPages<T>(kube, type, { metadataOnly })) yield* page.items;
   } catch (error) {
     if (!isKindMissing(error)) throw error;
   }

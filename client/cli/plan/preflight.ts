@@ -146,7 +146,8 @@ async function accountOf(
   const name = plan.spec.serviceAccountName ?? serviceAccount;
   if (name === undefined) {
     // The embedded default lets such plans act as the controller, which may do what its administrator may.
-    if (cluster.embedded !== undefined) return { kube: cluster.kube, identity: 'the controller' };
+    if (typeof cluster.embedded?.endpoints.pids.apiserver === 'number')
+      return { kube: cluster.kube, identity: 'the controller' };
     throw new CliError(`plan "${plan.metadata.name}" names no service account`, {
       hints: [
         "give the one that the installation's --default-service-account names, with --service-account NAME",

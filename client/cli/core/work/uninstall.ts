@@ -62,6 +62,7 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
       hints: ['stop it, then run this again'],
     });
   }
+  for (const group of found.groupsInUse) terminal.note(`kept: ${keptOf(group)}`);
   if (embedded !== undefined) {
     terminal.out('Drover is gone from this cluster; what "up" has started still runs:');
     terminal.out(`  ${context.say('down')}`);
@@ -107,8 +108,12 @@ function facts(found: Installation, keepKinds: boolean): [string, string][] {
     ['programs', named(programs)],
     ['webhooks', webhooks.length === 0 ? 'none' : webhooks.map(({ kind }) => kind).join(', ')],
     ['kinds', keepKinds ? `kept, with ${objects}` : `${named(kinds)}, with ${objects}`],
+    ...found.groupsInUse.map((group): [string, string] => ['kept', keptOf(group)]),
   ];
 }
+
+const keptOf = (group: string): string =>
+  `the kinds of ${group}, which have objects that nobody will look after; delete those while a bridge runs, and these kinds go too`;
 
 function warnings(live: readonly FoundExecution[], options: UninstallOptions): string[] {
   if (live.length === 0) return [];

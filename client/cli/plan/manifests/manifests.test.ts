@@ -471,7 +471,7 @@ describe('kinds without rules of their own', () => {
       'error InvalidField spec.watts: is "5"; must be a number',
       'error InvalidField spec.label: is "A"; must match /^[a-z]+$/',
       'error InvalidField spec.bulbs[0].socket: is missing; must be text',
-      'warning UnknownField spec.bulbs[0].sockett: is no field of this object and is dropped when it is stored; did you mean socket?',
+      'warning UnknownField spec.bulbs[0].sockett: is no field of this object: kubectl refuses it, and other clients drop it; did you mean socket?',
     ]);
     expect(found(text({ colour: 'red', tags: { a: { notes: 'x' } } }))).toEqual([
       expect.stringContaining('warning UnknownField spec.tags.a.notes'),

@@ -93,4 +93,20 @@ describe('what to do next', () => {
     expect(next('Unknown')).toContain('undo it: revert run-1');
     expect(next('None')).not.toContain('undo it');
   });
+
+  it('is to go on with a revert that has failed, unless there was nothing to undo', () => {
+    const after = (reason: string): string => {
+      const run = failed('None');
+      const conditions = [
+        { type: 'Succeeded', status: 'False' as const, reason, message: '', lastTransitionTime: '' },
+      ];
+      const spec = { ...run.spec, operationType: 'Revert' as const, revertExecutionRef: 'run-0' };
+      return outcomeLines(
+        { ...run, spec, status: { ...run.status, conditions } },
+        { style, now: 0, say: (command) => command },
+      ).join('\n');
+    };
+    expect(after('StageFailed')).toContain('go on undoing once the cause is mended: revert run-0');
+    expect(after('NothingToUndo')).not.toContain('go on undoing');
+  });
 });

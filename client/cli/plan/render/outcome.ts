@@ -33,7 +33,9 @@ export function outcomeLines(
   const next = [`details: ${say(`describe ${metadata.name}`)}`];
   if (phase !== 'Succeeded') next.push(`what happened when: ${say(`logs ${metadata.name}`)}`);
   if (canBeReverted) next.push(`undo it: ${say(`revert ${metadata.name}`)}`);
-  if (spec.operationType === 'Revert' && phase !== 'Succeeded' && spec.revertExecutionRef !== undefined) {
+  const mayBeLeft =
+    phase !== 'Succeeded' && status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;
+  if (spec.operationType === 'Revert' && mayBeLeft && spec.revertExecutionRef !== undefined) {
     next.push(`go on undoing once the cause is mended: ${say(`revert ${spec.revertExecutionRef}`)}`);
   }
   return [...lines, ...next.map((line) => style.dim(`  ${line}`))];
