@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Readable } from 'node:stream';
 import { packageRoot } from '../../runtime/package-root.js';
+import type { Figure } from './figures.js';
+import { median, percentile } from './statistics.js';
 
 /** What a command took from its start to its end. */
 export interface CommandUsage {
@@ -37,7 +39,7 @@ export async function installCommands(): Promise<InstalledCommands> {
   for (const part of ['dist', 'deploy', 'node_modules', 'package.json'])
     await symlink(join(root, part), join(folder, part));
   return {
-    run: (args) => runCommand(folder, [program, ...args]),
+    run: (args) => runNode(folder, [program, ...args]),
     close: () => rm(folder, { recursive: true }),
   };
 }
@@ -47,7 +49,8 @@ const TELL_USAGE = `data:text/javascript,${encodeURIComponent(
   "import { writeSync } from 'node:fs'; process.on('exit', () => writeSync(3, JSON.stringify(process.resourceUsage())));",
 )}`;
 
-async function runCommand(cwd: string, args: readonly string[]): Promise<CommandUsage> {
+/** Runs Node.js to its end. @throws Error with what it said when it failed */
+export async function runNode(cwd: string, args: readonly string[]): Promise<CommandUsage> {
   const begun = performance.now();
   const child = spawn(process.execPath, ['--import', TELL_USAGE, ...args], {
     cwd,
@@ -67,4 +70,29 @@ async function runCommand(cwd: string, args: readonly string[]): Promise<Command
     cpuSeconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6,
     peakMiB: usage.maxRSS / 1024,
   };
+}
+
+/** Runs commands in turn, so that a busy moment of the machine strikes all of them. @param shown arguments, by name */
+export async function timeInTurn(
+  run: InstalledCommands['run'],
+  shown: Record<string, readonly string[]>,
+  times: number,
+): Promise<Figure[]> {
+  const used = new Map<string, CommandUsage[]>(Object.keys(shown).map((name) => [name, []]));
+  for (let time = 0; time <= times; time += 1) {
+    for (const [name, args] of Object.entries(shown)) {
+      const usage = await run(args);
+      // The first time reads files from the disk.
+      if (time > 0) used.get(name)?.push(usage);
+    }
+  }
+  return [...used].flatMap(([name, usages]): Figure[] => {
+    const all = (part: keyof CommandUsage): number[] => usages.map((usage) => usage[part]);
+    return [
+      { name: `${name} p50`, value: median(all('ms')), unit: 'ms', better: 'lower' },
+      { name: `${name} p90`, value: percentile(all('ms'), 90), unit: 'ms', better: 'lower', detail: true },
+      { name: `${name} CPU`, value: median(all('cpuSeconds')), unit: 'CPU s', better: 'lower' },
+      { name: `${name} memory peak`, value: median(all('peakMiB')), unit: 'MiB', better: 'lower' },
+    ];
+  });
 }

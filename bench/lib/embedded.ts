@@ -16,6 +16,7 @@ import { packageRoot } from '../../runtime/package-root.js';
 import type { DataPaths } from '../../local/paths.js';
 import { isAlive, readState } from '../../local/state.js';
 import type { ProcessName, State } from '../../local/state.js';
+import { plant } from './etcd.js';
 import type { Progress } from './progress.js';
 import { createReplicas } from './replicas.js';
 import { connectTemporal } from './system.js';
@@ -131,11 +132,20 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
   return {
     kill: (name) => end(name, 'SIGKILL'),
     stop: (name) => end(name, 'SIGTERM'),
-    async restore() {
-      await up(upOptions);
+    async restore(other) {
+      const usual = upOptions.bridge;
+      const bridge = usual &&
+        other && {
+          ...usual,
+          args: usual.args.toSpliced(-1, 0, `--max-old-space-size=${other.heapMiB}`),
+          env: { ...usual.env, ...other.env },
+        };
+      await up({ ...upOptions, ...(bridge && { bridge }) });
     },
+    plant: (objects) => plant(paths, objects),
     async addSites() {
-      await up({ ...upOptions, placement: {} });
+      // Nothing changes for an application without volumes, and looking at 200 every five seconds takes most of a core.
+      await up({ ...upOptions, placement: { knobs: { vrgAgain: 3_600_000 } } });
     },
     serverUrl: async () => (await readEndpoints(paths.endpoints))?.server ?? '',
     async readyUrl(name) {

@@ -3,6 +3,7 @@ import { Client, Connection } from '@temporalio/client';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
+import type { TypedObject } from '../../kube/object.js';
 import { compressingConverter } from '../../runtime/compression.js';
 
 /** A connected system. */
@@ -26,8 +27,14 @@ export interface Embedded {
   kill(name: 'bridge' | 'worker'): Promise<void>;
   /** Lets a process end by itself. */
   stop(name: 'bridge' | 'worker'): Promise<void>;
-  /** Starts again whatever of it does not run; resolves when all of it serves. */
-  restore(): Promise<void>;
+  /**
+   * Starts again whatever of it does not run; resolves when all of it serves.
+   *
+   * @param bridge another heap, and further settings, for a bridge that is started
+   */
+  restore(bridge?: { heapMiB: number; env?: Record<string, string> }): Promise<void>;
+  /** Writes objects straight into etcd. */
+  plant(objects: Iterable<TypedObject>): Promise<void>;
   /**
    * Starts as many more bridges and workers, which share the work with the first ones; resolves when all of them serve.
    * Admission stays with the first bridge.

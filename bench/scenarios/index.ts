@@ -6,6 +6,7 @@ import { concurrency } from './concurrency.js';
 import { floor } from './floor.js';
 import { flow, flowHour } from './flow.js';
 import { idle } from './idle.js';
+import { image } from './image.js';
 import { lag } from './lag.js';
 import { latency } from './latency.js';
 import { long } from './long.js';
@@ -13,6 +14,7 @@ import { placement, placementIdle } from './placement.js';
 import { migration, migrationLarge } from './migration.js';
 import { readmission } from './readmission.js';
 import { resume } from './resume.js';
+import { retained } from './retained.js';
 import { scale } from './scale.js';
 import { terraform } from './terraform.js';
 import { throughput } from './throughput.js';
@@ -34,8 +36,10 @@ export const SCENARIOS: readonly Scenario[] = [
   waits,
   long,
   readmission,
+  retained,
   writes,
   commands,
+  image,
   burst,
   flow,
   flowHour,

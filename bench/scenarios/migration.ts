@@ -6,10 +6,12 @@ import { isEndPhase } from '../../api/migration/stages.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure, Unit } from '../lib/figures.js';
 import { withHubs, type BenchHubs } from '../lib/hubs.js';
+import { watchObjects } from '../lib/object-watch.js';
 import { median } from '../lib/statistics.js';
 
 const TWO_HUBS = ['hub-a', 'hub-b'];
 const THREE_HUBS = [...TWO_HUBS, 'hub-c'];
+const ROUNDS = 3;
 const IDLE_MS = 20_000;
 
 const lower = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
@@ -94,17 +96,18 @@ async function prepare(
   if (reconnect !== undefined) await hubs.setKnobs(clusters, { reconnect });
   const metadata = { namespace: GLOBAL_HUB_NAMESPACE, name };
   return async () => {
+    // Polling would cost the API server a good part of what the migration does.
+    const watch = await watchObjects<Migration>(hubs.global, MIGRATION, GLOBAL_HUB_NAMESPACE);
     const began = performance.now();
-    let now = await hubs.global.create<Migration>({
+    await hubs.global.create({
       ...MIGRATION,
       metadata,
       spec: { from, to, includedManagedClusters: clusters },
     });
-    while (!isEndPhase(now.status?.phase)) {
-      await sleep(50 + count);
-      now = (await hubs.global.get<Migration>({ ...MIGRATION, ...metadata })) ?? now;
-    }
-    const seconds = (performance.now() - began) / 1000;
+    const { object: now, at } = await watch
+      .until(name, ({ status }) => isEndPhase(status?.phase))
+      .finally(() => void watch.close());
+    const seconds = (at - began) / 1000;
     const oracle = await hubs.oracle();
     if (
       conditionOf(now, 'ResourceCleaned')?.status !== 'True' ||
@@ -136,12 +139,24 @@ async function measure({ progress }: Bench, hubs: BenchHubs, count: number): Pro
   ];
 }
 
-/** @returns seconds until all have ended */
+/** @returns seconds until all have ended: the median of some rounds, of which the first meets cold servers */
 const sixPairs = (queue: string, count: number): Promise<number> =>
   withHubs({ names: THREE_HUBS }, { DROVER_MIGRATION_QUEUE: queue }, async (hubs) => {
     const pairs = THREE_HUBS.flatMap((from) =>
-      THREE_HUBS.filter((to) => to !== from).map((to) => ({ from, to, name: `${from}-${to}` })),
+      THREE_HUBS.filter((to) => to !== from).map((to) => ({ from, to })),
     );
-    const moves = await Promise.all(pairs.map((pair) => prepare(hubs, { ...pair, count, reconnect: '5s' })));
-    return Math.max(...(await Promise.all(moves.map((move) => move()))).map(({ seconds }) => seconds));
+    const rounds: number[] = [];
+    while (rounds.length < ROUNDS) {
+      const moves = await Promise.all(
+        pairs.map((pair, index) =>
+          prepare(hubs, { ...pair, name: `r${rounds.length}p${index}`, count, reconnect: '5s' }),
+        ),
+      );
+      rounds.push(
+        Math.max(...(await Promise.all(moves.map((move) => move()))).map(({ seconds }) => seconds)),
+      );
+      // The namespaces of the clusters are still being removed.
+      await sleep(IDLE_MS / 2);
+    }
+    return median(rounds);
   });

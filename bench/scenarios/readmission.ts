@@ -2,15 +2,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from 'undici';
 import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure } from '../lib/figures.js';
-import { execute, expectSuccess, prepareRuns, within } from '../lib/load.js';
+import { execute, expectSuccess, prepareRuns } from '../lib/load.js';
 import { measured } from '../lib/measure.js';
 import { processAgeSeconds } from '../lib/processes.js';
 import { during } from '../lib/progress.js';
+import type { Embedded } from '../lib/system.js';
 import type { PlannedRun } from '../peers/peer.js';
 
 /** What a bridge does about what it finds it does at once; what it puts off comes within this time. */
 const SETTLE_MS = 15_000;
-const READY_MS = 120_000;
+/** As long as `up` waits for it. */
+const READY_MS = 150_000;
 
 export const readmission: Scenario = {
   name: 'readmission',
@@ -25,27 +27,34 @@ export const readmission: Scenario = {
   async run(bench) {
     const { embedded } = bench.system;
     if (embedded === undefined) throw new Error('the bridge cannot be restarted here');
-    await makeExecutions(bench);
+    await makeExecutions(bench, { plans: bench.size('plans'), executions: bench.size('executions') });
     await embedded.stop('bridge');
-    const { value: seconds, figures } = await during(bench.progress, 'starting the bridge', () =>
-      measured(bench, { prefix: '', runs: 1, per: '', ownWrites: 0, memory: true }, async () => {
-        const readyAt = whenReady(await embedded.readyUrl('bridge'));
-        await embedded.restore();
-        const at = await within(READY_MS, () => 'the bridge is not ready', readyAt);
-        const { bridge = 0 } = await bench.system.pids();
-        const age = (await processAgeSeconds(bridge)) ?? 0;
-        const ready = age - (performance.now() - at) / 1000;
-        await sleep(SETTLE_MS);
-        return ready;
-      }),
-    );
-    return [
-      { name: 'bridge ready after', value: seconds, unit: 's', better: 'lower' },
-      { name: 'writes of objects', value: objectWrites(figures), unit: 'requests', better: 'lower' },
-      ...figures,
-    ];
+    return startBridge(bench, embedded);
   },
 };
+
+/** Starts a bridge that was stopped. @returns when it was ready, what it wrote, and what that cost */
+export async function startBridge(
+  bench: Bench,
+  embedded: Embedded,
+  how?: Parameters<Embedded['restore']>[0],
+): Promise<Figure[]> {
+  const { value: seconds, figures } = await during(bench.progress, 'starting the bridge', () =>
+    measured(bench, { prefix: '', runs: 1, per: '', ownWrites: 0, memory: true }, async () => {
+      const [at] = await Promise.all([whenReady(await embedded.readyUrl('bridge')), embedded.restore(how)]);
+      const { bridge = 0 } = await bench.system.pids();
+      const age = (await processAgeSeconds(bridge)) ?? 0;
+      const ready = age - (performance.now() - at) / 1000;
+      await sleep(SETTLE_MS);
+      return ready;
+    }),
+  );
+  return [
+    { name: 'bridge ready after', value: seconds, unit: 's', better: 'lower' },
+    { name: 'writes of objects', value: objectWrites(figures), unit: 'requests', better: 'lower' },
+    ...figures,
+  ];
+}
 
 /**
  * Writes of what the bridge keeps: whoever starts it applies definitions and rights again, and it applies its webhooks,
@@ -60,10 +69,12 @@ function objectWrites(figures: readonly Figure[]): number {
 }
 
 /** Runs the plans in turn until there are enough executions. */
-async function makeExecutions(bench: Bench): Promise<void> {
-  const plans = bench.size('plans');
+export async function makeExecutions(
+  bench: Bench,
+  { plans, executions }: { plans: number; executions: number },
+): Promise<void> {
   const planned = await prepareRuns(bench, { shape: { stages: 1, actions: 1 }, count: plans });
-  let left = bench.size('executions');
+  let left = executions;
   for (let round = 0; left > 0; round += 1) {
     const inTurn = planned
       .slice(0, left)

@@ -5,7 +5,8 @@ import { measureRuns } from '../lib/measure-runs.js';
 
 /** Bridges and workers, of each as many. */
 const REPLICAS = [1, 2, 4];
-const WARM_UP = 10;
+/** For each replica: compiling its hot code costs a process as much as some twenty runs, once in its life. */
+const WARM_UP = 50;
 
 export const scale: Scenario = {
   name: 'scale',

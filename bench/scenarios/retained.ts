@@ -1,0 +1,108 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { API_VERSION } from '../../api/core/group.js';
+import { isRetryable } from '../../kube/error.js';
+import type { TypedObject } from '../../kube/object.js';
+import type { Bench, Scenario } from '../lib/bench.js';
+import { installCommands } from '../lib/command.js';
+import { timesOf, type Figure } from '../lib/figures.js';
+import { latencies } from '../lib/load.js';
+import { measureRuns } from '../lib/measure-runs.js';
+import { measured } from '../lib/measure.js';
+import { during } from '../lib/progress.js';
+import { makeExecutions, startBridge } from './readmission.js';
+
+/** Until the bridge has written the last that it writes of a run. */
+const SETTLE_MS = 5000;
+const REMOVING_MS = 60_000;
+
+export const retained: Scenario = {
+  name: 'retained',
+  summary:
+    '20,000 plans and 100,000 ended executions: the bridge starts, runs go on, all are listed, old ones are removed',
+  sizes: {
+    plans: { value: 20_000, meaning: 'plans; one is run, the others are copies of it' },
+    each: { value: 5, meaning: 'ended executions of each' },
+    limit: { value: 1024, meaning: "MiB of the bridge's memory limit, of which half is heap" },
+  },
+  needs: 'embedded',
+  fresh: true,
+  once: true,
+  async run(bench) {
+    const { embedded } = bench.system;
+    if (embedded === undefined) throw new Error('the bridge cannot be restarted here');
+    await makeExecutions(bench, { plans: 1, executions: bench.size('each') });
+    await sleep(SETTLE_MS);
+    await embedded.stop('bridge');
+    const family = [...(await all(bench, 'DRPlan')), ...(await all(bench, 'DRPlanExecution'))];
+    await during(bench.progress, 'copying a plan and its executions', () =>
+      embedded.plant(copies(family, bench.size('plans') - 1)),
+    );
+    await during(bench.progress, 'the API server reads them', () => untilCached(bench));
+    const listed = await during(bench.progress, 'listing them', () => listing(bench));
+    const heapMiB = bench.size('limit') / 2;
+    const started = await startBridge(bench, embedded, { heapMiB });
+    const { ended } = await measureRuns(bench, {
+      shape: { stages: 1, actions: 1 },
+      prefix: '1x1',
+      count: 25,
+      warmUp: 5,
+      parallel: 1,
+      limitMs: 120_000,
+      text: 'runs beside them',
+    });
+    await embedded.stop('bridge');
+    await embedded.restore({ heapMiB, env: { DROVER_HISTORY_LIMIT: '1' } });
+    const removing = await during(bench.progress, 'removing old ones', () =>
+      measured(bench, { prefix: 'removing,', runs: 1, per: 'a minute', ownWrites: 0, memory: true }, () =>
+        sleep(REMOVING_MS),
+      ),
+    );
+    return [...started, ...timesOf('1x1', latencies(ended)), ...listed, ...removing.figures];
+  },
+};
+
+const all = async ({ system }: Bench, kind: string): Promise<TypedObject[]> =>
+  (await system.kube.list<TypedObject>({ apiVersion: API_VERSION, kind })).items;
+
+/** Copies of a plan and its executions, whose names begin with the plan's. Each copy has names and uids of its own. */
+function* copies(family: readonly TypedObject[], count: number): Generator<TypedObject> {
+  const original = JSON.stringify(family);
+  for (let index = 0; index < count; index += 1) {
+    let text = original.replaceAll(family[0]?.metadata.name ?? '', `copy-${index}`);
+    for (const { metadata } of family) text = text.replaceAll(metadata.uid ?? '', randomUUID());
+    yield* JSON.parse(text) as TypedObject[];
+  }
+}
+
+/** A list times out while the API server's cache is behind etcd. */
+async function untilCached({ system }: Bench): Promise<void> {
+  const { metadata } = await system.kube.list({ apiVersion: 'v1', kind: 'Namespace' });
+  const version = metadata.resourceVersion;
+  for (;;) {
+    try {
+      for (const kind of ['DRPlan', 'DRPlanExecution'])
+        await system.kube.list(
+          { apiVersion: API_VERSION, kind },
+          { namespace: 'default', resourceVersion: version, resourceVersionMatch: 'NotOlderThan' },
+        );
+      return;
+    } catch (error) {
+      if (!isRetryable(error)) throw error;
+      await sleep(1000);
+    }
+  }
+}
+
+async function listing({ system }: Bench): Promise<Figure[]> {
+  const installed = await installCommands();
+  try {
+    const { ms, peakMiB } = await installed.run(['--kubeconfig', system.kubeconfig, 'get', '-A']);
+    return [
+      { name: 'get', value: ms / 1000, unit: 's', better: 'lower' },
+      { name: 'get memory peak', value: peakMiB, unit: 'MiB', better: 'lower' },
+    ];
+  } finally {
+    await installed.close();
+  }
+}
