@@ -32,6 +32,7 @@ jobs:
           - faults -- migration --kafka
           - schedules:migration
           - bench -- migration migration-large
+          - bench -- scale retained commands image
           - mutation-check
           - test:big -- --exclude 'test/big/{manual,screenshots,site,terraform,upgrade}/**'
           # Every command of the manual, and its site in a browser: Chrome is there.
@@ -49,6 +50,8 @@ jobs:
         with: { go-version: '1.26' }
       - uses: hashicorp/setup-terraform@b9cd54a3c349d3f38e8881555d616ced269862dd # v3.1.2
         with: { terraform_version: 1.11.4, terraform_wrapper: false }
+      - if: contains(matrix.command, 'test/big/screenshots')
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends prometheus
       - run: npm ci && npm run ${{ matrix.command }}
   # The jobs above run the newest Kubernetes that is supported. Programs on the PATH come before those.
   oldest-kubernetes:

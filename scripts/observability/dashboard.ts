@@ -24,6 +24,8 @@ export interface Panel {
   kind?: 'lines' | 'number' | 'table';
   /** Number: from this value on it is red; `below` means up to it. */
   alarm?: { at: number; below?: true };
+  /** What it says instead of "No data", where having no line is usual. */
+  none?: string;
   /** Lines: puts them on top of each other. */
   stacked?: true;
 }
@@ -38,7 +40,7 @@ export interface Dashboard {
 }
 
 const COLUMNS = 24;
-const SIZES = { lines: { w: 8, h: 8 }, number: { w: 4, h: 4 }, table: { w: 12, h: 8 } } as const;
+const SIZES = { lines: { w: 8, h: 8 }, number: { w: 4, h: 4 }, table: { w: 16, h: 8 } } as const;
 const SOURCE = { type: 'prometheus', uid: '${datasource}' };
 /** Grafana's name for what it has; a newer one reads it. */
 const SCHEMA_VERSION = 39;
@@ -128,10 +130,11 @@ function panelJson(panel: Panel): object {
   };
 }
 
-function defaultsOf({ unit, kind = 'lines', alarm, stacked }: Panel): object {
+function defaultsOf({ unit, kind = 'lines', alarm, none, stacked }: Panel): object {
   const isAlarming = kind === 'number' && alarm !== undefined;
   return {
     unit,
+    ...(none !== undefined && { noValue: none }),
     ...(isAlarming && { color: { mode: 'thresholds' }, thresholds: thresholdsOf(alarm) }),
     ...(kind === 'lines' && {
       min: 0,
@@ -183,7 +186,9 @@ export function quantiles(
 /** How long tasks wait until a worker takes them: the slowest hundredth, by task queue. */
 export const slotWaits = (): Query[] =>
   ['activity', 'workflow_task'].flatMap((task) =>
-    quantiles(`temporal_${task}_schedule_to_start_latency_seconds`, { by: ['task_queue'], of: [0.99] }),
+    quantiles(`temporal_${task}_schedule_to_start_latency_seconds`, { by: ['task_queue'], of: [0.99] }).map(
+      ({ expr }) => ({ expr, legend: `${task} {{task_queue}}` }),
+    ),
   );
 
 /** How often something is counted a second, by some of its labels. */

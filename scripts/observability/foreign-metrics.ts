@@ -10,7 +10,7 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_activity_execution_failed_total',
     type: 'counter',
     labels: ACTIVITY,
-    help: 'Attempts of activities that failed; most are tried again.',
+    help: 'Attempts of activities that ended by an error in the worker; not those of actions whose target has failed.',
     programs: worker,
     isRare: true,
   },

@@ -23,6 +23,7 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'Memory',
+          none: 'No memory limit is set',
           description: 'Part of the memory limit that is in use.',
           unit: 'percentunit',
           queries: [
@@ -117,15 +118,20 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'Requests to Temporal',
-          description: 'Time of a request in the slowest hundredth, and failed requests a second.',
+          description: 'Time of a request in the slowest hundredth.',
           unit: 's',
-          queries: [
-            ...quantiles('temporal_request_latency_seconds', { of: [0.99] }),
-            rates('temporal_request_failure_total', ['operation', 'status_code']),
-          ],
+          queries: quantiles('temporal_request_latency_seconds', { of: [0.99] }),
+        },
+        {
+          title: 'Requests to Temporal that failed',
+          none: 'None has failed',
+          description: 'By operation and status. Most are tried again.',
+          unit: 'reqps',
+          queries: [rates('temporal_request_failure_total', ['operation', 'status_code'])],
         },
         {
           title: 'Workflow code that fails',
+          none: 'None has failed',
           description: 'Any is a fault, or code that does not fit a run: see Upgrading.',
           unit: 'cps',
           queries: [
@@ -145,16 +151,16 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'One look',
-          description:
-            'Time of one look at an object in the slowest hundredth, and looks that failed a second.',
+          description: 'Time of one look at an object in the slowest hundredth.',
           unit: 's',
-          queries: [
-            ...quantiles('drover_bridge_reconcile_seconds', { by: ['kind'], of: [0.99] }),
-            {
-              expr: 'sum by (kind) (rate(drover_bridge_reconcile_errors_total[$__rate_interval]))',
-              legend: '{{kind}} failed',
-            },
-          ],
+          queries: quantiles('drover_bridge_reconcile_seconds', { by: ['kind'], of: [0.99] }),
+        },
+        {
+          title: 'Looks that failed',
+          none: 'None has failed',
+          description: 'By kind. Each is tried again, and the object says why it waits.',
+          unit: 'cps',
+          queries: [rates('drover_bridge_reconcile_errors_total', ['kind'])],
         },
         {
           title: 'Locks',
@@ -188,6 +194,7 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'Watches',
+          none: 'None has failed',
           description: 'Lists and watches that failed, and changes that a watch has lost.',
           unit: 'cps',
           queries: [
@@ -232,12 +239,14 @@ export const CAPACITY: Dashboard = {
       panels: [
         {
           title: 'Requests to the server',
+          none: 'No Terraform run has asked',
           description: 'What runners, workers and engines ask, and the status of the answers.',
           unit: 'reqps',
           queries: [rates('drover_server_requests_total', ['operation', 'code'])],
         },
         {
           title: 'One request to the server',
+          none: 'No Terraform run has asked',
           description: 'Time to the end of the answer. Who waits for an operation waits for up to a minute.',
           unit: 's',
           queries: quantiles('drover_server_request_seconds', { by: ['operation'], of: [0.99] }),

@@ -17,7 +17,7 @@ export const OVERVIEW: Dashboard = {
           kind: 'number',
           unit: 'short',
           alarm: { at: 1, below: true },
-          queries: [{ expr: 'sum(drover_ready{program="bridge"})', legend: 'bridges' }],
+          queries: [{ expr: 'sum(drover_ready{program="bridge"}) or vector(0)', legend: 'bridges' }],
         },
         {
           title: 'Workers ready',
@@ -25,7 +25,7 @@ export const OVERVIEW: Dashboard = {
           kind: 'number',
           unit: 'short',
           alarm: { at: 1, below: true },
-          queries: [{ expr: 'sum(drover_ready{program="worker"})', legend: 'workers' }],
+          queries: [{ expr: 'sum(drover_ready{program="worker"}) or vector(0)', legend: 'workers' }],
         },
         {
           title: 'Temporal reachable',
@@ -94,6 +94,7 @@ export const OVERVIEW: Dashboard = {
         },
         {
           title: 'Stalled, by reason',
+          none: 'Nothing is stalled',
           description: 'What keeps executions from going on. The runbooks say what to do about each reason.',
           unit: 'short',
           stacked: true,
@@ -101,6 +102,7 @@ export const OVERVIEW: Dashboard = {
         },
         {
           title: 'Actions that failed',
+          none: 'None has failed',
           description: 'By type. Each is an Event on its execution.',
           unit: 'cps',
           queries: [rates('drover_bridge_actions_ended_total', ['type'], '{phase="Failed"}')],
@@ -146,6 +148,7 @@ export const OVERVIEW: Dashboard = {
         },
         {
           title: 'Reviews without a response',
+          none: 'All were answered',
           description:
             'The failure policy decides about these; with the usual one, what was asked is refused.',
           unit: 'cps',

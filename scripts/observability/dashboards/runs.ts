@@ -66,8 +66,10 @@ export const RUNS: Dashboard = {
           }),
         },
         {
-          title: 'Attempts that failed',
-          description: 'By type of activity. Most are tried again.',
+          title: 'Unexpected errors',
+          none: 'There were none',
+          description:
+            'Attempts that ended by an error in the worker, by type of activity. One that fails because of its target is not counted here.',
           unit: 'cps',
           queries: [rates('temporal_activity_execution_failed_total', ['activity_type'])],
         },
@@ -101,7 +103,7 @@ export const RUNS: Dashboard = {
         },
         {
           title: 'Its status',
-          description: 'Time from when a run says something until its status shows it, and updates a second.',
+          description: 'Time from when a run says something until its status shows it.',
           unit: 's',
           queries: quantiles('drover_bridge_mirror_lag_seconds', { by: ['kind', 'verb'] }),
         },
@@ -113,12 +115,13 @@ export const RUNS: Dashboard = {
         },
         {
           title: 'Updates of runs',
-          description: 'What runs have told the bridge, a second: mirror is progress, finish is the end.',
+          description: 'What runs have told the bridge, a second, by kind.',
           unit: 'cps',
           queries: [rates('drover_bridge_updates_total', ['kind'])],
         },
         {
           title: 'Stalled, by reason',
+          none: 'Nothing is stalled',
           description: 'What keeps executions from going on.',
           unit: 'short',
           queries: [whole('drover_bridge_runs_stalled', ['reason'])],

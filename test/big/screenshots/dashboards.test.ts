@@ -1,0 +1,128 @@
+/**
+ * The dashboards as they are shipped, on a real Prometheus that scrapes real programs under load: every panel has something to
+ * show, or says why not. `DROVER_RECORD=1` writes their pictures into docs/images.
+ */
+import { copyFile, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { DASHBOARDS } from '../../../scripts/observability/files.js';
+import { openChromium } from '../../support/chromium.js';
+import { startRecorder } from '../../support/recorder.js';
+import { servers } from '../../support/servers.js';
+import { http, openStack } from '../../support/stack.js';
+import { drive, prepareLane, SHAPES } from '../availability/lanes.js';
+import { startPrometheus, type Prometheus } from './prometheus.js';
+
+/** What is read of a panel in Grafana's format. */
+interface Panel {
+  title: string;
+  gridPos: { y: number; h: number };
+  targets?: { expr: string; legendFormat: string }[];
+  fieldConfig?: { defaults: { noValue?: string } };
+}
+
+const LOAD_MS = 90_000;
+/** A row of Grafana's grid with its gap. */
+const ROW_PIXELS = 38;
+const PAGE = [
+  'test/big/screenshots/dashboard.html',
+  'node_modules/uplot/dist/uPlot.iife.min.js',
+  'node_modules/uplot/dist/uPlot.min.css',
+];
+
+let folder: string;
+let prometheus: Prometheus;
+let end: number;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'drover-dashboards-'));
+  for (const file of PAGE) await copyFile(file, join(folder, basename(file)));
+  const { bridge, worker, server } = servers.endpoints.metrics;
+  prometheus = await startPrometheus(folder, { bridge: bridge!, worker: worker!, server: server! });
+  await load();
+  end = Math.floor(Date.now() / 1000);
+});
+afterAll(async () => {
+  await prometheus?.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** Runs of four shapes, and runs that fail. */
+async function load(): Promise<void> {
+  const [stack, recorder] = await Promise.all([openStack('dashboards'), startRecorder()]);
+  const over = AbortSignal.timeout(LOAD_MS);
+  const lane = { isOver: () => over.aborted, onEnd: () => undefined };
+  try {
+    await stack.simplePlan('fails', [http('call', 'http://127.0.0.1:1/')]);
+    await Promise.all([
+      drive(stack, { ...lane, shape: 'calls', plan: 'fails' }),
+      ...SHAPES.map(async (shape) => {
+        await prepareLane(stack, recorder, shape, shape);
+        await drive(stack, { ...lane, shape, plan: shape });
+      }),
+    ]);
+  } finally {
+    await Promise.all([stack.close(), recorder.close()]);
+  }
+}
+
+async function withLines(panel: Panel) {
+  const answers = (panel.targets ?? []).map(async ({ expr, legendFormat }) =>
+    (await prometheus.range(expr.replaceAll('$__rate_interval', '15s'), end)).map(({ metric, values }) => ({
+      name:
+        legendFormat.replaceAll(/\{\{(\w+)\}\}/g, (_, label: string) => metric[label] ?? `<no ${label}>`) ||
+        Object.values(metric).join(' '),
+      times: values.map(([time]) => time),
+      values: values.map(([, value]) => Number(value)),
+    })),
+  );
+  return {
+    ...panel,
+    lines: (await Promise.all(answers)).flat().filter(({ values }) => values.some(Number.isFinite)),
+  };
+}
+
+async function picture(name: string, url: string, height: number): Promise<void> {
+  const file = join(process.env.DROVER_RECORD === '1' ? resolve('docs/images') : folder, `${name}.png`);
+  await openChromium().picture(url, file, { width: 1280, height });
+  expect((await stat(file)).size, 'bytes of a page that is not empty').toBeGreaterThan(50_000);
+}
+
+it.each(DASHBOARDS)(
+  '$title: each panel has lines that can be told apart, or says what it means to have none',
+  async ({ uid }) => {
+    const shipped = JSON.parse(await readFile(`deploy/observability/dashboards/${uid}.json`, 'utf8')) as {
+      panels: Panel[];
+    };
+    const panels = await Promise.all(shipped.panels.map(withLines));
+    for (const { title, fieldConfig, lines } of panels) {
+      if (fieldConfig === undefined) continue;
+      const names = lines.map(({ name }) => name);
+      if (fieldConfig.defaults.noValue === undefined) expect.soft(names, title).not.toEqual([]);
+      expect
+        .soft(
+          names.filter((name, index) => name.includes('<no ') || names.indexOf(name) < index),
+          title,
+        )
+        .toEqual([]);
+    }
+    await writeFile(join(folder, 'panels.js'), `const PANELS = ${JSON.stringify(panels)};`);
+    const rows = Math.max(...panels.map(({ gridPos: { y, h } }) => y + h));
+    await picture(uid, pathToFileURL(join(folder, 'dashboard.html')).href, (rows + 3) * ROW_PIXELS);
+  },
+);
+
+it('every alert can be evaluated on what the programs export, and none fires while they are well', async () => {
+  const { data } = (await (await fetch(`${prometheus.url}/api/v1/rules`)).json()) as {
+    data: { groups: { rules: { name: string; health: string; state: string }[] }[] };
+  };
+  const rules = data.groups.flatMap((group) => group.rules);
+  // Debian's build has the older pages only.
+  const page = (await fetch(`${prometheus.url}/alerts`)).ok ? 'alerts' : 'classic/alerts';
+  await picture('drover-alerts', `${prometheus.url}/${page}`, 1800);
+  expect(rules.length).toBeGreaterThan(10);
+  expect(
+    rules.filter(({ health, state }) => health !== 'ok' || state !== 'inactive').map(({ name }) => name),
+  ).toEqual([]);
+});

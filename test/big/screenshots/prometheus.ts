@@ -1,0 +1,73 @@
+/** A real Prometheus that scrapes every second and evaluates the alerts as they are shipped. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { stringify } from 'yaml';
+import { choosePorts } from '../../../local/ports.js';
+import { ALERTS } from '../../../scripts/observability/files.js';
+import { poll } from '../../support/poll.js';
+
+/** One line of an answer: its labels, and seconds with values. */
+export interface Series {
+  metric: Record<string, string>;
+  values: [number, string][];
+}
+
+export interface Prometheus {
+  url: string;
+  /** The values of each second since its start, up to `end`. @throws Error with what it says of a query that fails */
+  range(query: string, end: number): Promise<Series[]>;
+  close(): Promise<void>;
+}
+
+/** @param targets URLs of metrics, by program @throws Error that says what to install */
+export async function startPrometheus(folder: string, targets: Record<string, string>): Promise<Prometheus> {
+  const config = {
+    global: { scrape_interval: '1s', evaluation_interval: '1s' },
+    rule_files: [resolve(ALERTS)],
+    scrape_configs: Object.entries(targets).map(([program, url]) => ({
+      job_name: `drover-${program}`,
+      static_configs: [{ targets: [new URL(url).host] }],
+    })),
+  };
+  await writeFile(join(folder, 'prometheus.yml'), stringify(config));
+  const { prometheus: port } = await choosePorts({
+    names: ['prometheus'],
+    remembered: {},
+    keep: () => false,
+  });
+  const child = spawn(
+    'prometheus',
+    ['--config.file=prometheus.yml', '--storage.tsdb.path=data', `--web.listen-address=127.0.0.1:${port}`],
+    { cwd: folder, stdio: 'ignore' },
+  );
+  await once(child, 'spawn').catch(() => {
+    throw new Error('this test needs Prometheus on the PATH: "apt-get install prometheus"');
+  });
+  const exited = once(child, 'exit');
+  const url = `http://127.0.0.1:${port}`;
+  await poll(
+    () =>
+      fetch(`${url}/-/ready`).then(
+        ({ ok }) => ok,
+        () => false,
+      ),
+    Boolean,
+  );
+  const start = String(Math.floor(Date.now() / 1000));
+  return {
+    url,
+    async range(query, end) {
+      const body = new URLSearchParams({ query, start, end: String(end), step: '1' });
+      const answer = await fetch(`${url}/api/v1/query_range`, { method: 'POST', body });
+      const { data, error } = (await answer.json()) as { data?: { result: Series[] }; error?: string };
+      if (data === undefined) throw new Error(`${query}: ${error}`);
+      return data.result;
+    },
+    async close() {
+      child.kill();
+      await exited;
+    },
+  };
+}
