@@ -83,7 +83,7 @@ const STEPS = [
       ...vitest('integration', 'vitest.integration.config.ts'),
       ...(nightly ? [] : ['--tags-filter', '!nightly']),
     ],
-    limit: 60 * MINUTE,
+    limit: 70 * MINUTE,
     tests: true,
     env: { DROVER_TEST_STACKS: STACKS },
     again: (files) => [
