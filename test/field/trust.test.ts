@@ -1,5 +1,5 @@
 /** Nothing starts by accident, late, or past admission; and what is over holds nothing. */
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -176,7 +176,10 @@ describe('while the bridge is gone', () => {
       name: 'drover',
     }));
     for (const configuration of configurations) await stack.kube.delete(configuration);
-    const made = await stack.create<DRPlanExecution>(execution(plan, {}));
+    // The API server goes on calling them until its own watch has told it.
+    const made = await vi.waitFor(() => stack.create<DRPlanExecution>(execution(plan, {})), {
+      timeout: 30_000,
+    });
     await going.close();
     await poll(
       () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: going.namespace }),
