@@ -120,7 +120,7 @@ it('every alert can be evaluated on what the programs export, and none fires whi
   const rules = data.groups.flatMap((group) => group.rules);
   // Debian's build has the older pages only.
   const page = (await fetch(`${prometheus.url}/alerts`)).ok ? 'alerts' : 'classic/alerts';
-  await picture('drover-alerts', `${prometheus.url}/${page}`, 1800);
+  await picture('drover-alerts', `${prometheus.url}/${page}`, 1550);
   expect(rules.length).toBeGreaterThan(10);
   expect(
     rules.filter(({ health, state }) => health !== 'ok' || state !== 'inactive').map(({ name }) => name),

@@ -1,8 +1,8 @@
 /** A real Prometheus that scrapes every second and evaluates the alerts as they are shipped. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { copyFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { choosePorts } from '../../../local/ports.js';
 import { ALERTS } from '../../../scripts/observability/files.js';
@@ -25,12 +25,14 @@ export interface Prometheus {
 export async function startPrometheus(folder: string, targets: Record<string, string>): Promise<Prometheus> {
   const config = {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
-    rule_files: [resolve(ALERTS)],
+    rule_files: ['alerts.yaml'],
     scrape_configs: Object.entries(targets).map(([program, url]) => ({
       job_name: `drover-${program}`,
       static_configs: [{ targets: [new URL(url).host] }],
     })),
   };
+  // Its page of alerts shows the path.
+  await copyFile(ALERTS, join(folder, 'alerts.yaml'));
   await writeFile(join(folder, 'prometheus.yml'), stringify(config));
   const { prometheus: port } = await choosePorts({
     names: ['prometheus'],
