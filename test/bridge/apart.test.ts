@@ -279,7 +279,11 @@ describe('drover uninstall without a bridge', () => {
     });
     const task = { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'RunTask' };
     const place = { namespace: stack.namespace, name: 'kept' };
-    await stack.kube.create({ ...task, metadata: place, spec: { url: 'https://tasks.example.com/' } });
+    await stack.kube.create({
+      ...task,
+      metadata: place,
+      spec: { endpointUrl: 'https://tasks.example.com/' },
+    });
     expect(await drover('uninstall', '--abandon-runs', '--yes')).toMatchObject({
       code: 0,
       err: expect.stringContaining('kept: the kinds of iac.drover.dev, which have objects') as string,
@@ -306,7 +310,10 @@ describe('drover uninstall without a bridge', () => {
     expect(status).toMatchObject({
       code: 3,
       out: expect.stringMatching(
-        new RegExp(`^Kinds: +not installed: drplanexecutions\\.${GROUP}, .*drworkflows\\.${GROUP}$`, 'm'),
+        new RegExp(
+          `^Kinds: +not installed: drplanexecutions\\.${GROUP}, .*drworkflows\\.${GROUP}, .*workspaces\\.iac\\.drover\\.dev$`,
+          'm',
+        ),
       ) as string,
       err: expect.stringMatching(/next: .* up .*after an uninstall.* down /s) as string,
     });
