@@ -101,6 +101,13 @@ export const TARGETS: readonly Target[] = [
     must: { atMost: 3 },
     sizes: { plans: 500, executions: 1400 },
   },
+  {
+    scenario: 'retained',
+    figure: 'memory peak, bridge',
+    must: { atMost: 600 },
+    sizes: { plans: 20_000, each: 5 },
+  },
+  { scenario: 'retained', figure: 'writes of objects', must: { atMost: 0 } },
   { scenario: 'burst', figure: 'drained after', must: { atMost: 600 }, sizes: { executions: 5000 } },
   { scenario: 'burst', figure: 'lost', must: { atMost: 0 } },
   { scenario: 'burst', figure: 'memory peak, bridge', must: { atMost: 300 }, sizes: { executions: 5000 } },
@@ -108,6 +115,12 @@ export const TARGETS: readonly Target[] = [
   { scenario: 'commands', figure: 'get p50', must: { atMost: 400 } },
   { scenario: 'commands', figure: 'get memory peak', must: { atMost: 120 } },
   { scenario: 'commands', figure: 'help p50', must: { atMost: 200 } },
+  { scenario: 'image', figure: 'size', must: { atMost: 100 } },
+  ...['crd-bridge', 'worker', 'drover-server', 'hub-agent', 'gateway'].map((program) => ({
+    scenario: 'image',
+    figure: `${program} p50`,
+    must: { atMost: 2000 },
+  })),
   { scenario: 'lag', figure: 'answered to visible p99', must: { atMost: 1000 }, sizes: { runs: 50 } },
   { scenario: 'long', figure: 'status size', must: { atMost: 1024 }, sizes: { stages: 200, actions: 10 } },
   {

@@ -192,6 +192,7 @@ const TEXT = `Input that is strange rather than large has [bounds of its own](ad
 | OpenTofu as the engine of Terraform runs, on every commit | Terraform 1.11.4; OpenTofu 1.12.6 every night: [Terraform runs](terraform.md) |
 | Terraform providers of clouds | the built-in provider, and a plugin of ours |
 | run tasks of others, such as those made for HCP Terraform | a task service of ours, and once the public scaffolding for Go, which took our signature, fetched the plan and answered: [Run tasks](run-tasks.md) |
+| the dashboards in Grafana | their queries on a real Prometheus, [drawn by a test](observability.md#dashboards-and-alerts) |
 | macOS, and any arm64 | Linux on amd64 |
 | months of operation | sessions of hours |
 
