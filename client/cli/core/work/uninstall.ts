@@ -52,8 +52,11 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
   await remove(context, kube, found.webhooks, 'webhooks');
   const released = await releaseExecutions(kube);
   if (released > 0) terminal.note(`finalizers: taken off ${countOf(released, 'execution')}`);
+  // Minutes may have passed since the first look: a workspace that was made meanwhile must not go with its kind.
+  const now = await findInstallation(kube);
   if (options.keepKinds !== true) {
-    await remove(context, kube, found.kinds, 'kinds and their objects');
+    const kinds = found.kinds.filter((shown) => now.kinds.some((kind) => kind.name === shown.name));
+    await remove(context, kube, kinds, 'kinds and their objects');
     const snapshots = await removeSnapshots(kube);
     if (snapshots > 0) terminal.note(`snapshots: removed ${snapshots}`);
   }
@@ -62,7 +65,7 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
       hints: ['stop it, then run this again'],
     });
   }
-  for (const group of found.groupsInUse) terminal.note(`kept: ${keptOf(group)}`);
+  for (const group of now.groupsInUse) terminal.note(`kept: ${keptOf(group)}`);
   if (embedded !== undefined) {
     terminal.out('Drover is gone from this cluster; what "up" has started still runs:');
     terminal.out(`  ${context.say('down')}`);
