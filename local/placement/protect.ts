@@ -65,7 +65,12 @@ function storesOf(
     .map((name) => ({ name, profile: knobs.now.storesFrozen ? undefined : config.stores[name] }));
 }
 
-/** Holds a claim and its volume, and writes both to every store. @returns why that did not work */
+/**
+ * Holds a claim and its volume and, unless in a test, writes both to every store (Ramen: `preparePVCForVRProtection`,
+ * `uploadPVandPVCtoS3Stores`).
+ *
+ * @returns why that did not work
+ */
 export async function protect(
   at: Surroundings,
   vrg: Vrg,
@@ -82,7 +87,7 @@ export async function protect(
     await own.patch({ ...KINDS.claim, namespace, name }, { metadata }, { kind: 'merge' });
   }
   await retain(at, volume, true);
-  if (annotations[ARCHIVED] !== undefined) return undefined;
+  if (vrg.spec.dryRun === true || annotations[ARCHIVED] !== undefined) return undefined;
   const keys = keysOf(vrg);
   for (const { name: store, profile } of storesOf(at, vrg)) {
     if (profile === undefined) return `s3 profile ${store} cannot be reached`;

@@ -168,8 +168,8 @@ async function lookAtClaim(
   if (left > 0) return { problem: `PVC ${name} is being promoted` };
   const problem = await at.storage.promote(image, action === 'Failover' || dryRun === true);
   if (problem !== undefined) return { problem };
-  if (dryRun === true) return {};
-  if (regional !== undefined) await at.storage.mirror(image, intervalOf(regional.schedulingInterval));
+  if (regional !== undefined && dryRun !== true)
+    await at.storage.mirror(image, intervalOf(regional.schedulingInterval));
   const failure = deletionTimestamp === undefined ? await protect(at, vrg, selected) : undefined;
   return failure === undefined ? {} : { failure };
 }

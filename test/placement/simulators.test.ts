@@ -97,8 +97,16 @@ describe('the right order', () => {
       () => west.written(image),
       (lines) => lines.length > 2,
     );
+    // The test's workload goes before its volume is demoted: the claim must be held until then.
+    await west.knobs({ demoteDelay: 60_000 });
     await manual.vrg(west, { replicationState: 'secondary', action: 'Failover', test: 'true' });
     await manual.place('east');
+    await poll(
+      () => manual.claim(west),
+      (claim) => claim?.metadata.finalizers?.includes('kubernetes.io/pvc-protection') !== true,
+    );
+    expect(await manual.claim(west)).toBeDefined();
+    await west.knobs({ demoteDelay: 0 });
     await manual.until(west, isSecondary);
     const written = await east.written(image);
     await poll(
