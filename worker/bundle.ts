@@ -39,7 +39,8 @@ export async function readBundle(options: {
   stackFrames: number;
 }): Promise<{ built: string; workflowBundle: { code: string } }> {
   const built = await readFile(options.path, 'utf8');
-  // On the first line, so that the source map still fits. Later is too late: the sandbox freezes its globals.
-  const code = `Error.stackTraceLimit=${options.stackFrames};${built}`;
+  // The first line is the SDK's, with its version. No line is added, so that the source map still fits. Later is too late: the
+  // sandbox freezes its globals.
+  const code = built.replace('\n', `\nError.stackTraceLimit=${options.stackFrames};`);
   return { built, workflowBundle: { code } };
 }

@@ -1,5 +1,5 @@
 /** A hub with protected applications that have no volumes: their clusters answer at once. */
-import type { History } from '@temporalio/common/lib/proto-utils.js';
+import type { History } from '@temporalio/common/proto-utils';
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { homeOf, isAtRest } from '../../api/placement/control.js';
 import { specFor } from '../../api/placement/move.js';

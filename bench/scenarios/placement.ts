@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { History } from '@temporalio/common/lib/proto-utils.js';
-import { tsToMs } from '@temporalio/common/lib/time.js';
+import type { History } from '@temporalio/common/proto-utils';
+import { tsToMs } from '@temporalio/common/time';
 import type { Bench, Scenario } from '../lib/bench.js';
 import { timesOf, type Figure } from '../lib/figures.js';
 import { openHub, type Hub } from '../lib/hub.js';

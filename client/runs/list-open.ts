@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { decodeMapFromPayloads } from '@temporalio/common/lib/internal-non-workflow/index.js';
+import { decodeMapFromPayloads } from '@temporalio/common/internal/internal-non-workflow';
 import type { Call } from './calls.js';
 import { toMemo } from './run-description.js';
 import type { RunMemo } from './run-description.js';

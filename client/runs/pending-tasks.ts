@@ -1,6 +1,6 @@
 /** What a description of a workflow says about tasks that no worker takes, and about tasks that fail on one. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
-import { decodeOptionalFailureToOptionalError } from '@temporalio/common/lib/internal-non-workflow/index.js';
+import { decodeOptionalFailureToOptionalError } from '@temporalio/common/internal/internal-non-workflow';
 import { cutText } from '../../api/core/text.js';
 import { WAIT_ACTIVITIES } from '../../api/plan/actions/activities.js';
 import { siteOfQueue } from '../../workflows/core/contract.js';

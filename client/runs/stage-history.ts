@@ -1,7 +1,7 @@
 /** Reads from its history what a stage, or its rollback, can no longer report itself. */
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
-import { decodeFromPayloadsAtIndex } from '@temporalio/common/lib/internal-non-workflow/index.js';
+import { decodeFromPayloadsAtIndex } from '@temporalio/common/internal/internal-non-workflow';
 import { ACTION_ACTIVITIES } from '../../api/plan/actions/activities.js';
 import { wholeOutputs } from '../../api/plan/undo/lean-outputs.js';
 import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract-tasks.js';

@@ -1,0 +1,44 @@
+/** People and programs query a workflow at any moment, also while one of its local activities ends. */
+import { fileURLToPath } from 'node:url';
+import { Worker } from '@temporalio/worker';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { eventually, startScriptedTerraform } from '../../support/scripted-terraform.js';
+import type { ScriptedTerraform } from '../../support/scripted-terraform.js';
+import { servers } from '../../support/servers.js';
+
+const GENERATIONS = 120;
+const ASKERS = 4;
+const codePath = fileURLToPath(new URL('../../../dist/workflow-bundle.js', import.meta.url));
+
+let scripted: ScriptedTerraform;
+beforeAll(async () => {
+  scripted = await startScriptedTerraform(servers.temporal, servers.temporalNamespace);
+});
+afterAll(() => scripted.close());
+
+// Temporal's SDK 1.24 recorded the result of a local activity one workflow task before the workflow saw it, if a query was being
+// answered just then. The next replay failed, and the workflow stood still for good.
+it('an entity that is queried while it verifies one spec after another can be replayed', async () => {
+  const workspace = scripted.workspace();
+  await workspace.startEpoch(1);
+  const over = new AbortController();
+  const asking = Array.from({ length: ASKERS }, async () => {
+    while (!over.signal.aborted) await workspace.handle().query('queue');
+  });
+  try {
+    for (let generation = 2; generation <= GENERATIONS; generation += 1) {
+      await workspace.desire(generation, {});
+      await new Promise((resolve) => setTimeout(resolve, generation % 30));
+    }
+    await eventually('the last generation is shown', () =>
+      workspace.updates.find(({ observedGeneration }) => observedGeneration === GENERATIONS),
+    );
+  } finally {
+    over.abort();
+    await Promise.all(asking);
+  }
+  const handle = workspace.handle();
+  await expect(
+    Worker.runReplayHistory({ workflowBundle: { codePath } }, await handle.fetchHistory(), handle.workflowId),
+  ).resolves.toBeUndefined();
+});
