@@ -84,7 +84,7 @@ async function write(hub: Hub, { authority, site, mutation, token }: WriteTask):
   const scene = () => readScene(hub, place, site);
   switch (mutation.kind) {
     case 'namespace':
-      return writeNamespace(hub, await scene(), mutation.cluster);
+      return writeNamespace(hub, await readScene(hub, place, site, { isBrief: true }), mutation.cluster);
     case 'vrg':
       return writeVrg(hub, await scene(), { cluster: mutation.cluster, want: mutation.want, token: stamped });
     case 'adopt':

@@ -122,13 +122,18 @@ export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
     policy: (name) => getCommon({ apiVersion: RAMEN_API, kind: 'DRPolicy', name }),
     drCluster: (name) => getCommon({ apiVersion: RAMEN_API, kind: 'DRCluster', name }),
     placement: (place) => get(KEYS.placement(place)),
-    decisions: async ({ namespace, name }) =>
-      (
-        await list<PlacementDecision>(
-          { apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
-          { namespace, labelSelector: `${RAMEN_LABELS.placement}=${name}` },
-        )
-      ).sort((a, b) => a.metadata.name.localeCompare(b.metadata.name)),
+    async decisions(place) {
+      // A list of the very newest waits for etcd's next word of progress, up to 100 ms. One as new as our own decision does not.
+      const resourceVersion = (await get<PlacementDecision>(KEYS.decision(place)))?.metadata.resourceVersion;
+      const all = await list<PlacementDecision>(
+        { apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
+        {
+          ...{ namespace: place.namespace, labelSelector: `${RAMEN_LABELS.placement}=${place.name}` },
+          ...(resourceVersion !== undefined && { resourceVersion, resourceVersionMatch: 'NotOlderThan' }),
+        },
+      );
+      return all.sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
+    },
     managedCluster: (name) => getCommon({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }),
     work: (cluster, name) => get(KEYS.work(cluster, name)),
     view: (cluster, name) => get(KEYS.view(cluster, name)),

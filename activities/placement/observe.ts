@@ -42,7 +42,7 @@ const FRESH_MS = 5000;
 /** Reads all of it. Views are made, or made anew, where the task wants it. */
 export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal): Promise<Observation> {
   const { namespace, name } = task.authority.entity;
-  const scene = await readScene(hub, { namespace, name }, task.site);
+  const scene = await readScene(hub, { namespace, name }, task.site, { isBrief: task.isBrief });
   const asked = task.clusters === 'both' ? scene.clusters : task.clusters;
   const fresh = task.fresh === 'both' ? scene.clusters : task.fresh;
   const clusters = Object.fromEntries(
@@ -93,29 +93,31 @@ async function ask(
 async function hubFacts(
   hub: Hub,
   scene: Scene,
-  { authority: { entity, desired, retire }, judge: judgedBy }: ObserveTask,
+  { authority: { entity, desired, retire }, judge: judgedBy, isBrief }: ObserveTask,
   answers: Record<string, ClusterAnswer>,
 ): Promise<HubFacts> {
   const { uid } = entity;
   const placementName = desired.spec.placement;
   const { drpc, policy, clusters, names } = scene;
   const place = { namespace: names.drpc.namespace, name: placementName ?? '' };
-  const [lease, placement, decisions, works] = await Promise.all([
+  const [lease, placement, decisions, works, modes] = await Promise.all([
     hub.lease(),
     placementName === undefined ? undefined : hub.placement(place),
     placementName === undefined ? [] : hub.decisions(place),
     Promise.all(clusters.map((cluster) => hub.work(cluster, names.work))),
+    Promise.all(clusters.map(async (cluster) => (isBrief ? [] : maintenanceWorks(hub, cluster)))),
   ]);
   const byCluster = Object.fromEntries(clusters.map((cluster, index) => [cluster, works[index]]));
   const ofClusters = await Promise.all(
-    clusters.map(async (cluster): Promise<[string, HubClusterFacts]> => [
+    clusters.map(async (cluster, index): Promise<[string, HubClusterFacts]> => [
       cluster,
       await clusterFacts(hub, {
         scene,
         cluster,
         works: byCluster,
-        uid,
+        claims: claimsIn(modes[index] ?? [], uid),
         answers,
+        isBrief: isBrief === true,
         isRetiring: retire !== undefined,
       }),
     ]),
@@ -142,19 +144,19 @@ interface ClusterScene {
   scene: Scene;
   cluster: string;
   works: Record<string, ManifestWork | undefined>;
-  uid: string;
+  claims: string[];
+  isBrief: boolean;
   answers: Record<string, ClusterAnswer>;
 }
 
 async function clusterFacts(
   hub: Hub,
-  { scene, cluster, works, uid, answers, isRetiring }: ClusterScene,
+  { scene, cluster, works, claims, answers, isRetiring, isBrief }: ClusterScene,
 ): Promise<HubClusterFacts> {
   const { names, drClusters } = scene;
-  const [namespaceWork, view, modes] = await Promise.all([
+  const [namespaceWork, view] = await Promise.all([
     isRetiring ? hub.work(cluster, names.namespaceWork) : undefined,
     isRetiring ? hub.view(cluster, names.view) : undefined,
-    maintenanceWorks(hub, cluster),
   ]);
   const work = works[cluster];
   const peer = Object.entries(works).find(([other]) => other !== cluster)?.[1];
@@ -162,6 +164,8 @@ async function clusterFacts(
   return {
     ...(work !== undefined && {
       work: workFacts(work, (vrg) => {
+        // Manifests follow the spec only at rest.
+        if (isBrief) return true;
         const usedClasses = usedClassesIn(answers[cluster]);
         const built = rebuilt({ scene, cluster, before: vrg, peer: vrgInWork(peer), usedClasses });
         return built === undefined || isSameManifest(built, vrg);
@@ -170,7 +174,7 @@ async function clusterFacts(
     ...(namespaceWork?.metadata.uid !== undefined && { namespaceWork: namespaceWork.metadata.uid }),
     ...(view?.metadata.uid !== undefined && { view: view.metadata.uid }),
     ...(drCluster !== undefined && { drCluster: drClusterFacts(drCluster) }),
-    claims: claimsIn(modes, uid),
+    claims,
   };
 }
 

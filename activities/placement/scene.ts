@@ -13,7 +13,7 @@ export interface Scene {
   /** Undefined: gone. */
   drpc: DRPlacementControl | undefined;
   policy: DRPolicy | undefined;
-  /** Of both clusters, as far as they are there. */
+  /** Of both clusters, as far as they are there and were asked for. */
   drClusters: DRCluster[];
   /** Names of both clusters; fewer where nobody says which. */
   clusters: string[];
@@ -23,17 +23,24 @@ export interface Scene {
   untrustedDestination?: string;
 }
 
-/** Reads the scene. What the caller knows of it holds (P1.6, P4.1). */
+/**
+ * Reads the scene. What the caller knows of it holds (P1.6, P4.1).
+ *
+ * @param options.isBrief DRClusters are read for Metro alone
+ */
 export async function readScene(
   hub: Hub,
   place: { namespace: string; name: string },
   site: Site,
+  { isBrief = false }: { isBrief?: boolean | undefined } = {},
 ): Promise<Scene> {
   const drpc = await hub.drpc(place);
   const policyName = drpc?.spec.drPolicyRef.name;
   const policy = policyName === undefined ? undefined : await hub.policy(policyName);
   const clusters = site.clusters ?? policy?.spec.drClusters ?? (await recordedClusters(hub, drpc));
-  const drClusters = (await Promise.all(clusters.map((name) => hub.drCluster(name)))).filter(
+  const metro = policy !== undefined && isMetro(policy);
+  const needed = isBrief && !metro ? [] : clusters;
+  const drClusters = (await Promise.all(needed.map((name) => hub.drCluster(name)))).filter(
     (found) => found !== undefined,
   );
   const { vrgNamespace, untrustedDestination } =
@@ -43,7 +50,7 @@ export async function readScene(
   return {
     ...{ drpc, policy, drClusters, clusters: [...clusters], untrustedDestination },
     names: namesOf(place, vrgNamespace),
-    isMetro: policy !== undefined && isMetro(policy),
+    isMetro: metro,
   };
 }
 

@@ -18,7 +18,7 @@ import {
 import type { Life } from './life.js';
 import { isSecondaryProven, answerOf, otherOf } from './facts.js';
 import { giveWay, pausedTurn } from './pause.js';
-import { awaitedOf, checkOf, lookOf, stepNameOf, summaryOf } from './plan.js';
+import { awaitedOf, checkOf, hasModesAhead, lookOf, stepNameOf, summaryOf } from './plan.js';
 import { begin, BEGINS, drop, followTest, goBack, goOn, stayAt, turn } from './planning.js';
 import { showsOurs } from './checks.js';
 import { asksOf, decide } from './requests.js';
@@ -70,6 +70,7 @@ async function observe(life: Life): Promise<Observation> {
   const planned = running === undefined || isHeld ? undefined : lookOf(state, running);
   const asks = asksOf(state, desired);
   const isPending = desired.generation > state.handled;
+  const isUndisturbed = !isPending && asks.length === 0 && effects.retiring() === undefined;
   const since = running?.since ?? (asks.length > 0 ? (life.request?.since ?? now) : undefined);
   const pace = since === undefined ? 'slow' : paceOf(now - since, times);
   const both = running === undefined ? [...clusters] : [];
@@ -81,6 +82,7 @@ async function observe(life: Life): Promise<Observation> {
     ],
     awaited: { ...awaitedOf(state, all), ...planned?.awaited },
     pace,
+    ...(isUndisturbed && running !== undefined && !hasModesAhead(running) && { isBrief: true }),
     ...(isPending && {
       judge: { deployed: state.home !== undefined, ...(state.home !== undefined && { home: state.home }) },
     }),

@@ -6,7 +6,7 @@ import type { RecordedPlan, Token } from './contract.js';
 import type { Mutation, ObserveTask, VrgWant } from './contract-activities.js';
 import { answerOf, workOf } from './facts.js';
 import type { PlacementState, RunningPlan, WrittenDecision } from './state.js';
-import { stepAt, stepOf } from './steps.js';
+import { SEQUENCES, stepAt, stepOf } from './steps.js';
 import type { DecisionWrite, Step, StepName, StepWrite } from './steps.js';
 import type { Role } from './terms.js';
 
@@ -87,6 +87,14 @@ export function lookOf(
   const clusters = [...new Set([...asks, ...reads])];
   return { clusters, fresh: [...new Set([...asks, ...needsFresh])], awaited: awaitedOf(state, clusters) };
 }
+
+/** Whether the step that a plan is at, or a later one, claims or releases MaintenanceModes. */
+export const hasModesAhead = ({ sequence, index }: RunningPlan): boolean =>
+  SEQUENCES[sequence]
+    .slice(index)
+    .map(stepOf)
+    .flatMap(({ writes, after = [] }) => [...writes, ...after])
+    .some(({ kind }) => kind === 'claims' || kind === 'release');
 
 /** Nothing rests on these answers being new. */
 const READ_AS_THEY_ARE: ReadonlySet<Check> = new Set<Check>([

@@ -328,7 +328,7 @@ export function observe(world: World, task: Omit<ObserveTask, 'authority' | 'sit
   };
 }
 
-function hubOf(world: World, { judge }: Pick<ObserveTask, 'judge'>): HubFacts {
+function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'isBrief'>): HubFacts {
   const { decision, annotations: a, generation } = world;
   const home = world.spec.action === 'Failover' && world.spec.dryRun === true ? judge?.home : undefined;
   const isRefused = home !== undefined && home === world.spec.failoverCluster;
@@ -353,7 +353,7 @@ function hubOf(world: World, { judge }: Pick<ObserveTask, 'judge'>): HubFacts {
       token: decision.token || undefined,
       stray: false,
     },
-    clusters: Object.fromEntries(CLUSTERS.map((name) => [name, hubCluster(world, name)])),
+    clusters: Object.fromEntries(CLUSTERS.map((name) => [name, hubCluster(world, name, isBrief === true)])),
     ...(judge !== undefined && {
       judgement: isRefused
         ? { kind: 'Refused', generation, reason: 'ValidationFailed', message: 'dryRun to home' }
@@ -362,9 +362,9 @@ function hubOf(world: World, { judge }: Pick<ObserveTask, 'judge'>): HubFacts {
   };
 }
 
-function hubCluster(world: World, name: Name): HubFacts['clusters'][string] {
+function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clusters'][string] {
   const work = world.works[name];
-  const claims = world.claims[name] ?? [];
+  const claims = isBrief ? [] : (world.claims[name] ?? []);
   return {
     ...(work !== undefined && {
       work: {
@@ -376,10 +376,12 @@ function hubCluster(world: World, name: Name): HubFacts['clusters'][string] {
       },
     }),
     ...(world.namespaceWorks.has(name) && { namespaceWork: `ns-${name}` }),
-    drCluster: {
-      ...{ deleting: false, fenced: world.fenced[name] === true },
-      activated: world.activated ? claims : [],
-    },
+    ...((!isBrief || world.isMetro) && {
+      drCluster: {
+        ...{ deleting: false, fenced: world.fenced[name] === true },
+        activated: world.activated ? claims : [],
+      },
+    }),
     claims,
   };
 }

@@ -36,7 +36,7 @@ rules:
     verbs: [get, patch]
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [placementdecisions]
-    verbs: [list, create, patch]
+    verbs: [get, list, create, patch]
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [placementdecisions/status]
     verbs: [patch]
