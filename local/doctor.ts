@@ -133,7 +133,7 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
             level: 'warning',
             message: 'python3 with pip is not installed',
             advice:
-              'not needed when the Temporal release or the Python package index can be reached directly',
+              'not needed when the Temporal release can be reached, or PIP_INDEX_URL names a Python package index',
           }
         : { subject: 'python3', level: 'ok', message: pip.trim() },
     );

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   githubAsset,
   githubRelease,
@@ -10,6 +10,7 @@ import {
   kubernetesRelease,
   type ReleaseSources,
 } from './binaries-release.js';
+import { programFromWheel } from './binaries-wheel.js';
 import { checkDigest, createDownloader, type Downloader } from './download.js';
 import { versions } from './versions.js';
 
@@ -38,6 +39,33 @@ beforeEach(async () => {
 afterEach(async () => {
   await downloader.close();
   await new Promise((resolve) => server.close(resolve));
+});
+
+describe('a Python wheel that pip does not get', () => {
+  const wheel = { file: 'tool-1-any.whl', sha256: sha256('the wheel'), pipPlatform: 'any' };
+  const from = {
+    name: 'tool',
+    version: '1',
+    program: 'tool',
+    wheels: { [`${process.platform}-${process.arch}`]: wheel },
+  };
+  const get = (env: NodeJS.ProcessEnv): Promise<Buffer> =>
+    programFromWheel(downloader, from, { onBytes: () => undefined, env });
+  beforeEach(() => {
+    vi.stubEnv('PATH', '');
+    return () => void vi.unstubAllEnvs();
+  });
+
+  it('is fetched from the index that is named, and must have its digest', async () => {
+    const listing = { files: [{ filename: wheel.file, url: `../../files/${wheel.file}` }] };
+    files = { '/simple/tool/': JSON.stringify(listing), [`/files/${wheel.file}`]: 'another' };
+    await expect(get({ PIP_INDEX_URL: `${sources.github}/simple/` })).rejects.toThrow(sha256('another'));
+  });
+
+  it('says what to set where none is named', async () => {
+    await expect(get({})).rejects.toThrow('without pip, set PIP_INDEX_URL');
+    expect(asked).toEqual([]);
+  });
 });
 
 describe('a Kubernetes release', () => {
