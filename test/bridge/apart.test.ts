@@ -268,7 +268,7 @@ describe('drover uninstall without a bridge', () => {
   it('[F11] leaves nothing hanging [S5.40]', { tags: ['nightly'] }, async () => {
     await replica?.stop();
     replica = undefined;
-    await stack.create({
+    const orphan = await stack.create<DRPlanExecution>({
       ...execution('orphan'),
       metadata: { name: 'orphan', namespace: stack.namespace, finalizers: [FINALIZERS.execution] },
       spec: { planRef: 'nobody', operationType: 'Execute' },
@@ -279,12 +279,15 @@ describe('drover uninstall without a bridge', () => {
     });
     const task = { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'RunTask' };
     const place = { namespace: stack.namespace, name: 'kept' };
+    // It comes when the command has looked already, and waits for the run.
+    const uninstalling = drover('uninstall', '--cancel-runs', '--timeout', '5', '--abandon-runs', '--yes');
+    await stack.until(orphan, ({ metadata }) => metadata.annotations?.[ANNOTATIONS.cancel] === 'true');
     await stack.kube.create({
       ...task,
       metadata: place,
       spec: { endpointUrl: 'https://tasks.example.com/' },
     });
-    expect(await drover('uninstall', '--abandon-runs', '--yes')).toMatchObject({
+    expect(await uninstalling).toMatchObject({
       code: 0,
       err: expect.stringContaining('kept: the kinds of iac.drover.dev, which have objects') as string,
     });

@@ -7,8 +7,6 @@ import {
   FINALIZERS,
   GROUP,
   LABELS,
-  PLURALS,
-  POLICY_PLURAL,
 } from '../../../api/core/group.js';
 import type { KindName } from '../../../api/core/kind-descriptor.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
@@ -47,7 +45,6 @@ type Type = Pick<ObjectKey, 'apiVersion' | 'kind'>;
 
 const HELD_BY: readonly string[] = Object.values(FINALIZERS);
 const PROGRAM_LABEL = 'app.kubernetes.io/name=drover';
-const KINDS = [PLURALS.DRPlanExecution, PLURALS.DRPlan, PLURALS.DRWorkflow, POLICY_PLURAL];
 const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'];
 
 /**
@@ -58,7 +55,7 @@ const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguratio
 export async function findInstallation(kube: KubeClient): Promise<Installation> {
   const others = OWN_KINDS.filter(({ group }) => group !== GROUP);
   const groupsInUse = await findGroupsInUse(kube, others);
-  const unused = others.filter(({ group }) => !groupsInUse.includes(group));
+  const going = OWN_KINDS.filter(({ group }) => !groupsInUse.includes(group));
   const [executions, plans, workflows, deployments, webhooks, kinds] = await Promise.all([
     findExecutions(kube),
     count(kube, { apiVersion: API_VERSION, kind: 'DRPlan' }),
@@ -67,7 +64,7 @@ export async function findInstallation(kube: KubeClient): Promise<Installation> 
     findWebhooks(kube),
     present(
       kube,
-      [...KINDS.map((plural) => ({ plural, group: GROUP })), ...unused].map(({ plural, group }) => ({
+      going.map(({ plural, group }) => ({
         apiVersion: 'apiextensions.k8s.io/v1',
         kind: 'CustomResourceDefinition',
         name: `${plural}.${group}`,
