@@ -61,7 +61,7 @@ export function childSpec(
     log: join(context.paths.logs, `${name}.log`),
     ready: () => answersOk(`http://127.0.0.1:${healthPort}/readyz`),
     // After a restore of etcd or Temporal they wait up to 90 s for the claim on the cluster's id (S6.18).
-    readyTimeoutMs: 150_000,
+    readyTimeoutMs: child.readyTimeoutMs ?? 150_000,
   };
 }
 

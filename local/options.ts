@@ -11,6 +11,8 @@ export interface ChildCommand {
   args: string[];
   /** Added to the environment `up` gives it; undefined takes a variable away. */
   env?: Record<string, string | undefined>;
+  /** Of bridge and worker: how long it may take to get ready, in milliseconds. Default 150,000. */
+  readyTimeoutMs?: number;
 }
 
 /** An operator to run beside the embedded control plane. */

@@ -147,10 +147,10 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   try {
     // Before anything is changed in a cluster: what the user named must answer.
     if (options.temporal !== undefined) await useTemporal(temporal, namespace, progress);
+    // Who is asked and says no is left with nothing that runs.
+    if (!('specs' in cluster)) await prepareUserCluster(options, cluster, paths);
     const planeReady =
-      'specs' in cluster
-        ? startControlPlane(options, cluster, runner, paths)
-        : prepareUserCluster(options, cluster, paths);
+      'specs' in cluster ? startControlPlane(options, cluster, runner, paths) : Promise.resolve();
     await allOf([
       planeReady,
       ...('specs' in cluster && stand !== undefined && placement !== undefined

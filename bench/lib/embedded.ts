@@ -110,7 +110,8 @@ function programOf(
       ? []
       : ['--cpu-prof', '--cpu-prof-dir', profile, '--cpu-prof-name', `${room}-${Date.now()}.cpuprofile`];
   const started = nodeProgram(room, main, profiling);
-  return { ...started, env: { ...started.env, ...env } };
+  // Beside 100,000 executions the bridge takes minutes.
+  return { ...started, env: { ...started.env, ...env }, readyTimeoutMs: 600_000 };
 }
 
 function pidsOf({ pids }: Endpoints, { withDrovers }: { withDrovers: boolean }): Record<string, number> {

@@ -1,0 +1,54 @@
+/** `up` on a cluster of the user's: the stack's control plane stands for it. */
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { crd } from '../../api/core/crd.js';
+import { down, up } from '../../local/index.js';
+import { dataPaths } from '../../local/paths.js';
+import { readState } from '../../local/state.js';
+import { beaconKind } from '../support/beacon/kind.js';
+import { servers } from '../support/servers.js';
+
+const progress = (): void => undefined;
+let folder: string;
+let dataDir: string;
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'drover-own-'));
+  dataDir = join(folder, 'data');
+});
+afterEach(async () => {
+  vi.unstubAllEnvs();
+  await down({ dataDir, progress, graceMs: 0 });
+  await rm(folder, { recursive: true, force: true });
+});
+
+it('starts nothing before it has asked, and nothing after a no', async () => {
+  const crdDir = join(folder, 'crds');
+  await mkdir(crdDir);
+  await writeFile(
+    join(crdDir, 'new.yaml'),
+    JSON.stringify(crd({ ...beaconKind, group: 'refused.drover.dev' })),
+  );
+  const confirm = (): Promise<boolean> => Promise.resolve(false);
+  await expect(
+    up({ dataDir, kubeconfig: servers.kubeconfig, ephemeral: true, crdDir, confirm, progress }),
+  ).rejects.toThrow('not confirmed: applying the definitions beacons.refused.drover.dev');
+  expect((await readState(dataPaths(dataDir).state))?.processes).toEqual({});
+});
+
+it.for([undefined, 'true'])(
+  'gives the worker DROVER_EGRESS_ALLOW_LOOPBACK as the user has it: %s',
+  async (allowed) => {
+    vi.stubEnv('DROVER_EGRESS_ALLOW_LOOPBACK', allowed);
+    const program = `
+    console.log('loopback', process.env.DROVER_EGRESS_ALLOW_LOOPBACK);
+    require('http').createServer((_, answer) => answer.end()).listen(process.env.DROVER_HEALTH_PORT, '127.0.0.1');`;
+    const { kubeconfig, temporal, temporalNamespace } = servers;
+    const worker = { command: process.execPath, args: ['-e', program] };
+    await up({ dataDir, kubeconfig, temporal, temporalNamespace, worker, progress });
+    expect(await readFile(join(dataPaths(dataDir).logs, 'worker.log'), 'utf8')).toContain(
+      `loopback ${allowed}`,
+    );
+  },
+);
