@@ -62,6 +62,15 @@ describe('a Python wheel that pip does not get', () => {
     await expect(get({ PIP_INDEX_URL: `${sources.github}/simple/` })).rejects.toThrow(sha256('another'));
   });
 
+  it('gives the index the password of its URL, and shows it nowhere', async () => {
+    const heard: unknown[] = [];
+    server.on('request', ({ headers }) => heard.push(headers.authorization));
+    const index = sources.github.replace('//', '//me:s%40cret@');
+    const failure = await get({ PIP_INDEX_URL: index }).catch((error: unknown) => String(error));
+    expect(failure).toContain(`; ${sources.github}/tool/ answered 404`);
+    expect(heard).toEqual([`Basic ${btoa('me:s@cret')}`]);
+  });
+
   it('says what to set where none is named', async () => {
     await expect(get({})).rejects.toThrow('without pip, set PIP_INDEX_URL');
     expect(asked).toEqual([]);

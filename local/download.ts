@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
+import { unescape } from 'node:querystring';
 import { Agent, EnvHttpProxyAgent, fetch, type Dispatcher } from 'undici';
 
 /** How to fetch files; one per search, so that a host found dead is asked once only. */
 export interface Downloader {
   /**
-   * Fetches a whole file.
+   * Fetches a whole file. User and password in the URL are sent to its origin alone, and stand in no error.
    *
    * @throws Error within about 3 s when the host cannot be reached, at once when it could not before.
    */
@@ -26,7 +27,8 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
   const dispatcher: Dispatcher = proxied ? new EnvHttpProxyAgent(options) : new Agent(options);
   const dead = new Map<string, string>();
   return {
-    async fetch(url, { accept, onBytes } = {}) {
+    async fetch(address, { accept, onBytes } = {}) {
+      const { url, authorization } = withoutCredentials(address);
       const host = new URL(url).host;
       const reason = dead.get(host);
       if (reason !== undefined) throw new Error(`${host} cannot be reached (${reason})`);
@@ -39,7 +41,10 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
       try {
         response = await fetch(url, {
           dispatcher,
-          headers: accept === undefined ? {} : { accept },
+          headers: {
+            ...(accept !== undefined && { accept }),
+            ...(authorization !== undefined && { authorization }),
+          },
           signal: controller.signal,
         });
       } catch (error) {
@@ -62,6 +67,16 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
       return Buffer.concat(chunks);
     },
     close: () => dispatcher.destroy(),
+  };
+}
+
+function withoutCredentials(address: string): { url: string; authorization?: string } {
+  const { origin, pathname, search, username, password } = new URL(address);
+  const url = `${origin}${pathname}${search}`;
+  if (username === '' && password === '') return { url };
+  return {
+    url,
+    authorization: `Basic ${Buffer.from(unescape(`${username}:${password}`)).toString('base64')}`,
   };
 }
 

@@ -134,7 +134,8 @@ async function reachOf(
               never: (own?.never ?? []).flatMap((place) => readPlace(place) ?? []),
             }),
     }),
-    listsUnknown: own === undefined,
+    // On a cluster of the user's the worker has them from the environment in which `up` was run.
+    listsUnknown: own?.isEmbeddedCluster !== true,
   };
 }
 

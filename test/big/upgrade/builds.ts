@@ -39,20 +39,25 @@ export async function buildAs(version: string): Promise<Build> {
     filter: (path) => !LEFT_OUT.has(path.slice(packageRoot().length + 1).split('/')[0] ?? ''),
   });
   await mkdir(join(root, 'test'), { recursive: true });
+  // Hard links: the bundler looks for packages inside the tree.
+  await run('cp', ['-al', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]).catch(() =>
+    run('cp', ['-a', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]),
+  );
   return build(root, { called: version, version });
 }
 
-/** An older commit, under a version of its own. */
+/** An older commit with the packages of its day, Temporal's SDK among them, under a version of its own. */
 export async function buildOlder(revision: string, version: string): Promise<Build> {
   const root = await mkdtemp(join(tmpdir(), 'drover-older-'));
   const archive = join(root, 'archive.tar');
   await git('archive', '--format=tar', '--output', archive, revision);
   await run('tar', ['-xf', archive, '-C', root]);
+  await run('npm', ['ci', '--ignore-scripts', '--no-audit'], { cwd: root, maxBuffer: MAX_BUFFER });
   return build(root, { called: revision.slice(0, 8), version });
 }
 
 /**
- * The last release, else the commit before there was a chart, which is the oldest whose programs and packages fit those of today.
+ * The last release, else the commit before there was a chart, which is the oldest whose programs fit those of today.
  *
  * @returns undefined where this tree has no history that goes back so far, as a shallow clone
  */
@@ -81,10 +86,6 @@ async function build(root: string, { called, version }: Omit<Build, 'root'>): Pr
   const file = join(root, 'package.json');
   const manifest = JSON.parse(await readFile(file, 'utf8')) as object;
   await writeFile(file, JSON.stringify({ ...manifest, version }));
-  // Hard links: the bundler looks for packages inside the tree.
-  await run('cp', ['-al', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]).catch(() =>
-    run('cp', ['-a', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]),
-  );
   // Not by a script of its package.json: an older one may be called otherwise.
   for (const command of [
     ['node_modules/.bin/tsc', '-p', 'tsconfig.build.json', '--noCheck'],

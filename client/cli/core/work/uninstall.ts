@@ -89,13 +89,17 @@ async function refuseServing(
   if (serving === undefined) return;
   const others = found.programs.length === 0 ? '' : ' beside the Deployments, which have been removed';
   throw new CliError(`${serving}${others}; nothing else was taken away`, {
-    hints: [
-      embedded === undefined
-        ? 'stop it and the worker where they run outside the cluster, then run this again'
-        : `it is the one that "up" has started: ${context.say('down')} stops it together with this cluster, whose data is in ${embedded.paths.root}`,
-      'to go on all the same: --ignore-bridge',
-    ],
+    hints: [howToStop(context, embedded), 'to go on all the same: --ignore-bridge'],
   });
+}
+
+function howToStop(context: CommandContext, embedded: Cluster['embedded']): string {
+  if (embedded === undefined)
+    return 'stop it and the worker where they run outside the cluster, then run this again';
+  const stops = `it is the one that "up" has started: ${context.say('down')} stops it`;
+  return typeof embedded.endpoints.pids.apiserver === 'number'
+    ? `${stops} together with this cluster, whose data is in ${embedded.paths.root}`
+    : `${stops}; then run this again`;
 }
 
 function facts(found: Installation, keepKinds: boolean): [string, string][] {
