@@ -55,7 +55,7 @@ export interface ManifestWork extends KubeObject {
     workload?: { manifests?: (KubeObject | null)[] };
     deleteOption?: { propagationPolicy?: string };
   };
-  status?: { conditions?: Condition[]; resourceStatus?: unknown };
+  status?: { conditions?: Condition[]; resourceStatus?: { manifests?: { conditions?: Condition[] }[] } };
 }
 
 /** A ManagedClusterView. */

@@ -112,11 +112,14 @@ async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
             reason: outcomes[ordinal] === undefined ? 'AppliedManifestComplete' : 'AppliedManifestFailed',
             message: outcomes[ordinal] ?? '',
           }),
-        [] as ReturnType<typeof setCondition>,
+        work.status?.resourceStatus?.manifests?.[ordinal]?.conditions ?? [],
       ),
     })),
   };
-  await hub.patch(key, { status: { conditions, resourceStatus } }, { kind: 'merge', subresource: 'status' });
+  const status = { conditions, resourceStatus };
+  // As OCM's agent: a repair that finds all as it was writes nothing.
+  if (canonical(status) !== canonical(work.status))
+    await hub.patch(key, { status }, { kind: 'merge', subresource: 'status' });
   // Only to notice a cluster that is gone in between.
   await own.raw({ method: 'GET', path: '/readyz/ping' }).catch(() => undefined);
   return isWhole;

@@ -1,5 +1,6 @@
 /** The simulated clusters by themselves: that they behave as the real ones do, and lose data where those would. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { KINDS } from '../../local/placement/kinds.js';
 import { listKeys } from '../../local/placement/s3.js';
 import { poll } from '../support/stack.js';
 import { isProtected, isReady, isSecondary, openManual, type Manual } from './support/by-hand.js';
@@ -116,6 +117,23 @@ describe('the right order', () => {
     expect(lost(written, await east.lines(image))).toEqual([]);
     expect((await west.lines(image)).filter((line) => line.includes(' west '))).toEqual([]);
   });
+});
+
+it('the work agent repairs drift, and leaves alone a status that stays true [P17.1]', async () => {
+  const { east, hub } = stand;
+  await east.knobs({ applyAgain: [1200, 1200] });
+  const manual = await begin('repair');
+  const { name } = manual;
+  await manual.vrg(east, { replicationState: 'secondary' });
+  const read = () => hub.get({ ...KINDS.work, namespace: 'east', name: `${name}-${name}-vrg-mw` });
+  const before = await poll(read, (work) => work?.['status'] !== undefined);
+  // When the second is repaired, the first repair has said all that it has to say.
+  for (let edits = 0; edits < 2; edits += 1) {
+    const edit = { spec: { action: 'Relocate' } };
+    await east.kube.patch({ ...KINDS.vrg, namespace: name, name }, edit, { kind: 'merge' });
+    await manual.until(east, ({ spec }) => spec.action === undefined);
+  }
+  expect(await read()).toEqual(before);
 });
 
 describe('what loses data', () => {
