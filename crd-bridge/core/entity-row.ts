@@ -44,8 +44,10 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
     },
   });
   const looks = createLooks(services, options, controller);
+  let departures = 0;
   const orphans = orphansOf(services, {
     cache,
+    departures: () => departures,
     idPrefix: kind.idPrefix,
     workflowType: kind.workflowType,
     stop: (workflowId, { reason = '' }, { namespace, name, uid }) => {
@@ -56,6 +58,7 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
   });
   const own = wakeOn(cache, ({ kind: change, object }) => {
     if (change === 'set') return [keyOf(object)];
+    departures += 1;
     controller.forget(object.metadata.uid ?? '');
     return [];
   });

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import type { RunMemo } from '../../client/runs/runs.js';
 import { createOrphanSweep } from './orphans.js';
@@ -11,7 +12,9 @@ const memo = (name: string): RunMemo => ({
 });
 
 /** A sweep over the runs that the test has open in Temporal and the objects that it has in Kubernetes. */
-function setup(times: Partial<Pick<OrphanSweepOptions, 'intervalMs' | 'confirmMs' | 'now'>> = {}) {
+function setup(
+  times: Partial<Pick<OrphanSweepOptions, 'intervalMs' | 'confirmMs' | 'now' | 'departures'>> = {},
+) {
   const world = {
     now: 0,
     open: new Set<string>(),
@@ -77,6 +80,27 @@ it('looks at its start, and again when the time between the two looks is over, n
   stop.abort();
   await running;
   expect(world.asked).toBe(2);
+});
+
+it('lists workflows that stay open after an object has gone, and else every tenth time [S5.44]', async () => {
+  let departures = 0;
+  const { world, orphans } = setup({ intervalMs: 5, confirmMs: 600_000, departures: () => departures });
+  world.open.add('kept');
+  world.live.add('kept');
+  const stop = new AbortController();
+  const running = orphans.run(stop.signal);
+  const sweepsAt = async (ms: number): Promise<number> => {
+    world.now = ms;
+    await sleep(50);
+    return world.asked;
+  };
+  expect([await sweepsAt(0), await sweepsAt(45), await sweepsAt(50), await sweepsAt(55)]).toEqual([
+    1, 1, 2, 2,
+  ]);
+  departures += 1;
+  expect([await sweepsAt(60), await sweepsAt(65)]).toEqual([3, 3]);
+  stop.abort();
+  await running;
 });
 
 it('sends a cancel again only at the next sweep', async () => {

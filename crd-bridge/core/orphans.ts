@@ -24,6 +24,11 @@ export interface OrphanSweepOptions {
   intervalMs: number;
   /** Least time between the two looks that must both find nothing. */
   confirmMs: number;
+  /**
+   * How many objects have gone so far; for kinds whose workflows stay open, so that a sweep lists them all. While it does not
+   * rise, only every tenth sweep is made.
+   */
+  departures?: (() => number) | undefined;
   log: Log;
   now?: () => number;
 }
@@ -37,6 +42,8 @@ export interface OrphanSweep {
   /** Sweeps at once and then at intervals, and confirms in between, until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
+
+const QUIET_INTERVALS = 10;
 
 interface Missing {
   memo: RunMemo;
@@ -97,6 +104,15 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
       if (now() >= confirmAt) await look(workflowId, memo);
   }
 
+  let swept: { at: number; departures: number | undefined } | undefined;
+  async function sweepUnlessQuiet(): Promise<void> {
+    const [at, departures] = [now(), options.departures?.()];
+    const isQuiet = departures !== undefined && departures === swept?.departures && missing.size === 0;
+    if (isQuiet && at < (swept?.at ?? 0) + QUIET_INTERVALS * options.intervalMs) return;
+    await sweep();
+    swept = { at, departures };
+  }
+
   return {
     sweep,
     confirm,
@@ -105,7 +121,7 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
       while (!signal.aborted) {
         if (now() >= sweepAt) {
           sweepAt = now() + options.intervalMs;
-          await sweep().catch((error: unknown) => {
+          await sweepUnlessQuiet().catch((error: unknown) => {
             log.warn({ err: error }, 'could not list open runs');
           });
         }
@@ -124,12 +140,12 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
  */
 export function orphansOf(
   { config, kube, log, runs }: Pick<Services, 'config' | 'kube' | 'log' | 'runs'>,
-  options: Pick<OrphanSweepOptions, 'idPrefix' | 'workflowType'> & {
+  options: Pick<OrphanSweepOptions, 'departures' | 'idPrefix' | 'workflowType'> & {
     cache: Pick<Informer, 'apiVersion' | 'get' | 'kind'>;
     stop?: Stop;
   },
 ): OrphanSweep {
-  const { cache, idPrefix, workflowType, stop } = options;
+  const { cache, departures, idPrefix, workflowType, stop } = options;
   const { apiVersion, kind } = cache;
   return createOrphanSweep({
     runs: {
@@ -138,6 +154,7 @@ export function orphansOf(
     },
     workflowType,
     idPrefix,
+    departures,
     isKnown: ({ namespace, name, uid }) => cache.get(namespace, name)?.metadata.uid === uid,
     exists: async ({ namespace, name, uid }) => {
       const object = await kube.get<Cacheable>({ apiVersion, kind, namespace, name });
