@@ -27,7 +27,11 @@ export const PROGRAMS = {
  * Modules that packages load when they are loaded, that nobody here calls, and that take long: they are empty in a bundle.
  * The cookies of undici look at Node's own `Headers`, and with that alone Node loads an undici of its own.
  */
-const NEVER_CALLED = [/node_modules[/]undici[/]lib[/]web[/]cookies[/]index\.js$/];
+const NEVER_CALLED = [
+  /node_modules[/]undici[/]lib[/]web[/]cookies[/]index\.js$/,
+  /node_modules[/]undici[/]lib[/](mock|cache|web[/]websocket|web[/]eventsource)[/]/,
+  /node_modules[/]undici[/]lib[/]interceptor[/](cache|dns|deduplicate|decompress)\.js$/,
+];
 
 /**
  * What stays in `node_modules`: the SDK of Temporal loads its native part, its threads and the failure converter by path,

@@ -38,8 +38,8 @@ export async function strikePlacement(argv: readonly string[]): Promise<number> 
   const stand = await startStand({
     isDurable: true,
     patienceMs: 900_000,
-    // Every sync keeps three API servers busy.
-    knobs: { timeScale: 1 / 5, write: 1000 },
+    // Every sync keeps three API servers busy. A demotion that takes no time is over before its step is reached.
+    knobs: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000 },
   });
   try {
     const { struck, moves, violations } = await runPlacementSession(stand, {
