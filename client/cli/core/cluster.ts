@@ -26,6 +26,10 @@ export interface Cluster {
   embedded: { paths: DataPaths; endpoints: Endpoints } | undefined;
 }
 
+/** Whether `up` runs the control plane too, and not only Drover for a cluster of the user's. */
+export const runsControlPlane = (embedded: Cluster['embedded']): boolean =>
+  typeof embedded?.endpoints.pids.apiserver === 'number';
+
 /** Data dir when none is given. */
 export const DEFAULT_DATA_DIR = '.drover';
 

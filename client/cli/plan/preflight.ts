@@ -8,7 +8,7 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import { runsControlPlane, type Cluster } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
 import { keyFor } from '../core/resources.js';
 
@@ -147,8 +147,7 @@ async function accountOf(
   const name = plan.spec.serviceAccountName ?? serviceAccount;
   if (name === undefined) {
     // The embedded default lets such plans act as the controller, which may do what its administrator may.
-    if (typeof cluster.embedded?.endpoints.pids.apiserver === 'number')
-      return { kube: cluster.kube, identity: 'the controller' };
+    if (runsControlPlane(cluster.embedded)) return { kube: cluster.kube, identity: 'the controller' };
     throw new CliError(`plan "${plan.metadata.name}" names no service account`, {
       hints: [
         "give the one that the installation's --default-service-account names, with --service-account NAME",

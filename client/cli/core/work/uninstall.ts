@@ -2,7 +2,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import type { ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../cli-error.js';
 import { confirmIntent } from '../confirm.js';
-import type { Cluster } from '../cluster.js';
+import { runsControlPlane, type Cluster } from '../cluster.js';
 import type { CommandContext } from '../context.js';
 import { EXIT } from '../exit-codes.js';
 import { findServingBridge } from '../serving-bridge.js';
@@ -97,7 +97,7 @@ function howToStop(context: CommandContext, embedded: Cluster['embedded']): stri
   if (embedded === undefined)
     return 'stop it and the worker where they run outside the cluster, then run this again';
   const stops = `it is the one that "up" has started: ${context.say('down')} stops it`;
-  return typeof embedded.endpoints.pids.apiserver === 'number'
+  return runsControlPlane(embedded)
     ? `${stops} together with this cluster, whose data is in ${embedded.paths.root}`
     : `${stops}; then run this again`;
 }
