@@ -156,12 +156,19 @@ describe('a workflow', () => {
     await stack.simplePlan(name, [http('a', 'http://x/{{ .params.site }}')], {
       plan: { globalParams: [{ name: 'site', value: 'b' }] },
     });
-    const found = await stack.kube.get<DRWorkflow>(key('DRWorkflow', name));
-    const asked = await send(
-      'DRWorkflow',
-      { parameters: [{ name: 'site', type: 'number' }], actions: [http('a', 'http://x/{{ .params.site }}')] },
-      { name, metadata: { resourceVersion: found?.metadata.resourceVersion } },
-    );
+    const change = async (): Promise<Asked> => {
+      const found = await stack.kube.get<DRWorkflow>(key('DRWorkflow', name));
+      return send(
+        'DRWorkflow',
+        {
+          parameters: [{ name: 'site', type: 'number' }],
+          actions: [http('a', 'http://x/{{ .params.site }}')],
+        },
+        { name, metadata: { resourceVersion: found?.metadata.resourceVersion } },
+      );
+    };
+    // The bridge may write its status in between.
+    const asked = await poll(change, ({ status }) => status !== 409);
     expect(asked.status).toBe(200);
     expect(asked.warnings.join()).toMatch(
       new RegExp(`makes DRPlan "${stack.namespace}/${name}" Invalid.*number`),
