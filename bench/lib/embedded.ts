@@ -12,6 +12,7 @@ import { down, up } from '../../local/index.js';
 import type { ChildCommand, UpOptions } from '../../local/index.js';
 import { nodeProgram } from '../../local/node-program.js';
 import { dataPaths } from '../../local/paths.js';
+import { openSite } from '../../local/placement/site-handle.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { DataPaths } from '../../local/paths.js';
 import { isAlive, readState } from '../../local/state.js';
@@ -148,6 +149,7 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
       // Nothing changes for an application without volumes, and looking at 200 every five seconds takes most of a core.
       await up({ ...upOptions, placement: { knobs: { vrgAgain: 3_600_000 } } });
     },
+    killSite: async (name) => (await openSite(paths.root, name)).kill(),
     serverUrl: async () => (await readEndpoints(paths.endpoints))?.server ?? '',
     async readyUrl(name) {
       const port = (await readState(paths.state))?.ports[`${name}Health`];

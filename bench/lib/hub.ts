@@ -12,6 +12,7 @@ import type { Bench } from './bench.js';
 import { watchObjects, type ObjectWatch } from './object-watch.js';
 import { writesOf } from './own-writes.js';
 import { during } from './progress.js';
+import { watchQuestions, type Questions } from './questions.js';
 import type { Embedded } from './system.js';
 
 export interface Hub {
@@ -19,6 +20,8 @@ export interface Hub {
   controls: ObjectWatch<DRPlacementControl>;
   /** Deploys applications to east. @returns their names */
   deploy(count: number): Promise<string[]>;
+  /** @returns milliseconds from the request until it was placed */
+  place(name: string, action: 'Failover' | 'Relocate', cluster: string): Promise<number>;
   /** @returns milliseconds from the request until it was placed, and until it was completed */
   move(
     name: string,
@@ -27,6 +30,8 @@ export interface Hub {
   ): Promise<{ placed: number; completed: number }>;
   /** Its workflow's newest run. A plan ends one. */
   run(name: string): Promise<{ events: number; history: () => Promise<History> }>;
+  /** Watches for how long views wait for their first answer. */
+  watchQuestions(): Promise<Questions>;
   /** Writes of bridge and worker so far. */
   writes(): Promise<number>;
 }
@@ -42,6 +47,15 @@ export async function openHub({ system, progress }: Bench): Promise<Hub> {
   for (const object of [{ ...KINDS.namespace, metadata: { name: namespace } }, ...samplePolicies()])
     await applyObject(kube, object);
   const controls = await watchObjects<DRPlacementControl>(kube, DRPC, namespace);
+  const place: Hub['place'] = async (name, action, cluster) => {
+    const began = performance.now();
+    await kube.patch(
+      { ...DRPC, namespace, name },
+      { spec: specFor({ action, cluster, dryRun: false }) },
+      { kind: 'merge' },
+    );
+    return (await controls.until(name, (control) => homeOf(control) === cluster)).at - began;
+  };
   return {
     embedded,
     controls,
@@ -59,16 +73,11 @@ export async function openHub({ system, progress }: Bench): Promise<Hub> {
       );
       return names;
     },
+    place,
     async move(name, action, cluster) {
       const began = performance.now();
-      await kube.patch(
-        { ...DRPC, namespace, name },
-        { spec: specFor({ action, cluster, dryRun: false }) },
-        { kind: 'merge' },
-      );
-      const placed = await controls.until(name, (control) => homeOf(control) === cluster);
-      const completed = await controls.until(name, isAtRest);
-      return { placed: placed.at - began, completed: completed.at - began };
+      const placed = await place(name, action, cluster);
+      return { placed, completed: (await controls.until(name, isAtRest)).at - began };
     },
     async run(name) {
       const { object } = await controls.until(name, () => true);
@@ -79,6 +88,7 @@ export async function openHub({ system, progress }: Bench): Promise<Hub> {
         history: () => temporal.client.workflow.getHandle(workflowId, runId).fetchHistory(),
       };
     },
+    watchQuestions: () => watchQuestions(kube, ['east', 'west']),
     writes: async () => writesOf([await embedded.readyUrl('bridge'), await embedded.readyUrl('worker')]),
   };
 }

@@ -44,6 +44,8 @@ export interface Embedded {
   addReplicas(count: number): Promise<() => Promise<void>>;
   /** Makes it a hub, with the simulated clusters east and west. */
   addSites(): Promise<void>;
+  /** Kills all of one of them. */
+  killSite(name: 'east' | 'west'): Promise<void>;
   /** URL of drover-server. */
   serverUrl(): Promise<string>;
   /** URL of the bridge's or worker's readiness probe. */

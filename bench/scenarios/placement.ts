@@ -18,7 +18,7 @@ const REST_MS = 2000;
 export const placement: Scenario = {
   ...ON_A_HUB,
   name: 'placement',
-  summary: 'failovers and relocates one by one, then many failovers at once; the simulated agents count too',
+  summary: 'many failovers at once, failovers and relocates one by one, then many from a dead home',
   sizes: {
     moves: { value: 9, meaning: 'applications that move one after another' },
     applications: { value: 100, meaning: 'applications that fail over at once' },
@@ -27,10 +27,13 @@ export const placement: Scenario = {
     const hub = await openHub(bench);
     try {
       const few = await hub.deploy(bench.size('moves'));
+      const many = await hub.deploy(bench.size('applications'));
       return [
+        // First: it also brings the programs to the speed of those that have run for a while.
+        ...(await allAtOnce(bench, hub, many)),
         ...(await oneByOne(bench, hub, { names: few, action: 'Failover', cluster: 'west' })),
         ...(await oneByOne(bench, hub, { names: few, action: 'Relocate', cluster: 'east' })),
-        ...(await allAtOnce(bench, hub, await hub.deploy(bench.size('applications')))),
+        await fromDeadHome(bench, hub, many),
       ];
     } finally {
       await hub.controls.close();
@@ -87,20 +90,29 @@ async function oneByOne(
   { names, action, cluster }: { names: string[]; action: 'Failover' | 'Relocate'; cluster: string },
 ): Promise<Figure[]> {
   const prefix = action.toLowerCase();
-  const times: Awaited<ReturnType<Hub['move']>>[] = [];
+  const times: { placed: number; completed: number; asking: number }[] = [];
+  const questions = await hub.watchQuestions();
   await sleep(REST_MS);
   const runs = await Promise.all(names.map((name) => hub.run(name)));
   const writes = await hub.writes();
   const { figures } = await during(bench.progress, `${prefix}, one by one`, () =>
     measured(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
-      for (const name of names) times.push(await hub.move(name, action, cluster));
+      for (const name of names) {
+        const before = questions.waited();
+        times.push({ ...(await hub.move(name, action, cluster)), asking: questions.waited() - before });
+      }
     }),
   );
+  await questions.close();
   const waits = await Promise.all(runs.map(async ({ history }) => waitedIn(await history())));
   return [
     ...timesOf(
       `${prefix} own time`,
-      times.map(({ completed }, index) => completed - (waits[index] ?? 0)),
+      times.map(({ completed, asking }, index) => completed - asking - (waits[index] ?? 0)),
+    ),
+    ...timesOf(
+      `${prefix} fresh answers`,
+      times.map(({ asking }) => asking),
     ),
     {
       name: `${prefix} own writes`,
@@ -120,7 +132,7 @@ async function oneByOne(
   ];
 }
 
-/** Milliseconds for which a run slept until an agent had answered. The answers to fresh questions count as our own time. */
+/** Milliseconds for which a run slept until an agent had answered. */
 function waitedIn({ events }: History): number {
   let waited = 0;
   let since: number | undefined;
@@ -160,6 +172,15 @@ async function allAtOnce(bench: Bench, hub: Hub, names: string[]): Promise<Figur
     },
     ...figures,
   ];
+}
+
+/** The hub has not noticed the loss yet, so each asks its home for five seconds. */
+async function fromDeadHome(bench: Bench, hub: Hub, names: string[]): Promise<Figure> {
+  await hub.embedded.killSite('west');
+  const times = await during(bench.progress, `${names.length} failovers from a dead home`, () =>
+    Promise.all(names.map((name) => hub.place(name, 'Failover', 'east'))),
+  );
+  return { name: 'home dead, last placed', value: Math.max(...times) / 1000, unit: 's', better: 'lower' };
 }
 
 const cpuOf = (figures: Figure[], processes: string[]): number =>

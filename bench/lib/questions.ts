@@ -1,0 +1,36 @@
+/** The time that agents take to answer new views. */
+import { viewState } from '../../api/placement/managed-objects.js';
+import { OCM_APIS } from '../../api/placement/names.js';
+import type { ManagedClusterView } from '../../api/placement/types.js';
+import type { KubeClient } from '../../kube/client.js';
+import { watchObjects } from './object-watch.js';
+
+export interface Questions {
+  /** Milliseconds so far in which at least one view had no answer yet. */
+  waited(): number;
+  close(): Promise<void>;
+}
+
+/** Watches the views of some clusters. */
+export async function watchQuestions(kube: KubeClient, clusters: readonly string[]): Promise<Questions> {
+  const type = { apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' };
+  const watches = await Promise.all(
+    clusters.map((cluster) => watchObjects<ManagedClusterView>(kube, type, cluster)),
+  );
+  const open = new Set<string>();
+  let [waited, since] = [0, 0];
+  for (const watch of watches)
+    watch.onChange(({ object, at }) => {
+      if (open.size > 0) waited += at - since;
+      since = at;
+      const key = `${object.metadata.namespace}/${object.metadata.name}`;
+      if (viewState(object) === 'processing') open.add(key);
+      else open.delete(key);
+    });
+  return {
+    waited: () => waited,
+    async close() {
+      await Promise.all(watches.map((watch) => watch.close()));
+    },
+  };
+}
