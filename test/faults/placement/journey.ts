@@ -16,6 +16,10 @@ const MOVES: Record<string, Move> = {
     await app.relocate(peer);
     return peer;
   },
+  async stay(app, home) {
+    await app.failOver(home);
+    return home;
+  },
   async turn(app, home, peer) {
     await app.relocate(peer);
     await app.until((now) => conditionOf(now, 'PeerReady')?.observedGeneration === now.metadata.generation);

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
 import { conditionOf, isAtRest } from '../../../api/placement/control.js';
+import { planOf } from '../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { PLACEMENT_PROGRESS_QUERY, type PlacementProgress } from '../../../workflows/placement/contract.js';
 import { STEPS } from '../../../workflows/placement/steps.js';
@@ -133,7 +134,10 @@ async function placesOf({ history, temporal }: Stand): Promise<Place[]> {
         workflow.query<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY),
       )
       .catch(() => undefined);
-    const step = progress?.plan?.steps.at(-1)?.step;
+    // The workflow has ended a plan whose end is still being recorded.
+    const recorded = planOf(control);
+    const ending = progress?.past.find(({ plan }) => recorded?.done === undefined && plan === recorded?.plan);
+    const step = (progress?.plan ?? ending)?.steps.at(-1)?.step;
     return step === undefined
       ? []
       : [{ step, isWaiting: !['gate', 'write'].includes(progress?.plan?.part ?? '') }];
