@@ -1,5 +1,6 @@
 import type { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
+import { createRecentReads } from '../activities/placement/recent-reads.js';
 import { createSharedReads } from '../runtime/shared-reads.js';
 import { createIdentityCheck } from '../activities/core/identity.js';
 import { createEgressPolicy, type EgressPolicy } from '../activities/core/egress.js';
@@ -72,6 +73,7 @@ export async function assemble(
           confirmIdentity: createIdentityCheck(),
           firstRunOf: firstRunsIn(client),
           share: createSharedReads(),
+          recent: createRecentReads(),
           ramenNamespace: config['ramen-namespace'],
           gitopsNamespaces: config['gitops-namespaces'],
           ...(account !== undefined && { account }),

@@ -1,6 +1,7 @@
 /** The decision of a Placement: where the workload is put (P3.2, I3). */
 import { canonicalJson } from '../../api/core/json.js';
 import {
+  DECISION_MANAGER,
   OCM_APIS,
   PLACEMENT_ANNOTATIONS,
   RAMEN_LABELS,
@@ -10,7 +11,7 @@ import {
 import { compareTokens } from '../../api/placement/token.js';
 import type { Placement, PlacementDecision } from '../../api/placement/types.js';
 import type { TypedObject } from '../../kube/object.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { HubFacts, WriteResult } from '../../workflows/placement/contract-activities.js';
 import { KEYS, type Hub } from './hub.js';
 import { retried } from './retried.js';
 
@@ -30,10 +31,9 @@ export function writeDecision(
   { wanted, token }: { wanted: WantedDecision; token: string },
 ): Promise<WriteResult> {
   return retried(async () => {
-    const placement = await hub.placement(place);
+    const [placement, [found, ...strays]] = await Promise.all([hub.placement(place), ownFirst(hub, place)]);
     if (placement === undefined)
       return { kind: 'Missing', message: `Placement ${place.namespace}/${place.name} does not exist` };
-    const [found, ...strays] = await ownFirst(hub, place);
     if (found === undefined) {
       await hub.kube.create(emptyDecision(placement, place, token));
       return 'again';
@@ -68,21 +68,19 @@ async function writeOwn(
   const isSame = canonicalJson(found.status?.decisions ?? []) === canonicalJson(decisions);
   const stray = strays.find(({ status }) => (status?.decisions ?? []).length > 0);
   if (isMarked && isSame && stray === undefined) return { kind: 'Unchanged' };
-  let { resourceVersion } = found.metadata;
+  let own = found;
+  const patch = (body: object, subresource?: 'status'): Promise<PlacementDecision> =>
+    hub.kube.patch(key, body, { kind: 'merge', fieldManager: DECISION_MANAGER, subresource });
   if (!isMarked) {
-    const marked = await hub.kube.patch<PlacementDecision>(
-      key,
-      { metadata: { resourceVersion, annotations: { [PLACEMENT_ANNOTATIONS.token]: token } } },
-      { kind: 'merge' },
-    );
-    resourceVersion = marked.metadata.resourceVersion;
+    const { resourceVersion } = own.metadata;
+    own = await patch({
+      metadata: { resourceVersion, annotations: { [PLACEMENT_ANNOTATIONS.token]: token } },
+    });
   }
-  if (!isSame)
-    await hub.kube.patch(
-      key,
-      { metadata: { resourceVersion }, status: { decisions } },
-      { kind: 'merge', subresource: 'status' },
-    );
+  if (!isSame) {
+    const { resourceVersion } = own.metadata;
+    own = await patch({ metadata: { resourceVersion }, status: { decisions } }, 'status');
+  }
   // A second object with decisions of its own would place the workload twice.
   if (stray !== undefined)
     await hub.kube.patch(
@@ -90,7 +88,24 @@ async function writeOwn(
       { metadata: { resourceVersion: stray.metadata.resourceVersion }, status: { decisions: [] } },
       { kind: 'merge', subresource: 'status' },
     );
-  return { kind: 'Written' };
+  return { kind: 'Written', ...(strays.length === 0 && { decision: decisionFacts([own]) }) };
+}
+
+/** The decisions of all PlacementDecisions together. */
+export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts['decision'] {
+  const all = decisions.flatMap(({ status }) => status?.decisions ?? []);
+  const current = all.filter(({ reason }) => reason !== RETAINED);
+  const token = decisions
+    .map(({ metadata }) => metadata.annotations?.[PLACEMENT_ANNOTATIONS.token])
+    .filter((each) => each !== undefined)
+    .sort(compareTokens)
+    .at(-1);
+  return {
+    ...(current[0] !== undefined && { current: current[0].clusterName }),
+    retained: all.filter(({ reason }) => reason === RETAINED).map(({ clusterName }) => clusterName),
+    ...(token !== undefined && { token }),
+    stray: decisions.length > 1 || current.length > 1,
+  };
 }
 
 /** The decisions as they stand in status. */

@@ -3,6 +3,7 @@ import type { Sealer } from '../../api/core/seal.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { SharedRead } from '../../runtime/shared-reads.js';
 import type { ConfirmIdentity } from '../core/identity.js';
+import type { RecentRead } from './recent-reads.js';
 
 /** What activities of placements are made with. */
 export interface PlacementDeps {
@@ -23,5 +24,6 @@ export interface PlacementDeps {
   firstRunOf: (run: { workflowId: string; runId: string }) => Promise<string | undefined>;
   /** For what all placements read: in a disaster they move at once. */
   share: SharedRead;
+  recent: RecentRead;
   log: Logger;
 }

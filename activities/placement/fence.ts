@@ -50,14 +50,6 @@ export function fenceSpec(
   };
 }
 
-/** Whether a DRCluster is fenced as its spec is now. One that is being unfenced may write at any moment. */
-export const isFencedNow = ({ metadata, spec, status }: DRCluster): boolean =>
-  (spec.clusterFence === 'Fenced' || spec.clusterFence === 'ManuallyFenced') &&
-  (status?.conditions ?? []).some(
-    ({ type, status: is, observedGeneration }) =>
-      type === 'Fenced' && is === 'True' && observedGeneration === metadata.generation,
-  );
-
 /** The state that a NetworkFence's manifest asks for. */
 export const fenceStateIn = (work: ManifestWork): string =>
   (

@@ -12,6 +12,7 @@ import type { Stores } from './store.js';
 
 interface Asked {
   authority: PlacementAuthority<unknown>;
+  mayRecall?: true;
 }
 type Refused = NotSealed | { kind: 'Forbidden'; message: string };
 
@@ -60,7 +61,7 @@ export const writing = <T>(
 
 function framed<T>(
   deps: PlacementDeps,
-  { authority }: Asked,
+  { authority, mayRecall }: Asked,
   work: (stores: Stores) => Promise<T>,
 ): Promise<T | Refused> {
   const context = Context.current();
@@ -70,7 +71,8 @@ function framed<T>(
   const attempt = async (): Promise<T | Refused> => {
     try {
       return (
-        (await refuseUnsealed(deps, authority, type)) ?? (await work({ hub: openHub(deps, signal), signal }))
+        (await refuseUnsealed(deps, authority, type)) ??
+        (await work({ hub: openHub(deps, signal, { mayRecall }), signal }))
       );
     } catch (error) {
       if (error instanceof KubeError && REFUSALS.has(error.code))

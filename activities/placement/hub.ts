@@ -1,6 +1,8 @@
 /** The hub, as the account of placements: its objects by their names (P1.5, P1.6). */
 import { accountUser } from '../../api/plan/authority.js';
 import { isHeld, leaseKey, type Lease } from '../../api/placement/lease.js';
+import { isFencedNow } from '../../api/placement/fenced.js';
+import { isHeard } from '../../api/placement/managed-objects.js';
 import {
   OCM_APIS,
   RAMEN_API,
@@ -102,14 +104,24 @@ const CALL_MS = 5000;
 /**
  * Opens the hub.
  *
+ * @param options.mayRecall what all placements read may be two seconds old (P3.9)
  * @throws KubeError `NoServiceAccount` where there is nobody to act as
  */
-export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
+export function openHub(
+  deps: PlacementDeps,
+  signal: AbortSignal,
+  { mayRecall = false }: { mayRecall?: boolean | undefined } = {},
+): Hub {
   const { kube, get, list } = readsOf(deps, signal);
   // A read that others share does not end with the activity that began it.
   const common = readsOf(deps, new AbortController().signal);
-  const getCommon = <T>(key: ObjectKey): Promise<T | undefined> =>
-    deps.share(`${key.kind}/${key.name}`, () => common.get<T>(key));
+  const getCommon = <T>(
+    object: ObjectKey,
+    isUsual: (found: T | undefined) => boolean,
+  ): Promise<T | undefined> => {
+    const key = `${object.kind}/${object.name}`;
+    return deps.recent({ key, isUsual, mayRecall, read: () => deps.share(key, () => common.get<T>(object)) });
+  };
   const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
   return {
     ...{ kube, get, list, ramenNamespace: deps.ramenNamespace, gitopsNamespaces: deps.gitopsNamespaces },
@@ -119,8 +131,13 @@ export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
       controls.set(key, control);
       return control;
     },
-    policy: (name) => getCommon({ apiVersion: RAMEN_API, kind: 'DRPolicy', name }),
-    drCluster: (name) => getCommon({ apiVersion: RAMEN_API, kind: 'DRCluster', name }),
+    policy: (name) =>
+      getCommon<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy', name }, (found) => found !== undefined),
+    drCluster: (name) =>
+      getCommon<DRCluster>(
+        { apiVersion: RAMEN_API, kind: 'DRCluster', name },
+        (found) => found !== undefined && !isFencedNow(found),
+      ),
     placement: (place) => get(KEYS.placement(place)),
     async decisions(place) {
       // A list of the very newest waits for etcd's next word of progress, up to 100 ms. One as new as our own decision does not.
@@ -134,7 +151,8 @@ export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
       );
       return all.sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
     },
-    managedCluster: (name) => getCommon({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }),
+    managedCluster: (name) =>
+      getCommon({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }, isHeard),
     work: (cluster, name) => get(KEYS.work(cluster, name)),
     view: (cluster, name) => get(KEYS.view(cluster, name)),
     modeWorks: (cluster) =>
@@ -145,7 +163,10 @@ export function openHub(deps: PlacementDeps, signal: AbortSignal): Hub {
         ),
       ),
     async lease() {
-      const lease = await getCommon<Lease>(leaseKey(deps.ramenNamespace));
+      const lease = await getCommon<Lease>(
+        leaseKey(deps.ramenNamespace),
+        (found) => !isHeld(found, kube.now()),
+      );
       return { isHeld: isHeld(lease, kube.now()), renewedAt: lease?.spec?.renewTime };
     },
   };

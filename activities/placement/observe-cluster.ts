@@ -1,4 +1,5 @@
 /** `placement.observeCluster`: what the hub holds of a DRCluster (P14.2, P14.3). */
+import { isFencedNow } from '../../api/placement/fenced.js';
 import { isHeard, viewState } from '../../api/placement/managed-objects.js';
 import {
   CLUSTER_WORK,
@@ -18,9 +19,9 @@ import type {
 } from '../../api/placement/types.js';
 import type { DrClusterObservation } from '../../workflows/placement/contract-activities.js';
 import { claimantsOf, maintenanceWorks, modeIn, modeView } from './claims.js';
-import { fenceSpec, fenceStateIn, isFencedNow } from './fence.js';
+import { fenceSpec, fenceStateIn } from './fence.js';
 import type { Hub } from './hub.js';
-import { decisionFacts } from './observe.js';
+import { decisionFacts } from './decision.js';
 import { planOf } from '../../api/placement/recorded-plan.js';
 import { ensureView } from './views.js';
 import { readSettings } from './settings.js';

@@ -1,21 +1,15 @@
 /** `placement.observe`: what the hub holds of a DRPlacementControl, and what its clusters answer (P3). */
 import { conditionOf } from '../../api/placement/control.js';
+import { isFencedNow } from '../../api/placement/fenced.js';
 import { schedulingIntervalMs } from '../../api/placement/policy.js';
 import { isHeard, otherOwnerOf, vrgInWork } from '../../api/placement/managed-objects.js';
-import {
-  PLACEMENT_ANNOTATIONS,
-  RAMEN_ANNOTATIONS,
-  RAMEN_FINALIZERS,
-  RETAINED,
-} from '../../api/placement/names.js';
-import { compareTokens } from '../../api/placement/token.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
 import type {
   DRCluster,
   DRPlacementControl,
   DRPolicy,
   ManifestWork,
   Placement,
-  PlacementDecision,
   RamenCondition,
 } from '../../api/placement/types.js';
 import type {
@@ -28,7 +22,7 @@ import type {
 } from '../../workflows/placement/contract-activities.js';
 import { claimsIn, maintenanceWorks } from './claims.js';
 import { answerOf } from './cluster-answer.js';
-import { isFencedNow } from './fence.js';
+import { decisionFacts } from './decision.js';
 import type { Hub } from './hub.js';
 import { judge } from './judge.js';
 import { readScene, type Scene } from './scene.js';
@@ -41,21 +35,28 @@ const FRESH_MS = 5000;
 
 /** Reads all of it. Views are made, or made anew, where the task wants it. */
 export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal): Promise<Observation> {
-  const { namespace, name } = task.authority.entity;
+  const { namespace, name, uid } = task.authority.entity;
   const scene = await readScene(hub, { namespace, name }, task.site, { isBrief: task.isBrief });
   const asked = task.clusters === 'both' ? scene.clusters : task.clusters;
   const fresh = task.fresh === 'both' ? scene.clusters : task.fresh;
-  const clusters = Object.fromEntries(
-    await Promise.all(
+  const [answers, claims] = await Promise.all([
+    Promise.all(
       asked.map(async (cluster): Promise<[string, ClusterAnswer]> => {
         const isNew = fresh.includes(cluster);
         return [cluster, await ask(hub, { scene, cluster, isNew, task, signal })];
       }),
     ),
-  );
+    Promise.all(
+      scene.clusters.map(async (cluster) =>
+        task.isBrief ? [] : claimsIn(await maintenanceWorks(hub, cluster), uid),
+      ),
+    ),
+  ]);
+  const clusters = Object.fromEntries(answers);
   return {
     at: new Date(hub.kube.now()).toISOString(),
-    hub: await hubFacts(hub, scene, task, clusters),
+    // After the answers, so that no view is newer than the manifest that it is compared with.
+    hub: await hubFacts(hub, scene, task, { answers: clusters, claims }),
     clusters,
   };
 }
@@ -93,19 +94,17 @@ async function ask(
 async function hubFacts(
   hub: Hub,
   scene: Scene,
-  { authority: { entity, desired, retire }, judge: judgedBy, isBrief }: ObserveTask,
-  answers: Record<string, ClusterAnswer>,
+  { authority: { desired, retire }, judge: judgedBy, isBrief }: ObserveTask,
+  { answers, claims }: { answers: Record<string, ClusterAnswer>; claims: string[][] },
 ): Promise<HubFacts> {
-  const { uid } = entity;
   const placementName = desired.spec.placement;
   const { drpc, policy, clusters, names } = scene;
   const place = { namespace: names.drpc.namespace, name: placementName ?? '' };
-  const [lease, placement, decisions, works, modes] = await Promise.all([
+  const [lease, placement, decisions, works] = await Promise.all([
     hub.lease(),
     placementName === undefined ? undefined : hub.placement(place),
     placementName === undefined ? [] : hub.decisions(place),
     Promise.all(clusters.map((cluster) => hub.work(cluster, names.work))),
-    Promise.all(clusters.map(async (cluster) => (isBrief ? [] : maintenanceWorks(hub, cluster)))),
   ]);
   const byCluster = Object.fromEntries(clusters.map((cluster, index) => [cluster, works[index]]));
   const ofClusters = await Promise.all(
@@ -115,7 +114,7 @@ async function hubFacts(
         scene,
         cluster,
         works: byCluster,
-        claims: claimsIn(modes[index] ?? [], uid),
+        claims: claims[index] ?? [],
         answers,
         isBrief: isBrief === true,
         isRetiring: retire !== undefined,
@@ -216,23 +215,6 @@ function placementFacts(
       finalizers.includes(RAMEN_FINALIZERS.drpc) &&
       annotations[RAMEN_ANNOTATIONS.drpcName] === drpc.name &&
       annotations[RAMEN_ANNOTATIONS.drpcNamespace] === drpc.namespace,
-  };
-}
-
-/** The decisions of all PlacementDecisions together. */
-export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts['decision'] {
-  const all = decisions.flatMap(({ status }) => status?.decisions ?? []);
-  const current = all.filter(({ reason }) => reason !== RETAINED);
-  const token = decisions
-    .map(({ metadata }) => metadata.annotations?.[PLACEMENT_ANNOTATIONS.token])
-    .filter((each) => each !== undefined)
-    .sort(compareTokens)
-    .at(-1);
-  return {
-    ...(current[0] !== undefined && { current: current[0].clusterName }),
-    retained: all.filter(({ reason }) => reason === RETAINED).map(({ clusterName }) => clusterName),
-    ...(token !== undefined && { token }),
-    stray: decisions.length > 1 || current.length > 1,
   };
 }
 

@@ -86,10 +86,10 @@ export async function writeVrg(
   const { cluster, want, token } = options;
   const { names, drpc } = scene;
   if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl is gone' };
-  const view = await hub.view(cluster, names.view);
   const peerName = scene.clusters.find((each) => each !== cluster);
   return retried(async () => {
-    const [found, peerWork] = await Promise.all([
+    const [view, found, peerWork] = await Promise.all([
+      hub.view(cluster, names.view),
       hub.work(cluster, names.work),
       peerName === undefined ? undefined : hub.work(peerName, names.work),
     ]);

@@ -176,3 +176,6 @@ export type DrpcProgression = (typeof DRPC_PROGRESSIONS)[number];
 /** Conditions of a DRPlacementControl, in their order: a column of the original reads the second (P1.2). */
 export const DRPC_CONDITIONS = ['Available', 'PeerReady', 'Protected', 'Stuck', 'Progressing'] as const;
 export type DrpcCondition = (typeof DRPC_CONDITIONS)[number];
+
+/** Field manager of the decisions that a workflow writes. */
+export const DECISION_MANAGER = 'drover-placement';

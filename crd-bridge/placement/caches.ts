@@ -21,7 +21,11 @@ export const placementCaches = (cache: CacheMaker): PlacementCaches => ({
   clusters: cache<DRCluster>({ apiVersion: RAMEN_API, kind: 'DRCluster' }),
   managed: cache<ManagedCluster>({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster' }),
   placements: cache<Placement>({ apiVersion: OCM_APIS.placement, kind: 'Placement' }),
-  decisions: cache<PlacementDecision>({ apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' }),
+  decisions: cache<PlacementDecision>({
+    apiVersion: OCM_APIS.placement,
+    kind: 'PlacementDecision',
+    trim: trimDecision,
+  }),
   works: cache<ManifestWork>({ apiVersion: OCM_APIS.work, kind: 'ManifestWork', trim: trimWork }),
   views: cache<ManagedClusterView>({ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView', trim: trimView }),
 });
@@ -39,6 +43,14 @@ export interface PlacementCaches {
 }
 
 const lean = <M extends Cacheable['metadata']>(metadata: M): M => ({ ...metadata, managedFields: undefined });
+
+/** Of its field managers it keeps those of the decisions. */
+function trimDecision(decision: PlacementDecision): PlacementDecision {
+  const managedFields = (decision.metadata.managedFields ?? [])
+    .filter(({ subresource }) => subresource === 'status')
+    .map(({ manager }) => ({ manager }));
+  return { ...decision, metadata: { ...decision.metadata, managedFields } };
+}
 
 function trimWork(work: ManifestWork): ManifestWork {
   const vrg = vrgInWork(work);

@@ -5,6 +5,7 @@
 import { conditionOf, homeOf, isAtRest, vrgNamespaceOf } from '../../api/placement/control.js';
 import { isHeard, isVrg, listOf, viewState, vrgInWork } from '../../api/placement/managed-objects.js';
 import {
+  DECISION_MANAGER,
   decisionName,
   PLACEMENT_ANNOTATIONS,
   RAMEN_ANNOTATIONS,
@@ -14,7 +15,12 @@ import {
 } from '../../api/placement/names.js';
 import { planOf } from '../../api/placement/recorded-plan.js';
 import { compareTokens } from '../../api/placement/token.js';
-import type { DRPlacementControl, ManagedClusterView, ManifestWork } from '../../api/placement/types.js';
+import type {
+  DRPlacementControl,
+  ManagedClusterView,
+  ManifestWork,
+  PlacementDecision,
+} from '../../api/placement/types.js';
 import type { Cacheable, Change, Informer } from '../../kube/informer.js';
 import { keyOf } from '../core/object-ref.js';
 import { objectOf, wakeOn, type Wake } from '../core/row.js';
@@ -88,11 +94,10 @@ export function controlLooks(deps: PlacementDeps): Wake[] {
     whenClusterChanges(caches, isBusy),
     viewLooks(caches),
     onNews(caches.works, (change) => (isOwnWrite(change) ? [] : ownerKeys(change.object))),
-    onChangeOf(
-      caches.decisions,
-      ({ status }) => status?.decisions,
-      ({ metadata }) => placedBy(metadata.namespace, metadata.labels?.[RAMEN_LABELS.placement]),
-    ),
+    onNews(caches.decisions, (change) => {
+      const { namespace, labels } = change.object.metadata;
+      return isDecisionNews(change) ? placedBy(namespace, labels?.[RAMEN_LABELS.placement]) : [];
+    }),
     onChangeOf(
       caches.placements,
       ({ metadata }) => [metadata.annotations, metadata.finalizers],
@@ -117,9 +122,16 @@ export function controlLooks(deps: PlacementDeps): Wake[] {
           (control) => conditionOf(control, 'Available')?.reason === 'ValidationFailed',
         );
       const { object, previous = object } = change;
-      return (object.metadata.generation ?? 0) < (previous.metadata.generation ?? 0) ? [keyOf(object)] : [];
+      return isOlder(object, previous) ? [keyOf(object)] : [];
     }),
   ];
+}
+
+/** The hub was put back: to an older spec, or to before the end of a plan. */
+function isOlder(control: DRPlacementControl, previous: DRPlacementControl): boolean {
+  if ((control.metadata.generation ?? 0) < (previous.metadata.generation ?? 0)) return true;
+  const [plan, before] = [planOf(control), planOf(previous)];
+  return before?.done !== undefined && plan?.done === undefined && plan?.plan === before.plan;
 }
 
 /** The workflow knows what it has written, and an agent's receipt proves nothing (P3.6). */
@@ -131,6 +143,19 @@ function isOwnWrite(change: Change<ManifestWork>): boolean {
   const tokenOf = (work: ManifestWork): string | undefined =>
     vrgInWork(work)?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
   return compareTokens(tokenOf(object), tokenOf(previous)) > 0;
+}
+
+/** The workflow knows the decisions that it has written, unless they are older ones on a hub that was put back. */
+function isDecisionNews(change: Change<PlacementDecision>): boolean {
+  if (change.kind === 'gone' || change.previous === undefined) return true;
+  const { object, previous } = change;
+  if (digestOf([object.status?.decisions]) === digestOf([previous.status?.decisions])) return false;
+  const tokenOf = ({ metadata }: PlacementDecision): string | undefined =>
+    metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
+  const managers = (object.metadata.managedFields ?? []).map(({ manager }) => manager);
+  // Who only takes a field away manages none.
+  if (object.status?.decisions === undefined) return true;
+  return managers.join() !== DECISION_MANAGER || compareTokens(tokenOf(object), tokenOf(previous)) < 0;
 }
 
 function viewLooks({ controls, views }: PlacementCaches): Wake {

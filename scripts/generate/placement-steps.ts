@@ -90,7 +90,7 @@ function wordsOf(write: StepWrite): string {
     case 'namespace':
       return `namespace on {${write.on}}`;
     case 'refresh':
-      return `manifest of {${write.on}} refreshed`;
+      return `manifest of {${write.on}} refreshed, unless it was just proven`;
     case 'claims':
       return `Regional: a claim on each MaintenanceMode of {${write.on}}`;
     case 'release':

@@ -83,6 +83,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
         confirmIdentity: unused,
         firstRunOf: unused,
         share: (_key, read) => read(),
+        recent: ({ read }) => read(),
         sealer: { verify: unused },
         log: pino({ enabled: false }),
       },

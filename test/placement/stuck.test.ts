@@ -267,3 +267,22 @@ it('a policy that comes late is awaited, and is held while it is named [P2.2] [P
     (found) => found === undefined,
   );
 });
+
+it.for([
+  ['edited', [{ clusterName: 'east', reason: 'RetainedForFailover' }]],
+  ['taken away', null],
+] as const)(
+  'a decision that is %s at rest, when nothing polls, is written again [P3.8] [P11.1]',
+  NIGHTLY,
+  async ([, decisions]) => {
+    const app = await new Application(stand, 'edited').deploy();
+    await stand.hub.patch(
+      { ...app.key, ...KINDS.decision, name: 'app-decision-1' },
+      { status: { decisions } },
+      { kind: 'merge', subresource: 'status' },
+    );
+    await app.event('DRPCDriftRepaired', 'the decision is none and should be east');
+    expect(await app.decisions()).toEqual(['east']);
+    await app.remove();
+  },
+);

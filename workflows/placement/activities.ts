@@ -70,9 +70,11 @@ export function writeOnHub(
     task.mutation.kind === 'namespace'
       ? onceHere(summary)['placement.write']
       : placementActivity(entity, 'placement.write', summary, { maximumAttempts: 1 });
-  return once(task).catch(() => {
+  return once(task).catch(async (): Promise<WriteResult> => {
     onSlow();
-    return placementActivity(entity, 'placement.write', summary)(task);
+    const result = await placementActivity(entity, 'placement.write', summary)(task);
+    // A hub that was away may have been put back. Its answer proves nothing, so that a look follows.
+    return result.kind === 'Written' ? { kind: 'Written' } : result;
   });
 }
 

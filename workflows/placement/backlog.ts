@@ -2,14 +2,16 @@
 import type { PlacementUpdate } from './contract.js';
 
 /** What `kubectl get -w` and `kubectl wait` see of an update. */
-export const lineOf = ({ phase, progression, observedGeneration, conditions }: PlacementUpdate): string =>
+export const lineOf = (update: PlacementUpdate): string =>
+  `${columnsOf(update)}${update.conditions.Progressing?.status ?? ''}`;
+
+/** The same, but for whether something is under way: that is of no interest once it has changed. */
+const columnsOf = ({ phase, progression, observedGeneration, conditions }: PlacementUpdate): string =>
   JSON.stringify([
     phase,
     progression,
     observedGeneration,
-    [conditions.Available, conditions.PeerReady, conditions.Stuck, conditions.Progressing].map(
-      (one) => one?.status,
-    ),
+    [conditions.Available, conditions.PeerReady, conditions.Stuck].map((one) => one?.status),
   ]);
 
 /**
@@ -25,7 +27,7 @@ export function withUpdate(
 ): PlacementUpdate[] {
   const last = backlog.at(-1);
   if (last === undefined) return [update];
-  const isWords = lineOf(last) === lineOf(update) || (backlog.length === 1 && lineOf(last) === shown);
+  const isWords = columnsOf(last) === columnsOf(update) || (backlog.length === 1 && lineOf(last) === shown);
   if (!isWords) return [...backlog, update];
   const events = [...(last.events ?? []), ...(update.events ?? [])];
   const ended = [...(last.ended ?? []), ...(update.ended ?? [])];

@@ -1,12 +1,12 @@
 /** A running plan, step by step (P4.2). */
 import type { Observation } from './contract-activities.js';
 import { clearWait, record, tell, timesFor, waitFor, write } from './life.js';
-import type { Life } from './life.js';
+import type { Life, Written } from './life.js';
 import { isPrimary, answerOf, otherOf, found } from './facts.js';
 import { giveWay } from './pause.js';
-import { boundOf, checkOf, lookOf, next, stepNameOf, summaryOf, worded, written } from './plan.js';
+import { atStep, boundOf, checkOf, lookOf, next, stepNameOf, summaryOf, worded, written } from './plan.js';
 import { end, enter, shows } from './planning.js';
-import { showsOurs } from './checks.js';
+import { PROOFS, showsOurs } from './checks.js';
 import type { RunningPlan } from './state.js';
 import { stepOf } from './steps.js';
 import { pollAfter } from './waits.js';
@@ -25,16 +25,21 @@ export const isHeldBack = (plan: RunningPlan): boolean => {
 export async function carryOut(life: Life): Promise<void> {
   const { state, effects } = life;
   let hasJustLooked = state.running !== undefined && life.lookedFor === placeOf(state.running);
+  let isReadBack = false;
   for (;;) {
     const plan = state.running;
     const { obs } = life;
     if (plan === undefined || obs === undefined) return;
     if (isHeldBack(plan)) return holdBack(life, plan);
-    const isSeen = life.lookedFor === placeOf(plan) || (hasJustLooked && serves(life, plan, obs));
+    const isSeen =
+      life.lookedFor === placeOf(plan) ||
+      (hasJustLooked && serves(life, plan, obs)) ||
+      (isReadBack && checkOf(plan) === PROOFS.decided && isUndisturbed(life));
     if (checkOf(plan) !== undefined && !isSeen) return giveAgentsTime(life, plan);
     const context = { plan, state, obs, ...(life.store !== undefined && { store: life.store }) };
     const step = next(context, effects.now());
     hasJustLooked &&= step.kind === 'move' || step.kind === 'proven';
+    isReadBack &&= step.kind === 'move';
     switch (step.kind) {
       case 'move':
         if (stepNameOf(step.plan) !== stepNameOf(plan) || step.plan.part === 'end')
@@ -55,8 +60,7 @@ export async function carryOut(life: Life): Promise<void> {
         return waitStep(life, plan, step);
       case 'record':
         if (isUnjudged(life)) return;
-        state.last = step.record.done === undefined ? state.last : step.record;
-        if (state.last === undefined) delete state.last;
+        if (step.record.done !== undefined) return finish(life, plan, step.annotations);
         await record(life, step.annotations);
         state.running = written(plan);
         break;
@@ -65,20 +69,40 @@ export async function carryOut(life: Life): Promise<void> {
         const name = stepNameOf(plan);
         const summary = name === undefined ? 'write' : summaryOf(name, plan);
         const result = await write(life, step.mutation, summary);
-        if (result.kind === 'done') state.running = written(plan, step.mutation);
-        else if (result.kind === 'adopt') return giveWay(life);
-        else {
-          const waiting = { reason: result.reason, awaited: 'the hub takes it', seen: result.message };
-          await waitFor(life, {
-            ...{ ...waiting, since: plan.since, step: name ?? '', plan: plan.record.plan },
-            ...{ bound: 'answer', isFinal: result.reason === 'Forbidden' },
-          });
-          return;
-        }
+        if (result.kind === 'adopt') return giveWay(life);
+        if (result.kind === 'failed') return waitForHub(life, plan, result);
+        state.running = written(plan, step.mutation);
+        const { decision } = result;
+        isReadBack = decision !== undefined;
+        if (decision !== undefined) life.obs = { ...obs, hub: { ...obs.hub, decision } };
       }
     }
   }
 }
+
+/** The last record of a plan takes the status of its end along. */
+async function finish(
+  life: Life,
+  plan: RunningPlan,
+  annotations: Record<string, string | null>,
+): Promise<void> {
+  const { state, effects } = life;
+  moveOn(life, plan, atStep(plan, plan.index + 1, effects.now()));
+  end(life);
+  await record(life, annotations);
+  await effects.rest(state, true);
+}
+
+const waitForHub = (
+  life: Life,
+  plan: RunningPlan,
+  { reason, message }: Extract<Written, { kind: 'failed' }>,
+): Promise<void> =>
+  waitFor(life, {
+    ...{ reason, awaited: 'the hub takes it', seen: message },
+    ...{ since: plan.since, step: stepNameOf(plan) ?? '', plan: plan.record.plan },
+    ...{ bound: 'answer', isFinal: reason === 'Forbidden' },
+  });
 
 /**
  * No cluster shows a manifest in the moment that it is written: the look comes when a view changes, or with the first poll. A deploy
@@ -91,13 +115,15 @@ async function giveAgentsTime(life: Life, plan: RunningPlan): Promise<void> {
 }
 
 /** Whether the look of one check does for the next: it has what that reads, and no request waits for the place between. */
-function serves({ effects, state }: Life, plan: RunningPlan, obs: Observation): boolean {
-  const { clusters = [], fresh = [] } = lookOf(state, plan) ?? {};
-  const isUndisturbed = effects.desired().generation <= state.handled && effects.retiring() === undefined;
+function serves(life: Life, plan: RunningPlan, obs: Observation): boolean {
+  const { clusters = [], fresh = [] } = lookOf(life.state, plan) ?? {};
   // A fence may have been lifted while a cluster's answer was awaited.
   if (obs.hub.policy?.isMetro === true) return false;
-  return isUndisturbed && fresh.length === 0 && clusters.every((cluster) => cluster in obs.clusters);
+  return isUndisturbed(life) && fresh.length === 0 && clusters.every((cluster) => cluster in obs.clusters);
 }
+
+const isUndisturbed = ({ effects, state }: Life): boolean =>
+  effects.desired().generation <= state.handled && effects.retiring() === undefined;
 
 /** A newer spec, or a deletion, is judged before anything else is written (P4.2). */
 const isUnjudged = ({ effects, judged, state }: Life): boolean =>
@@ -191,9 +217,13 @@ async function waitStep(
     showsOurs({ state: life.state, obs }, shown)
   )
     shows(life, plan, 'seen');
+  // With an old home that answers again, a new wait begins: polls and views are quick once more (P11.1).
+  const hasReturned = life.waiting?.reason === 'WaitingForOldHome' && verdict.endless !== true;
+  const since = hasReturned ? life.effects.now() : plan.since;
+  if (hasReturned) life.state.running = { ...plan, since };
   await waitFor(life, {
     ...{ reason: verdict.reason, cluster: verdict.cluster, awaited, seen: verdict.seen },
-    ...{ bound: boundOf(plan), since: plan.since, step: name ?? '', plan: plan.record.plan },
+    ...{ bound: boundOf(plan), since, step: name ?? '', plan: plan.record.plan },
     ...(verdict.endless === true && { endless: true }),
   });
   // What the stores say may have changed by the next look.

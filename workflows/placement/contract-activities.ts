@@ -37,6 +37,8 @@ export interface ObserveTask {
   judge?: { deployed: boolean; home?: string };
   /** Nothing that is to come needs MaintenanceModes: claims are left out and, except for Metro, DRClusters. A third fewer reads. */
   isBrief?: true;
+  /** What all placements read may be two seconds old (P3.9). */
+  mayRecall?: true;
 }
 
 export interface Observation {
@@ -220,6 +222,8 @@ export interface WriteTask<S = PlacementAuthority | PlacementAuthority<DrCluster
   /** Tokens stand on VRGs and PDs; absent for all other targets. */
   token?: Token;
   mutation: Mutation;
+  /** As of a look. */
+  mayRecall?: true;
 }
 
 /** How a VRG manifest is to be; all else the activity builds from DRPC, DRPolicy, DRClusters and settings. */
@@ -257,7 +261,8 @@ export type Mutation =
   | { kind: 'sweepClaims'; uids: string[] };
 
 export type WriteResult =
-  | { kind: 'Written' }
+  /** `decision`: of a write of decisions, what the hub has answered to it. */
+  | { kind: 'Written'; decision?: HubFacts['decision'] }
   /** It said all of that already, the token included: also after an answer that was lost. */
   | { kind: 'Unchanged' }
   /** A higher token is there; nothing was written. */

@@ -28,7 +28,7 @@ import { knownDecision, stepNameOf, summaryOf } from './plan.js';
 import type { PlacementState } from './state.js';
 import { updateOf } from './status.js';
 import type { StuckReason } from './terms.js';
-import { adviceOf, boundMs, pollAfter, timesOf, wayOutOfPause } from './waits.js';
+import { adviceOf, boundMs, patientPollAfter, pollAfter, timesOf, wayOutOfPause } from './waits.js';
 import type { Step } from './steps.js';
 
 /** What a placement does to the world. */
@@ -183,7 +183,8 @@ const TOKENED: ReadonlySet<Mutation['kind']> = new Set(['vrg', 'decision', 'adop
 
 /** What came of a write, for whoever asked for it. */
 export type Written =
-  | { kind: 'done' }
+  /** `decision`: what the hub has answered to a write of decisions. */
+  | { kind: 'done'; decision?: Observation['hub']['decision'] | undefined }
   | { kind: 'adopt' }
   | { kind: 'failed'; reason: StuckReason; message: string };
 
@@ -197,7 +198,7 @@ export async function write(life: Life, mutation: Mutation, summary: string): Pr
     case 'Written':
     case 'Unchanged':
       remember(life, mutation, token ?? '');
-      return { kind: 'done' };
+      return result.kind === 'Written' ? { kind: 'done', decision: result.decision } : { kind: 'done' };
     case 'Superseded':
     case 'OtherOwner':
       return { kind: 'adopt' };
@@ -294,7 +295,8 @@ export async function waitFor(life: Life, waiting: Waiting): Promise<void> {
   noteWait(life, waiting, age);
   show(life);
   await effects.rest(state, false);
-  await effects.wait(pollAfter(age, times));
+  const isPatient = waiting.endless === true && life.request === undefined && state.running?.isBack !== true;
+  await effects.wait(isPatient ? patientPollAfter(age, times) : pollAfter(age, times));
 }
 
 /** Takes over into state what is waited for. */

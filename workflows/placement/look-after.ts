@@ -1,4 +1,5 @@
 /** The life of a placement, look by look (P4.2, P9, P11). */
+import { parsePlan } from '../../api/placement/recorded-plan.js';
 import { adoptNow, yieldsToOriginal } from './adopting.js';
 import { carryOut, isHeldBack, placeOf } from './carry-out.js';
 import type { Observation, ObserveTask } from './contract-activities.js';
@@ -10,6 +11,7 @@ import {
   isPutBack,
   learn,
   noteWait,
+  record,
   show,
   tell,
   timesFor,
@@ -18,7 +20,7 @@ import {
 import type { Life } from './life.js';
 import { isSecondaryProven, answerOf, otherOf } from './facts.js';
 import { giveWay, pausedTurn } from './pause.js';
-import { awaitedOf, checkOf, hasModesAhead, lookOf, stepNameOf, summaryOf } from './plan.js';
+import { ANNOTATIONS, awaitedOf, checkOf, lookOf, needsModes, stepNameOf, summaryOf } from './plan.js';
 import { begin, BEGINS, drop, followTest, goBack, goOn, stayAt, turn } from './planning.js';
 import { showsOurs } from './checks.js';
 import { asksOf, decide } from './requests.js';
@@ -51,8 +53,20 @@ export async function look(life: Life): Promise<boolean> {
     await effects.wait(undefined);
   } else if (isOverwritten(life, obs)) giveWay(life);
   else if (isPutBack(life, obs)) life.mustAdopt = true;
-  else if (await judge(life, obs)) await goOnWith(life, obs);
+  else {
+    await recordLostEnd(life, obs);
+    if (await judge(life, obs)) await goOnWith(life, obs);
+  }
   return false;
+}
+
+/** A hub that was put back to the last wait of a plan has all its tokens, but neither its end nor the status of that (P3.8). */
+async function recordLostEnd(life: Life, { hub }: Observation): Promise<void> {
+  const { last, running } = life.state;
+  if (running !== undefined || last?.done !== 'Completed') return;
+  const shown = parsePlan(hub.drpc?.plan);
+  if (shown?.done === undefined && shown?.fence === last.fence && shown.plan === last.plan)
+    await record(life, { [ANNOTATIONS.plan]: JSON.stringify(last) });
 }
 
 async function heedWords(life: Life): Promise<void> {
@@ -75,6 +89,7 @@ async function observe(life: Life): Promise<Observation> {
   const pace = since === undefined ? 'slow' : paceOf(now - since, times);
   const both = running === undefined ? [...clusters] : [];
   const all = [...new Set([...(planned?.clusters ?? []), ...asks, ...both])];
+  const isBrief = isUndisturbed && running !== undefined && !needsModes(running, life.obs);
   const task: Omit<ObserveTask, 'authority' | 'site'> = {
     clusters: all,
     fresh: [
@@ -82,7 +97,9 @@ async function observe(life: Life): Promise<Observation> {
     ],
     awaited: { ...awaitedOf(state, all), ...planned?.awaited },
     pace,
-    ...(isUndisturbed && running !== undefined && !hasModesAhead(running) && { isBrief: true }),
+    ...(isBrief && { isBrief }),
+    // Only the first look for a check: a poll follows soon, while a wait may be long.
+    ...(isBrief && life.obs !== undefined && life.waiting === undefined && { mayRecall: true }),
     ...(isPending && {
       judge: { deployed: state.home !== undefined, ...(state.home !== undefined && { home: state.home }) },
     }),

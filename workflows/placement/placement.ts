@@ -24,7 +24,7 @@ import type {
   Resolve,
   ResolveOutcome,
 } from './contract.js';
-import type { Site } from './contract-activities.js';
+import type { Site, WriteTask } from './contract-activities.js';
 import { EpochOver, openLife, show, tell, waitFor } from './life.js';
 import type { Effects, Life } from './life.js';
 import { look } from './look-after.js';
@@ -63,8 +63,8 @@ export async function drPlacement(
   const opened: { life?: Life } = {};
   const words: Resolve[] = [...(input.carried?.state.words ?? [])];
   listenForWords(input, words, opened);
-  listenForCancel(CancellationScope.current(), () => {
-    ignoreCancel(opened);
+  const cancel = listenForCancel(CancellationScope.current(), () => {
+    if (opened.life !== undefined) ignoreCancel(opened.life);
   });
   return CancellationScope.nonCancellable(async () => {
     const entity: PlacementEntity = await openEntity<PlacementDesired, PlacementCarried, PlacementUpdate>(
@@ -83,6 +83,7 @@ export async function drPlacement(
     );
     life.sent = input.carried?.state.sent ?? '';
     opened.life = life;
+    if (cancel.record !== undefined) ignoreCancel(life);
     while (!(await lookOnce(life)));
     return { kind: 'retired' };
   });
@@ -147,8 +148,7 @@ const isResolve = (said: unknown): said is Resolve => {
   );
 };
 
-function ignoreCancel({ life }: { life?: Life }): void {
-  if (life === undefined) return;
+function ignoreCancel(life: Life): void {
   const back =
     life.state.running === undefined
       ? 'nothing runs'
@@ -184,7 +184,11 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
       return observeHub({ ...who(), ...task }, { summary, onSlow });
     },
     write(mutation, token, summary) {
-      const task = { ...who(), mutation, ...(token !== undefined && { token }) };
+      const task: WriteTask = {
+        ...{ ...who(), mutation },
+        ...(token !== undefined && { token }),
+        ...(lifeOf()?.state.running !== undefined && { mayRecall: true }),
+      };
       // Status has to show the step of a write that does not go through.
       return writeOnHub(task, { summary, onSlow: flush });
     },

@@ -3,7 +3,7 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/na
 import { GATES, gateOf, clusterOf, identifiersOf, isOfPlan, PROOFS, proofOf } from './checks.js';
 import type { Check, CheckContext, Verdict } from './checks.js';
 import type { RecordedPlan, Token } from './contract.js';
-import type { Mutation, ObserveTask, VrgWant } from './contract-activities.js';
+import type { Mutation, Observation, ObserveTask, VrgWant } from './contract-activities.js';
 import { answerOf, workOf } from './facts.js';
 import type { PlacementState, RunningPlan, WrittenDecision } from './state.js';
 import { SEQUENCES, stepAt, stepOf } from './steps.js';
@@ -88,13 +88,24 @@ export function lookOf(
   return { clusters, fresh: [...new Set([...asks, ...needsFresh])], awaited: awaitedOf(state, clusters) };
 }
 
-/** Whether the step that a plan is at, or a later one, claims or releases MaintenanceModes. */
-export const hasModesAhead = ({ sequence, index }: RunningPlan): boolean =>
-  SEQUENCES[sequence]
-    .slice(index)
-    .map(stepOf)
-    .flatMap(({ writes, after = [] }) => [...writes, ...after])
-    .some(({ kind }) => kind === 'claims' || kind === 'release');
+/**
+ * Whether a look has to read MaintenanceModes: where they are claimed, and until claims that were seen are released.
+ *
+ * @param last the look before
+ */
+export function needsModes({ sequence, index }: RunningPlan, last: Observation | undefined): boolean {
+  const [step, ...later] = SEQUENCES[sequence].slice(index).map(stepOf);
+  if (step === undefined) return false;
+  if (step.writes.some(({ kind }) => kind === 'claims')) return true;
+  const mayHaveClaims =
+    last === undefined || Object.values(last.hub.clusters).some(({ claims }) => claims.length > 0);
+  return (
+    mayHaveClaims &&
+    [step, ...later].some(({ writes, after = [] }) =>
+      [...writes, ...after].some(({ kind }) => kind === 'release'),
+    )
+  );
+}
 
 /** Nothing rests on these answers being new. */
 const READ_AS_THEY_ARE: ReadonlySet<Check> = new Set<Check>([
@@ -197,7 +208,11 @@ function expand(context: CheckContext, write: StepWrite): Next | undefined {
     }
     case 'refresh': {
       const cluster = clusterOf(plan, write.on);
-      return { kind: 'write', mutation: { kind: 'vrg', cluster, want: lastWant(context, cluster) } };
+      const want = lastWant(context, cluster);
+      const isSame = isOfPlan(context, cluster) && want.test === context.state.written[cluster]?.test;
+      // The step before has just proven it: a new token would prove no more.
+      if (isSame && PROOFS.oldIsSecondary.judge(context).ok) return undefined;
+      return { kind: 'write', mutation: { kind: 'vrg', cluster, want } };
     }
     case 'decision': {
       const wanted = decisionOf(context, write.to);

@@ -16,7 +16,7 @@ export type StepWrite =
   | { kind: 'placement' }
   | { kind: 'namespace'; on: Role }
   | { kind: 'vrg'; on: Role; want: VrgWant }
-  /** The manifest as it was last written, with today's content. */
+  /** The manifest as it was last written, with today's content; not where the step before has just proven it. */
   | { kind: 'refresh'; on: Role }
   | { kind: 'decision'; to: DecisionWrite }
   | { kind: 'claims'; on: Role }

@@ -86,6 +86,86 @@ group('a placement', () => {
     expect(world.violations).toEqual([]);
   });
 
+  it('waits for a dead home with a poll a minute, unless a request waits too [P11.1]', async () => {
+    const driver = await deployed();
+    const { world } = driver;
+    world.clusters.east.alive = false;
+    world.clusters.east.available = false;
+    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.until('the wait', () => driver.life.waiting?.reason === 'WaitingForOldHome');
+    const secondsOfLook = async (): Promise<number> => {
+      const before = world.now;
+      await driver.look();
+      return Math.round((world.now - before) / 1000);
+    };
+    expect(await secondsOfLook()).toBe(60);
+    driver.ask({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
+    await driver.until('the request', () => driver.life.request !== undefined);
+    expect(await secondsOfLook()).toBeLessThanOrEqual(10);
+  });
+
+  it('an old home that returns after a day is asked as often as in the first minute [P3.6] [P11.1]', async () => {
+    const driver = await deployed();
+    const { world } = driver;
+    world.clusters.east.alive = false;
+    world.clusters.east.available = false;
+    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.until('the wait', () => driver.life.waiting?.reason === 'WaitingForOldHome');
+    world.now += 86_400_000;
+    // It is heard, and has applied nothing yet.
+    world.clusters.east.available = true;
+    driver.meanwhile = () => undefined;
+    const before = world.now;
+    await driver.look();
+    await driver.look();
+    expect(driver.life.waiting?.reason).toBe('WorkNotApplied');
+    expect(world.now - before).toBeLessThan(5000);
+  });
+
+  it('a failover that is called back while it places its application does not sleep on it [P9.3] [P11.1]', async () => {
+    const driver = await deployed();
+    const { world, meanwhile } = driver;
+    let askedAt: number | undefined;
+    driver.meanwhile = (what) => {
+      meanwhile(what);
+      if (askedAt !== undefined || driver.step() !== 'F7' || what !== 'write decision') return;
+      askedAt = world.now;
+      driver.ask({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
+    };
+    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.until('the way back', () => driver.life.state.running?.record.target === 'east');
+    expect(world.now - (askedAt ?? 0)).toBeLessThan(10_000);
+  });
+
+  it('a hub that is put back to the last wait of a failover is told of its end again [P3.8]', async () => {
+    const driver = await deployed();
+    const { world } = driver;
+    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.until('F9', () => driver.step() === 'F9');
+    const before = { ...world.annotations };
+    await driver.rest();
+    const ended = { ...world.annotations };
+    Object.assign(world.annotations, before);
+    driver.updates.length = 0;
+    await driver.look();
+    expect(world.annotations).toEqual(ended);
+    expect(path(driver)).toEqual(['FailedOver/Completed']);
+  });
+
+  it('a failover writes the manifest of each cluster once, and takes the answer to a decision as its proof [P3.1] [P6.1]', async () => {
+    const driver = await deployed();
+    const { meanwhile } = driver;
+    const effects: string[] = [];
+    driver.meanwhile = (what) => {
+      effects.push(`${driver.step() ?? '-'} ${what}`);
+      meanwhile(what);
+    };
+    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.rest();
+    expect(effects.filter((one) => one.endsWith('write vrg'))).toEqual(['F5 write vrg', 'F8 write vrg']);
+    expect(effects.filter((one) => one.startsWith('F4'))).toEqual(['F4 write decision']);
+  });
+
   it('relocates without losing a line [P7.1] [P10.2]', async () => {
     const driver = await deployed();
     const { world } = driver;

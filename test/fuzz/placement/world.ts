@@ -514,7 +514,7 @@ function writeDecision(
       world.violations.push(`I4: the retained decision of ${name} goes while ${other(name)} is not Ready`);
   }
   world.decision = { ...(current !== null && { current }), retained: [...retained], token };
-  return { kind: 'Written' };
+  return { kind: 'Written', decision: hubOf(world, {}).decision };
 }
 
 export function askStore({ store }: World): StoreAnswer {
