@@ -20,6 +20,16 @@ describe('choosePorts', () => {
     for (const port of Object.values(ports)) expect(await isPortFree(port)).toBe(true);
   });
 
+  it('leaves out a port that another has chosen, and does not listen on yet', async () => {
+    const draws = [0, 0.5];
+    const ports = await choosePorts({
+      ...{ names: ['a'], remembered: {}, keep: () => false, reserved: [20000] },
+      isFree: () => Promise.resolve(true),
+      random: () => draws.shift() ?? 0,
+    });
+    expect(ports).toEqual({ a: 26000 });
+  });
+
   it('keeps a remembered port that is free', async () => {
     const ports = await choosePorts({
       names: ['a'],

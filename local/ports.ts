@@ -41,6 +41,8 @@ export interface PortRequest<Name extends string> {
   remembered: Partial<Record<Name, number>>;
   /** True for a port whose own process is alive: it is in use, and rightly so. */
   keep: (name: Name) => boolean;
+  /** Ports that others have chosen, and may not listen on yet: none of them is chosen anew. */
+  reserved?: readonly number[];
   /** How long a remembered port may be taken by what has just died, in milliseconds (default 2,000). */
   patienceMs?: number;
   /** Replaceable for tests. */
@@ -81,7 +83,7 @@ export async function choosePorts<Name extends string>(
         );
       }
       const port = lowest + Math.floor(random() * count);
-      if (taken.has(port)) continue;
+      if (taken.has(port) || request.reserved?.includes(port) === true) continue;
       taken.add(port);
       if (await isFree(port)) chosen.set(name, port);
     }

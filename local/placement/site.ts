@@ -33,7 +33,13 @@ export interface Site {
 /** Chooses ports and keys, or takes those of before. */
 export async function layOutSite(
   name: string,
-  options: { hub: DataPaths; ephemeral: boolean; progress: Progress; signal: AbortSignal | undefined },
+  options: {
+    hub: DataPaths;
+    reserved: readonly number[];
+    ephemeral: boolean;
+    progress: Progress;
+    signal: AbortSignal | undefined;
+  },
 ): Promise<Site> {
   const paths = dataPaths(siteDir(options.hub, name));
   await mkdir(paths.data, { recursive: true, mode: 0o700 });
@@ -45,6 +51,7 @@ export async function layOutSite(
   const ports = await choosePorts<SitePort>({
     names: PORTS,
     remembered: before.ports,
+    reserved: options.reserved,
     keep: (port) => alive.has(port === 'etcdPeer' ? 'etcd' : port),
   });
   const state: State = { ...before, mode, ports };
