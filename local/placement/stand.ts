@@ -45,10 +45,10 @@ export async function startStand(options: {
   const { ephemeral } = runner.state.mode;
   const { leaseMs = LEASE_MS, knobs = {} } = placement;
   // Ports that are chosen are not taken yet: most programs of the hub start last.
-  const common = { hub: paths, ephemeral, progress, signal };
+  const layout = { hub: paths, ephemeral, progress, signal };
   const reserved = Object.values(runner.state.ports);
-  const east = await layOutSite('east', { ...common, reserved });
-  const west = await layOutSite('west', { ...common, reserved: [...reserved, ...Object.values(east.ports)] });
+  const east = await layOutSite('east', { ...layout, reserved });
+  const west = await layOutSite('west', { ...layout, reserved: [...reserved, ...Object.values(east.ports)] });
   const sites = [east, west];
   const stores = Object.fromEntries(sites.map(({ name, store }) => [profileOf(name), store]));
   const shared = join(paths.root, 'clusters', 'shared');
