@@ -9,7 +9,7 @@ const MAX_KEPT = 1000;
 export interface Read<T> {
   key: string;
   read: () => Promise<T>;
-  /** Whether an answer may be kept: only one that holds nothing up. */
+  /** Whether an answer may be kept: not one that holds a plan up, nor a fence that a plan relies on. */
   isUsual: (answer: T) => boolean;
   /** Whether a kept answer will do. */
   mayRecall: boolean;

@@ -122,7 +122,8 @@ function serves(life: Life, plan: RunningPlan, obs: Observation): boolean {
   return isUndisturbed(life) && fresh.length === 0 && clusters.every((cluster) => cluster in obs.clusters);
 }
 
-const isUndisturbed = ({ effects, state }: Life): boolean =>
+/** Whether neither a newer spec nor a deletion waits. */
+export const isUndisturbed = ({ effects, state }: Life): boolean =>
   effects.desired().generation <= state.handled && effects.retiring() === undefined;
 
 /** A newer spec, or a deletion, is judged before anything else is written (P4.2). */

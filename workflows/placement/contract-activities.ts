@@ -35,7 +35,7 @@ export interface ObserveTask {
   pace: 'fast' | 'slow';
   /** For P2: whether it was deployed before (then P2.2 and P2.5 are lenient); absent: judge nothing. */
   judge?: { deployed: boolean; home?: string };
-  /** Nothing that is to come needs MaintenanceModes: claims are left out and, except for Metro, DRClusters. A third fewer reads. */
+  /** It needs no MaintenanceModes: claims are left out and, except for Metro, DRClusters. */
   isBrief?: true;
   /** What all placements read may be two seconds old (P3.9). */
   mayRecall?: true;

@@ -1,7 +1,7 @@
 /** The life of a placement, look by look (P4.2, P9, P11). */
 import { parsePlan } from '../../api/placement/recorded-plan.js';
 import { adoptNow, yieldsToOriginal } from './adopting.js';
-import { carryOut, isHeldBack, placeOf } from './carry-out.js';
+import { carryOut, isHeldBack, isUndisturbed, placeOf } from './carry-out.js';
 import type { Observation, ObserveTask } from './contract-activities.js';
 import { mend, seemGone } from './drift.js';
 import {
@@ -84,12 +84,12 @@ async function observe(life: Life): Promise<Observation> {
   const planned = running === undefined || isHeld ? undefined : lookOf(state, running);
   const asks = asksOf(state, desired);
   const isPending = desired.generation > state.handled;
-  const isUndisturbed = !isPending && asks.length === 0 && effects.retiring() === undefined;
   const since = running?.since ?? (asks.length > 0 ? (life.request?.since ?? now) : undefined);
   const pace = since === undefined ? 'slow' : paceOf(now - since, times);
   const both = running === undefined ? [...clusters] : [];
   const all = [...new Set([...(planned?.clusters ?? []), ...asks, ...both])];
-  const isBrief = isUndisturbed && running !== undefined && !needsModes(running, life.obs);
+  const isBrief =
+    isUndisturbed(life) && asks.length === 0 && running !== undefined && !needsModes(running, life.obs);
   const task: Omit<ObserveTask, 'authority' | 'site'> = {
     clusters: all,
     fresh: [
