@@ -12,13 +12,14 @@ import type {
   Placement,
   RamenCondition,
 } from '../../api/placement/types.js';
-import type {
-  ClusterAnswer,
-  DrpcFacts,
-  HubClusterFacts,
-  HubFacts,
-  Observation,
-  ObserveTask,
+import {
+  awaitsProtection,
+  type ClusterAnswer,
+  type DrpcFacts,
+  type HubClusterFacts,
+  type HubFacts,
+  type Observation,
+  type ObserveTask,
 } from '../../workflows/placement/contract-activities.js';
 import { claimsIn, maintenanceWorks } from './claims.js';
 import { answerOf } from './cluster-answer.js';
@@ -26,7 +27,7 @@ import { decisionFacts } from './decision.js';
 import type { Hub } from './hub.js';
 import { judge } from './judge.js';
 import { readScene, type Scene } from './scene.js';
-import { ensureView, renewView, vrgView } from './views.js';
+import { bringAbout, renewView, vrgView } from './views.js';
 import { isSameManifest, rebuilt, usedClassesIn } from './vrg-current.js';
 import { workFacts } from './work-facts.js';
 
@@ -51,6 +52,7 @@ export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal):
         task.isBrief ? [] : claimsIn(await maintenanceWorks(hub, cluster), uid),
       ),
     ),
+    Promise.all((task.slowed ?? []).map((cluster) => slowView(hub, scene, cluster))),
   ]);
   const clusters = Object.fromEntries(answers);
   return {
@@ -81,14 +83,25 @@ async function ask(
       : undefined;
   if (other !== undefined)
     return { kind: 'Unknown', reason: 'NoAnswer', message: `its view is that of ${other}` };
-  const view = vrgView(cluster, scene.names, task.pace);
+  const view = (isFast: boolean) => vrgView(cluster, scene.names, isFast ? 'fast' : 'slow');
   // A cluster that is not heard answers nobody: its old view is kept, for people to see.
   if (isNew && isHeard(managed)) {
-    const renewed = await renewView(hub, view, { waitMs: FRESH_MS, signal });
+    const renewed = await renewView(hub, view(task.pace === 'fast'), { waitMs: FRESH_MS, signal });
     // It may have gone silent meanwhile.
     return answerOf(await hub.managedCluster(cluster), renewed, reading);
   }
-  return answerOf(managed, await ensureView(hub, view), { ...reading, isNew: false });
+  const asItIs = { ...reading, isNew: false };
+  const found = await hub.view(cluster, scene.names.view);
+  const isFast =
+    task.pace === 'untilProtected'
+      ? awaitsProtection(answerOf(managed, found, asItIs))
+      : task.pace === 'fast';
+  return answerOf(managed, await bringAbout(hub, view(isFast), found), asItIs);
+}
+
+async function slowView(hub: Hub, { names }: Scene, cluster: string): Promise<void> {
+  const found = await hub.view(cluster, names.view);
+  if (found !== undefined) await bringAbout(hub, vrgView(cluster, names, 'slow'), found);
 }
 
 async function hubFacts(

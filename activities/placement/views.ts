@@ -4,7 +4,7 @@ import { backoffMs } from '../../api/core/backoff.js';
 import { viewState } from '../../api/placement/managed-objects.js';
 import { OCM_APIS, RAMEN_GROUP, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { ManagedClusterView } from '../../api/placement/types.js';
-import { isAlreadyExists, isConflict } from '../../kube/error.js';
+import { isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { KEYS, type Hub, type Names } from './hub.js';
 import { markOf } from './marks.js';
@@ -33,12 +33,18 @@ export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject =
 });
 
 /** Makes sure of a view, and of its pace. @returns it as it is now */
-export async function ensureView(
+export async function ensureView(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {
+  const { namespace = '', name } = view.metadata;
+  return bringAbout(hub, view, await hub.view(namespace, name));
+}
+
+/** The same, where it was just read. */
+export async function bringAbout(
   hub: Hub,
   view: KubeObject & { spec?: unknown },
+  found: ManagedClusterView | undefined,
 ): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
-  const found = await hub.view(namespace, name);
   if (found === undefined) return create(hub, view);
   if (found.metadata.deletionTimestamp !== undefined) return found;
   const scope = (view.spec as ManagedClusterView['spec']).scope;
@@ -46,17 +52,8 @@ export async function ensureView(
     ([key, value]) => found.spec.scope[key as keyof typeof scope] === value,
   );
   if (isAsWanted) return found;
-  try {
-    return await hub.kube.patch<ManagedClusterView>(
-      KEYS.view(namespace, name),
-      { metadata: { resourceVersion: found.metadata.resourceVersion }, spec: { scope } },
-      { kind: 'merge' },
-    );
-  } catch (error) {
-    // Somebody else has just written it: the pace is no condition of anything.
-    if (isConflict(error)) return found;
-    throw error;
-  }
+  // Without a resourceVersion: a conflict with its agent's answer would leave it fast for as long as the placement rests.
+  return hub.kube.patch(KEYS.view(namespace, name), { spec: { scope } }, { kind: 'merge' });
 }
 
 async function create(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {

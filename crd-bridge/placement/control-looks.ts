@@ -1,5 +1,5 @@
 /**
- * Which changes on the hub make the workflow of a DRPlacementControl look (P11.1). A sync that ends, or a view that is made anew
+ * Which changes on the hub make the workflow of a DRPlacementControl look (P11.1). A sync after the first, or a view that is made anew
  * with the same answer, is no change: an idle workflow sleeps, and one that asks fresh does not wake itself.
  */
 import { conditionOf, homeOf, isAtRest, vrgNamespaceOf } from '../../api/placement/control.js';
@@ -197,6 +197,7 @@ function answerOf(view: ManagedClusterView): string | undefined {
       status?.observedGeneration,
       status?.prepareForFinalSyncComplete,
       status?.finalSyncComplete,
+      status?.lastGroupSyncTime === undefined,
     ],
     listOf(status?.conditions).map((one) => [one.type, one.status, one.observedGeneration]),
     listOf(status?.protectedPVCs).map((one) => [one.storageClassName, one.replicationID]),

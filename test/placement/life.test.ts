@@ -26,6 +26,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.restsOn('west');
     await app.relocate('east');
     await app.restsOn('east');
+    await expect.poll(() => app.paceOf('east'), { timeout: 60_000 }).toBe(30);
     const { workflowId } = await app.workflow();
     await app.remove();
     await stand.record('life', workflowId);
@@ -198,7 +199,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
 });
 
 it(
-  'east dies: the command line fails over without it, and east is cleaned up on return (Ramen 533, 830, 1151, 1659, 2156, 2370, 2809, 2811) [P1.3] [P3.4] [P10.4] [P10.5] [P10.6] [P12.3]',
+  'east dies: the command line fails over without it, and east is cleaned up on return (Ramen 533, 830, 1151, 1659, 2156, 2370, 2809, 2811) [P1.3] [P3.4] [P3.6] [P10.4] [P10.5] [P10.6] [P12.3]',
   { timeout: 400_000 },
   async ({ expect }) => {
     const [app, doomed] = await Promise.all([
@@ -231,6 +232,7 @@ it(
     });
     await app.says('Progressing', 'WaitingForOldHome');
     await app.writesOn('west');
+    await expect.poll(() => app.paceOf('west'), { timeout: 60_000 }).toBe(30);
     expect(await app.decisions()).toEqual(['west', '(east)']);
     expect((await app.get())?.status?.lastGroupSyncTime).toBeUndefined();
     expect((await cli('list')).out).toMatch(/app +west +FailedOver, Cleaning Up +True +False +False/);

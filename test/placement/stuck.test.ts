@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { conditionOf, homeOf, isAtRest } from '../../api/placement/control.js';
 import { RAMEN_API } from '../../api/placement/names.js';
-import type { DRCluster, ManagedClusterView } from '../../api/placement/types.js';
+import type { DRCluster } from '../../api/placement/types.js';
 import { applyObject, readObjects } from '../../local/apply.js';
 import { KINDS } from '../../local/placement/kinds.js';
 import { poll } from '../support/poll.js';
@@ -83,19 +83,20 @@ it(
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'turn').deploy();
-    const pace = async () =>
-      (await stand.hub.get<ManagedClusterView>(app.viewKey('east')))?.spec.scope.updateIntervalSeconds;
     await stand.east.knobs({ finalSyncDelay: HOUR_MS, keepPvcs: true });
     await app.relocate('west');
     await app.waitsAt('R4');
     await app.says('Stuck', 'FinalSyncPending');
-    expect(await pace()).toBe(1);
+    expect(await app.paceOf('east')).toBe(1);
     await app.relocate('east');
     await app.event('DRPCTurned');
     expect(await app.says('Stuck', 'VolumesInUse')).toContain('that nobody deletes: data');
     await stand.east.kube.delete({ ...KINDS.claim, namespace: app.namespace, name: 'data' });
     await app.restsOn('east');
-    await poll(pace, (seconds) => seconds === 30);
+    await poll(
+      () => app.paceOf('east'),
+      (seconds) => seconds === 30,
+    );
     await app.remove();
   },
 );

@@ -31,8 +31,10 @@ export interface ObserveTask {
   fresh: string[] | 'both';
   /** Token that a cluster's VRG is expected to carry: a result that carries it (or a higher one) is fresh. */
   awaited: Record<string, Token>;
-  /** Sets `updateIntervalSeconds` of the views asked: 1 or 30 (P3.6). */
-  pace: 'fast' | 'slow';
+  /** Sets `updateIntervalSeconds` of the views asked: 1 or 30. `untilProtected`: 1 where one shows a primary that is not (P3.6). */
+  pace: 'fast' | 'slow' | 'untilProtected';
+  /** Clusters that are not asked, and whose views are set to 30. */
+  slowed?: string[];
   /** For P2: whether it was deployed before (then P2.2 and P2.5 are lenient); absent: judge nothing. */
   judge?: { deployed: boolean; home?: string };
   /** It needs no MaintenanceModes: claims are left out and, except for Metro, DRClusters. */
@@ -61,6 +63,12 @@ export type ClusterAnswer =
       last?: VrgFacts;
       at?: string;
     };
+
+/** Whether a view shows a primary that is not protected, be its cluster heard or not. */
+export function awaitsProtection(answer: ClusterAnswer): boolean {
+  const vrg = answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
+  return vrg?.replicationState === 'primary' && !vrg.protected.ok;
+}
 
 /** What steps read of a VRG in a view. Unknown strings pass as they are: they equal nothing that is awaited. */
 export interface VrgFacts {

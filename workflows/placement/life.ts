@@ -62,6 +62,8 @@ export interface Life {
   state: PlacementState;
   /** The newest observation. */
   obs?: Observation;
+  /** Of the views that it has read. */
+  pace?: ObserveTask['pace'];
   /** The newest answer of each cluster, with the time at which it was read. */
   answers: Observation['clusters'];
   /** What the stores said for the wait under way. */

@@ -19,6 +19,7 @@ import {
 } from './life.js';
 import type { Life } from './life.js';
 import { isSecondaryProven, answerOf, otherOf } from './facts.js';
+import { paceFor, slowDownAt } from './pace.js';
 import { giveWay, pausedTurn } from './pause.js';
 import { ANNOTATIONS, awaitedOf, checkOf, lookOf, needsModes, stepNameOf, summaryOf } from './plan.js';
 import { begin, BEGINS, drop, followTest, goBack, goOn, stayAt, turn } from './planning.js';
@@ -27,7 +28,7 @@ import { asksOf, decide } from './requests.js';
 import type { Decision } from './requests.js';
 import { retire } from './retire.js';
 import type { PlacementState } from './state.js';
-import { paceOf, pollAfter } from './waits.js';
+import { pollAfter } from './waits.js';
 import { heed } from './words.js';
 
 /** One look; true once it has retired. */
@@ -78,14 +79,10 @@ async function observe(life: Life): Promise<Observation> {
   const { state, effects } = life;
   const { running, clusters = [] } = state;
   const desired = effects.desired();
-  const now = effects.now();
-  const times = timesFor(life);
   const isHeld = running !== undefined && isHeldBack(running);
   const planned = running === undefined || isHeld ? undefined : lookOf(state, running);
   const asks = asksOf(state, desired);
   const isPending = desired.generation > state.handled;
-  const since = running?.since ?? (asks.length > 0 ? (life.request?.since ?? now) : undefined);
-  const pace = since === undefined ? 'slow' : paceOf(now - since, times);
   const both = running === undefined ? [...clusters] : [];
   const all = [...new Set([...(planned?.clusters ?? []), ...asks, ...both])];
   const isBrief =
@@ -96,7 +93,7 @@ async function observe(life: Life): Promise<Observation> {
       ...new Set([...(planned?.fresh ?? []), ...asks, ...(running === undefined ? seemGone(life) : [])]),
     ],
     awaited: { ...awaitedOf(state, all), ...planned?.awaited },
-    pace,
+    ...paceFor(life, { read: all, isAsking: asks.length > 0 }),
     ...(isBrief && { isBrief }),
     // Only the first look for a check: a poll follows soon, while a wait may be long.
     ...(isBrief && life.obs !== undefined && life.waiting === undefined && { mayRecall: true }),
@@ -108,6 +105,7 @@ async function observe(life: Life): Promise<Observation> {
   const summary = running === undefined || name === undefined ? 'look' : `look: ${summaryOf(name, running)}`;
   const obs = await effects.observe(task, summary);
   learn(life, obs);
+  life.pace = task.pace;
   if (running === undefined) delete life.lookedFor;
   else life.lookedFor = placeOf(running);
   life.judged = desired.generation;
@@ -332,7 +330,7 @@ async function idle(life: Life): Promise<void> {
   await effects.rest(state, false);
   const isAwaiting = effects.desired().generation > state.handled && state.refused === undefined;
   const soon = pollAfter(0, timesFor(life));
+  const due = [life.mendAt, slowDownAt(life)].filter((at) => at !== undefined);
   if (isAwaiting) await effects.wait(soon);
-  else
-    await effects.wait(life.mendAt === undefined ? undefined : Math.max(soon, life.mendAt - effects.now()));
+  else await effects.wait(due.length === 0 ? undefined : Math.max(soon, Math.min(...due) - effects.now()));
 }

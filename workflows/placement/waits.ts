@@ -32,11 +32,6 @@ export function pollAfter(ageMs: number, { pollScale }: Pick<PlacementTimes, 'po
 export const patientPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
   pollAfter(Math.max(ageMs, 600_000 * times.pollScale), times);
 
-/** Whether views are asked every second for a wait of this age (P3.6). */
-export const paceOf = (ageMs: number, { pollScale }: Pick<PlacementTimes, 'pollScale'>): 'fast' | 'slow' =>
-  // Agents keep their own time, however the workflow's is scaled.
-  ageMs < Math.max(3_600_000 * pollScale, 30_000) ? 'fast' : 'slow';
-
 /** When a wait is stuck; undefined = never. */
 export const boundMs = (bound: Step['bound'] | 'delete', times: PlacementTimes): number | undefined =>
   bound === 'none' ? undefined : times[bound];

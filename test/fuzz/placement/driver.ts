@@ -1,6 +1,7 @@
 /** Looks after a placement in a world of memory. */
 import type { Desired } from '../../../workflows/core/contract-entity.js';
 import type { PlacementDesired, PlacementUpdate, Resolve } from '../../../workflows/placement/contract.js';
+import type { ObserveTask } from '../../../workflows/placement/contract-activities.js';
 import { EpochOver, openLife } from '../../../workflows/placement/life.js';
 import type { Effects, Life } from '../../../workflows/placement/life.js';
 import { look } from '../../../workflows/placement/look-after.js';
@@ -19,6 +20,8 @@ export interface Driver {
   events: string[];
   words: Resolve[];
   writes: string[];
+  /** The newest look, and when it was. */
+  looked?: Pick<ObserveTask, 'pace' | 'slowed'> & { at: number };
   /** Called before every effect: what happens in the world meanwhile. */
   meanwhile: (what: string) => void;
   /** Whether it waits for nothing but news. */
@@ -90,6 +93,7 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
     now: () => world.now,
     observe: (task) => {
       driver.meanwhile('observe');
+      driver.looked = { ...task, at: world.now };
       world.now += 10;
       return Promise.resolve(observe(world, task));
     },

@@ -36,6 +36,29 @@ group('a placement', () => {
     expect(world.violations).toEqual([]);
   });
 
+  it('watches for the first sync for a minute, then slows its views and rests [P3.6]', async () => {
+    const driver = await deployed();
+    driver.world.clusters.west.isUnsynced = true;
+    driver.ask({ action: 'Failover', failoverCluster: 'west' });
+    await driver.until('its end', () => driver.life.state.last?.target === 'west');
+    const ended = driver.world.now;
+    await driver.look();
+    expect(driver).toMatchObject({ idle: false, looked: { pace: 'untilProtected' } });
+    await driver.rest();
+    expect(driver.looked?.pace).toBe('slow');
+    expect((driver.looked?.at ?? 0) - ended).toBe(60_000);
+  });
+
+  it('slows both views of a test that lasts [P3.6]', async () => {
+    const driver = await deployed();
+    driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
+    await driver.until('the test', () => driver.step() === 'T1');
+    expect(driver.looked?.slowed).toBeUndefined();
+    driver.world.now += 3_600_000;
+    await driver.look();
+    expect(driver.looked?.slowed).toEqual(['east', 'west']);
+  });
+
   it('fails over with the old home alive [P6.1] [P10.2]', async () => {
     const driver = await deployed();
     const { world } = driver;

@@ -60,6 +60,8 @@ export interface Cluster {
   lines: number[];
   /** It copies its peer's data and is incomplete. */
   resyncing: boolean;
+  /** As a primary it has not synced yet. */
+  isUnsynced?: boolean;
   view?: { vrg?: Vrg };
 }
 
@@ -276,7 +278,7 @@ const condition = (isTrue: boolean, observedGeneration: number) => ({
   ...{ status: isTrue ? 'True' : 'False', reason: 'Model', message: 'model', observedGeneration },
 });
 
-function factsOf(vrg: Vrg, pvc: Cluster['pvc']): VrgFacts {
+function factsOf(vrg: Vrg, { pvc, isUnsynced }: Cluster): VrgFacts {
   const at = vrg.observedGeneration;
   return {
     ...{ uid: 'vrg', deleting: false, generation: vrg.generation, observedGeneration: at },
@@ -291,7 +293,7 @@ function factsOf(vrg: Vrg, pvc: Cluster['pvc']): VrgFacts {
       ClusterDataReady: condition(vrg.clusterDataReady, at),
       ClusterDataProtected: condition(vrg.state === 'Primary', at),
     },
-    protected: { ok: vrg.state === 'Primary', message: '' },
+    protected: { ok: vrg.state === 'Primary' && isUnsynced !== true, message: '' },
     failoverIds:
       vrg.replicationState === 'primary' ? [{ replicationId: 'rep-1', storageProvisioner: 'csi' }] : [],
     holdingPvcs: pvc === 'there' && vrg.replicationState === 'secondary' ? ['data'] : [],
@@ -307,7 +309,7 @@ function answerFor(
   const isFresh = fresh === 'both' || fresh.includes(name);
   if (isFresh) refreshView(world, name);
   const { view } = cluster;
-  const last = view?.vrg === undefined ? {} : { last: factsOf(view.vrg, cluster.pvc) };
+  const last = view?.vrg === undefined ? {} : { last: factsOf(view.vrg, cluster) };
   if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'away', ...last };
   if (isFresh && !cluster.alive)
     return { kind: 'Unknown', reason: 'NoAnswer', message: 'no answer', ...last };
@@ -316,7 +318,7 @@ function answerFor(
   if (view.vrg === undefined) return { kind: 'Absent', fresh: isFresh, at };
   const token = awaited[name];
   const shows = token !== undefined && token !== '' && compareTokens(view.vrg.token, token) >= 0;
-  return { kind: 'Found', fresh: isFresh || shows, vrg: factsOf(view.vrg, cluster.pvc), at };
+  return { kind: 'Found', fresh: isFresh || shows, vrg: factsOf(view.vrg, cluster), at };
 }
 
 export function observe(world: World, task: Omit<ObserveTask, 'authority' | 'site'>): Observation {

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
 import { conditionOf, homeOf, isAtRest } from '../../../api/placement/control.js';
 import { DRPC } from '../../../api/placement/names.js';
-import type { DRPlacementControl } from '../../../api/placement/types.js';
+import type { DRPlacementControl, ManagedClusterView } from '../../../api/placement/types.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js';
 import { KINDS, type Decision } from '../../../local/placement/kinds.js';
 import { applicationOf, sampleProtection } from '../../../local/placement/sample.js';
@@ -150,6 +150,12 @@ export class Application {
     const violations = [...this.violations(), ...(await this.#losses(site))];
     if (violations.length > 0) throw new Error(`${this.namespace}: ${violations.join('; ')}`);
     return control;
+  }
+
+  /** Seconds after which the agent of a cluster refreshes its view. */
+  async paceOf(site: SiteName): Promise<number | undefined> {
+    return (await this.#stand.hub.get<ManagedClusterView>(this.viewKey(site)))?.spec.scope
+      .updateIntervalSeconds;
   }
 
   violations(): string[] {

@@ -1,0 +1,48 @@
+/** How often agents refresh the views of a placement (P3.6). Pure. */
+import { clusterOf } from './checks.js';
+import type { PlacementTimes } from './contract.js';
+import { awaitsProtection, type ObserveTask } from './contract-activities.js';
+import { timesFor } from './life.js';
+import type { Life } from './life.js';
+import { stepNameOf } from './plan.js';
+
+/** For so long after a plan its first sync is watched closely. Agents keep their own time, so it is not scaled. */
+const AFTER_PLAN_MS = 60_000;
+
+/**
+ * The pace of the views that a look reads, and which of the others are slowed: nobody else would, while a wait lasts for days.
+ *
+ * @param options.read the clusters whose views it reads
+ * @param options.isAsking whether a request has clusters asked anew
+ */
+export function paceFor(
+  life: Life,
+  { read, isAsking }: { read: readonly string[]; isAsking: boolean },
+): Pick<ObserveTask, 'pace' | 'slowed'> {
+  const { running, clusters = [] } = life.state;
+  const now = life.effects.now();
+  const since = running?.since ?? (isAsking ? (life.request?.since ?? now) : undefined);
+  if (since === undefined) return { pace: now < watchedUntil(life) ? 'untilProtected' : 'slow' };
+  const pace = now - since < fastForMs(timesFor(life)) ? 'fast' : 'slow';
+  const slowed = clusters.filter((cluster) => !read.includes(cluster));
+  return { pace, ...(slowed.length > 0 && (pace === 'slow' || awaitsSilentHome(life)) && { slowed }) };
+}
+
+/** When a placement at rest has to look again, to slow a view that is still fast; undefined where none is. */
+export function slowDownAt(life: Life): number | undefined {
+  const { obs, pace } = life;
+  const isFast = pace === 'untilProtected' && Object.values(obs?.clusters ?? {}).some(awaitsProtection);
+  return isFast ? watchedUntil(life) : undefined;
+}
+
+const fastForMs = ({ pollScale }: PlacementTimes): number => Math.max(3_600_000 * pollScale, 30_000);
+
+function watchedUntil({ state }: Life): number {
+  const endedAt = state.past[0]?.endedAt;
+  return endedAt === undefined ? 0 : Date.parse(endedAt) + AFTER_PLAN_MS;
+}
+
+const awaitsSilentHome = ({ state: { running }, answers }: Life): boolean =>
+  running !== undefined &&
+  stepNameOf(running) === 'F8' &&
+  answers[clusterOf(running, 'old')]?.kind === 'Unknown';
