@@ -124,7 +124,9 @@ export class Storage {
       if (!force && (await this.#askPeer(id).catch(() => undefined))?.role === 'primary')
         return `the copy of ${id} at the peer is primary`;
       // A copy that was still being made is promoted as it is.
-      await this.#save({ ...image, role: 'primary', inSync: false, resyncSince: null, resyncAsked: false });
+      const promoted = { role: 'primary', inSync: false, resyncSince: null, resyncAsked: false } as const;
+      // Ramen forgets the time of a secondary's last sync (vrg_volrep.go): it says nothing of what is written from now on.
+      await this.#save({ ...image, ...promoted, lastSync: null });
       return undefined;
     });
   }

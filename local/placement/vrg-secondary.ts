@@ -73,7 +73,6 @@ export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Findi
         };
         return { ...protectedPvc(at, vrg, one), conditions: isReady ? [] : [held] };
       }),
-      ...(vrg.status?.lastGroupSyncTime !== undefined && { lastGroupSyncTime: vrg.status.lastGroupSyncTime }),
     },
     again: isSecondary && unprotected.length === 0 && selected.length === 0 ? at.knobs.now.vrgAgain : BUSY_MS,
   };

@@ -16,6 +16,11 @@ spec:
       storage: true
       subresources:
         status: {}
+      additionalPrinterColumns:
+        - name: Available
+          type: string
+          jsonPath: .status.conditions[?(@.type=="ManagedClusterConditionAvailable")].status
+        - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
         openAPIV3Schema:
           type: object
