@@ -1,3 +1,6 @@
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { fetch } from 'undici';
 import { readEndpoints, type Endpoints } from './endpoints.js';
 import { inspectInstalled, type InstalledStatus } from './installed.js';
@@ -9,7 +12,8 @@ import { isPortFree } from './ports.js';
 
 /** One process of a data dir. */
 export interface ProcessStatus {
-  name: ProcessName;
+  /** Of a further cluster such as `east: etcd`. */
+  name: ProcessName | `${string}: ${ProcessName}`;
   state: 'running' | 'died';
   pid: number;
   startedAt: string;
@@ -47,13 +51,12 @@ export async function status(options: { dataDir: string; crdDir?: string }): Pro
   const paths = dataPaths(options.dataDir);
   const state = await readState(paths.state);
   const endpoints = await readEndpoints(paths.endpoints);
-  const processes: ProcessStatus[] = [];
-  for (const name of processNames) {
-    const record = state?.processes[name];
-    if (record === undefined) continue;
-    const { pid, startedAt, log } = record;
-    processes.push({ name, state: (await isAlive(record)) ? 'running' : 'died', pid, startedAt, log });
-  }
+  const processes = await processesOf(state);
+  const clusters = join(paths.root, 'clusters');
+  for (const cluster of existsSync(clusters) ? await readdir(clusters) : [])
+    processes.push(
+      ...(await processesOf(await readState(dataPaths(join(clusters, cluster)).state), cluster)),
+    );
   const running = processes.some((p) => p.state === 'running');
   const services =
     endpoints === undefined ? [] : await Promise.all(serviceChecks(endpoints, state, paths.kubeconfig));
@@ -81,6 +84,18 @@ export async function status(options: { dataDir: string; crdDir?: string }): Pro
     services,
     installed,
   };
+}
+
+async function processesOf(state: State | undefined, cluster?: string): Promise<ProcessStatus[]> {
+  const processes: ProcessStatus[] = [];
+  for (const own of processNames) {
+    const record = state?.processes[own];
+    if (record === undefined) continue;
+    const { pid, startedAt, log } = record;
+    const name = cluster === undefined ? own : (`${cluster}: ${own}` as const);
+    processes.push({ name, state: (await isAlive(record)) ? 'running' : 'died', pid, startedAt, log });
+  }
+  return processes;
 }
 
 /** A bridge that was told to serve no webhooks does not listen there. */

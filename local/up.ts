@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { findPrograms } from './binaries.js';
 import { lookup, type ProgramName } from './binaries-lookup.js';
 import { childSpec, type ChildContext } from './children.js';
@@ -286,7 +287,7 @@ async function openChosenCluster(
 ): Promise<UserCluster | undefined> {
   if (options.kubeconfig !== undefined) return openUserCluster({ file: options.kubeconfig });
   if (options.useCurrentCluster) return openUserCluster('current');
-  if (env['KUBECONFIG']) {
+  if (env['KUBECONFIG'] && resolve(env['KUBECONFIG']) !== dataPaths(options.dataDir).kubeconfig) {
     options.progress({
       kind: 'notice',
       subject: 'KUBECONFIG',

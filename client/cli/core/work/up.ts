@@ -131,9 +131,9 @@ function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'
 }
 
 /** What to try first with what was brought up. */
-function firstSteps(flags: UpFlags): string[] {
+function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
   if (flags.with === 'oceanbase') return ['kubectl apply -f examples/oceanbase', 'flow watch obcluster/east'];
-  if (flags.placement === true)
+  if (sites.length > 0)
     return [
       'kubectl apply -f examples/placement/00-policy.yaml -f examples/placement/10-shop.yaml',
       'placement watch shop -n retail',
@@ -170,6 +170,6 @@ function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
   );
   for (const line of lines) terminal.out(`  ${line}`);
   terminal.out('Next:');
-  for (const step of firstSteps(flags)) terminal.out(`  ${context.say(step)}`);
+  for (const step of firstSteps(flags, result)) terminal.out(`  ${context.say(step)}`);
   terminal.out(`  export KUBECONFIG=${kubeconfig}   # for kubectl itself`);
 }
