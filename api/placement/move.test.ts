@@ -12,6 +12,7 @@ const control = ({
   home = 'west',
   observed = 2,
   proven = 2,
+  phase = 'FailedOver',
   progression = 'Cleaning Up',
   available = 'FailedOver',
   step = 'F8',
@@ -21,6 +22,7 @@ const control = ({
   spec: { placementRef: {}, drPolicyRef: {}, pvcSelector: {}, action: 'Failover', failoverCluster: asked },
   status: {
     observedGeneration: observed,
+    phase,
     progression,
     conditions: [
       { type: 'Available', status: 'True', reason: available, message, observedGeneration: proven },
@@ -33,6 +35,8 @@ it.each([
   [{}, 'done', 'moving'],
   [{ progression: 'Completed', step: 'Idle' }, 'done', 'done'],
   [{ progression: 'Completed', step: 'Idle', observed: 1 }, 'moving', 'moving'],
+  [{ progression: 'WaitForReadiness' }, 'moving', 'moving'],
+  [{ phase: 'Deleting' }, 'moving', 'moving'],
   [{ proven: 1 }, 'moving', 'moving'],
   [{ home: 'east' }, 'moving', 'moving'],
   [{ available: 'ValidationFailed', observed: 1 }, 'moving', 'moving'],

@@ -71,9 +71,10 @@ export function stateOf(control: DRPlacementControl, move: Move, until: Until): 
     isStuck,
     message:
       (isStuck ? `${stuck.reason}: ${stuck.message ?? ''}` : progressing) ||
-      'the request is not taken up yet',
+      (metadata.deletionTimestamp === undefined ? 'the request is not taken up yet' : 'it is being deleted'),
   };
   if (status === undefined || status.observedGeneration !== metadata.generation) return moving;
+  if (status.phase === 'Deleting') return moving;
   const refusal =
     available?.reason === 'ValidationFailed' ? available.message : progressing.split(REFUSED_MEANWHILE)[1];
   if (refusal !== undefined) return { kind: 'failed', reason: 'Refused', message: refusal };
@@ -83,7 +84,9 @@ export function stateOf(control: DRPlacementControl, move: Move, until: Until): 
     return status.progression === 'TestingFailover' && planOf(control)?.target === move.cluster
       ? { kind: 'done' }
       : moving;
-  const isThere = move.action === undefined || homeOf(control) === move.cluster;
+  // Available turns True before the workload is placed.
+  const isPlaced = status.progression !== 'WaitForReadiness';
+  const isThere = isPlaced && (move.action === undefined || homeOf(control) === move.cluster);
   const isAvailable = available?.status === 'True' && available.observedGeneration === metadata.generation;
   return isThere && (until === 'Available' ? isAvailable : isAtRest(control)) ? { kind: 'done' } : moving;
 }

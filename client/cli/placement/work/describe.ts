@@ -1,12 +1,14 @@
 import { annotatedEpoch } from '../../../../api/core/epoch-annotation.js';
 import { conditionOf, homeOf } from '../../../../api/placement/control.js';
 import { moveOf, wordsOf } from '../../../../api/placement/move.js';
+import { planOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import {
   PLACEMENT_PROGRESS_QUERY,
   type PlacementProgress,
   type PlanView,
 } from '../../../../workflows/placement/contract.js';
+import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import type { OutputFormat } from '../../core/output-format.js';
@@ -32,9 +34,11 @@ export async function describe(
   // What the hub knows comes first: Temporal may be slow, or away.
   if (output === undefined) for (const line of statusLines(context, control)) terminal.out(line);
   const progress = await progressOf(context, opened).catch((error: unknown) => {
-    terminal.note(
-      `steps and answers of clusters are not shown: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    const why = [
+      error instanceof Error ? error.message : String(error),
+      ...(error instanceof CliError ? error.hints : []),
+    ];
+    terminal.note(`steps and answers of clusters are not shown: ${why.join('; ')}`);
     return undefined;
   });
   if (output !== undefined)
@@ -82,7 +86,10 @@ function statusLines(context: CommandContext, control: DRPlacementControl): stri
   const fields = fieldLines(
     [
       ['Application', `${metadata.namespace ?? ''}/${metadata.name}`],
-      ['Runs on', oneLine(homeOf(control) ?? 'no cluster yet')],
+      [
+        conditionOf(control, 'Available')?.status === 'False' ? 'Last ran on' : 'Runs on',
+        oneLine(homeOf(control) ?? 'no cluster yet'),
+      ],
       ['Asks for', oneLine(wordsOf(moveOf(spec)))],
       ['State', phaseOf(control)],
       ['Last sync', timeWithAge(synced, age(synced, context.now()))],
@@ -140,7 +147,13 @@ function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[
     return [
       "No workflow looks after it. Check that the bridge runs with --systems placement, and that Ramen's hub operator is stopped.",
     ];
-  if (stuck?.status === 'True') return [oneLine(stuck.message ?? '')];
+  if (stuck?.status === 'True') return [withOwnFlags(oneLine(stuck.message ?? ''), say)];
+  if (control.status?.phase === 'Deleting')
+    return [
+      `Nothing: it goes once both clusters have ended the protection. If one never will: ${say(`placement abandon ${name} CLUSTER`)}`,
+    ];
+  const plan = planOf(control);
+  const old = oneLine(plan?.clusters.find((cluster) => cluster !== plan.target) ?? 'CLUSTER');
   if (control.status?.progression === 'TestingFailover')
     return [
       `End the test: ${say(`placement revert-test ${name}`)}`,
@@ -148,7 +161,11 @@ function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[
     ];
   return conditionOf(control, 'Progressing')?.reason === 'WaitingForOldHome'
     ? [
-        `Nothing: the old home is cleaned up when it returns. If it never will: ${say(`placement abandon ${name} CLUSTER`)}`,
+        `Nothing: ${old} is cleaned up when it returns. If it never will: ${say(`placement abandon ${name} ${old}`)}`,
       ]
     : [];
 }
+
+/** The commands in a message, as they are typed on this machine. */
+const withOwnFlags = (message: string, say: CommandContext['say']): string =>
+  message.replace(/`drover (placement [^`]+) -n [^`]+`/g, (_, command: string) => `\`${say(command)}\``);

@@ -7,9 +7,11 @@ import { CliError, usageError } from '../../core/cli-error.js';
 import { confirmIntent } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
+import { oneLine } from '../../core/render/text.js';
 import { factsOf, openControl } from '../control.js';
+import { expectAnswer } from './answer.js';
 
-/** `drover placement resolve` and `abandon`: writes the annotation of that name. */
+/** `drover placement resolve` and `abandon`: writes the annotation of that name, and says what came of it. */
 export async function request(
   context: CommandContext,
   asked: { verb: 'resolve' | 'abandon'; name: string; text: string },
@@ -34,13 +36,20 @@ export async function request(
     { question: `Send this to ${name}?`, facts, warnings: warningsOf(read) },
     options.yes === true,
   );
+  // Only the bridge hears `adopt`: the workflow that could answer is lost.
+  const awaitAnswer = read.verb === 'adopt' ? undefined : await expectAnswer(opened);
   await hub.kube.patch(
     key,
     { metadata: { annotations: { [PLACEMENT_ANNOTATIONS[verb]]: text } } },
     { kind: 'merge', fieldManager: FIELD_MANAGER },
   );
+  context.terminal.note(awaitAnswer === undefined ? 'sent' : 'sent; waiting for the answer');
+  const answer = (await awaitAnswer?.()) ?? { kind: 'unknown' };
+  if (answer.kind === 'refused') throw new CliError(`refused: ${oneLine(answer.message)}`, { hints });
   context.terminal.note(
-    `sent; an Event says whether it was taken: kubectl events -n ${key.namespace} --for drpc/${name}`,
+    answer.kind === 'taken'
+      ? `taken; follow it: ${context.say(`placement watch ${name}`)}`
+      : `an Event says what came of it: kubectl events -n ${key.namespace} --for drpc/${name}`,
   );
   return EXIT.ok;
 }
@@ -52,7 +61,7 @@ function warningsOf(read: Exclude<ReadRequest, { verb: 'malformed' }>): string[]
         ? ['if the spec asks for a Failover, it begins: writes since the last sync are lost']
         : [];
     case 'skip':
-      return [`step ${read.step} goes on without what it waits for`];
+      return [`if ${read.step} can be skipped, it goes on without what it waits for`];
     case 'adopt':
       return ['a new workflow takes over; the one in the other Temporal can no longer write'];
     case 'abandon':

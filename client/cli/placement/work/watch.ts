@@ -9,6 +9,9 @@ import { onInterrupt } from '../../core/interrupt.js';
 import { oneLine } from '../../core/render/text.js';
 import { openControl, phaseOf, type Opened } from '../control.js';
 
+/** For so long a wait is usual, and what was last seen is only noise. */
+const USUAL_MS = 5000;
+
 /** Follows what the spec of a DRPlacementControl asks for. */
 export const watch = async (
   context: CommandContext,
@@ -27,7 +30,7 @@ export async function watchOpened(
   const until = options.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
   const began = context.now();
   const interrupt = onInterrupt();
-  const shown = new Set<string>();
+  const lines = printLines(context, began);
   try {
     for await (const event of followObject<DRPlacementControl>(
       hub.kube,
@@ -44,30 +47,49 @@ export async function watchOpened(
       }
       const { object } = event;
       const state = stateOf(object, move, until);
-      const seconds = `${((context.now() - began) / 1000).toFixed(1)}s`.padStart(7);
       if (state.kind === 'failed') {
         out(`${style.sign('Failed')} ${state.reason}: ${oneLine(state.message)}`);
         return state.reason === 'WaitForUser' ? EXIT.waits : EXIT.runFailed;
       }
       if (state.kind === 'done') {
         const where = move.dryRun ? `is tested on ${move.cluster}` : `runs on ${homeOf(object) ?? ''}`;
-        out(
-          `${style.dim(seconds)}  ${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${phaseOf(object)}`,
-        );
+        lines.print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${phaseOf(object)}`);
         return EXIT.ok;
       }
-      // What was last seen changes with every answer of a cluster.
-      const [what = ''] = state.message.split('; last seen');
-      if (shown.has(what)) continue;
-      shown.add(what);
       const isGate = ['F1', 'R1'].includes(conditionOf(object, 'Progressing')?.reason ?? '');
-      out(
-        `${style.dim(seconds)}  ${state.isStuck || isGate ? style.warn(oneLine(state.message)) : oneLine(what)}`,
-      );
+      lines.show(oneLine(state.message), { isWarning: state.isStuck || isGate });
     }
   } finally {
+    lines.stop();
     interrupt.dispose();
   }
   note(`stopped watching; it goes on: ${context.say(`placement watch ${key.name}`)}`);
   return EXIT.interrupted;
+}
+
+/** Prints each step and wait once, and what was last seen while a wait lasts. */
+function printLines({ terminal: { out, outStyle: style }, now }: CommandContext, began: number) {
+  const shown = new Set<string>();
+  let current = { what: '', seen: '', since: began };
+  const print = (text: string): void => {
+    out(`${style.dim(`${((now() - began) / 1000).toFixed(1)}s`.padStart(7))}  ${text}`);
+  };
+  const once = (key: string, text: string): void => {
+    if (!shown.has(key)) print(text);
+    shown.add(key);
+  };
+  const timer = setInterval(() => {
+    const { what, seen, since } = current;
+    if (seen !== '' && now() - since >= USUAL_MS) once(`${what}; ${seen}`, `  last seen: ${seen}`);
+  }, 1000);
+  return {
+    print,
+    show(message: string, { isWarning }: { isWarning: boolean }): void {
+      const [what = '', ...seen] = message.split('; last seen: ');
+      const since = what === current.what ? current.since : now();
+      current = { what, seen: isWarning ? '' : seen.join('; last seen: '), since };
+      once(what, isWarning ? style.warn(message) : what);
+    },
+    stop: () => clearInterval(timer),
+  };
 }
