@@ -40,15 +40,11 @@ spec:
       workflows:
         - workflowRef: { name: fail-over }
           params: [{ name: application, value: db }]
-    - name: shop
+    - name: applications
       dependsOn: [db]
       parallel: true
       workflows:
         - workflowRef: { name: fail-over }
           params: [{ name: application, value: shop }]
-    - name: mail
-      dependsOn: [db]
-      parallel: true
-      workflows:
         - workflowRef: { name: fail-over }
           params: [{ name: application, value: mail }]
