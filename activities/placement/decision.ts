@@ -66,15 +66,18 @@ async function writeOwn(
   const decisions = decisionsOf(wanted);
   const key = { ...KEYS.decision(place), name: found.metadata.name };
   const isSame = canonicalJson(found.status?.decisions ?? []) === canonicalJson(decisions);
-  const stray = strays.find(({ status }) => (status?.decisions ?? []).length > 0);
-  if (isMarked && isSame && stray === undefined) return { kind: 'Unchanged' };
+  if (isMarked && isSame && !strays.some(decides)) return { kind: 'Unchanged' };
   let own = found;
   const patch = (body: object, subresource?: 'status'): Promise<PlacementDecision> =>
     hub.kube.patch(key, body, { kind: 'merge', fieldManager: DECISION_MANAGER, subresource });
   if (!isMarked) {
     const { resourceVersion } = own.metadata;
     own = await patch({
-      metadata: { resourceVersion, annotations: { [PLACEMENT_ANNOTATIONS.token]: token } },
+      metadata: {
+        resourceVersion,
+        labels: { [RAMEN_LABELS.placement]: place.name },
+        annotations: { [PLACEMENT_ANNOTATIONS.token]: token },
+      },
     });
   }
   if (!isSame) {
@@ -82,7 +85,7 @@ async function writeOwn(
     own = await patch({ metadata: { resourceVersion }, status: { decisions } }, 'status');
   }
   // A second object with decisions of its own would place the workload twice.
-  if (stray !== undefined)
+  for (const stray of strays.filter(decides))
     await hub.kube.patch(
       { ...key, name: stray.metadata.name },
       { metadata: { resourceVersion: stray.metadata.resourceVersion }, status: { decisions: [] } },
@@ -90,6 +93,8 @@ async function writeOwn(
     );
   return { kind: 'Written', ...(strays.length === 0 && { decision: decisionFacts([own]) }) };
 }
+
+const decides = ({ status }: PlacementDecision): boolean => (status?.decisions ?? []).length > 0;
 
 /** The decisions of all PlacementDecisions together. */
 export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts['decision'] {
@@ -104,7 +109,7 @@ export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts
     ...(current[0] !== undefined && { current: current[0].clusterName }),
     retained: all.filter(({ reason }) => reason === RETAINED).map(({ clusterName }) => clusterName),
     ...(token !== undefined && { token }),
-    stray: decisions.length > 1 || current.length > 1,
+    stray: decisions.filter(decides).length > 1 || current.length > 1,
   };
 }
 
@@ -122,11 +127,11 @@ export const decisionsOf = ({
 async function ownFirst(hub: Hub, place: { namespace: string; name: string }): Promise<PlacementDecision[]> {
   const own = decisionName(place.name);
   const all = await hub.decisions(place);
-  const index = Math.max(
-    0,
-    all.findIndex(({ metadata }) => metadata.name === own),
-  );
-  const first = all[index];
+  // Ours is not listed where somebody has taken its label off.
+  const first =
+    all.find(({ metadata }) => metadata.name === own) ??
+    (await hub.get<PlacementDecision>(KEYS.decision(place))) ??
+    all[0];
   return first === undefined ? [] : [first, ...all.filter((each) => each !== first)];
 }
 

@@ -24,6 +24,9 @@ export function workFacts(
   return {
     uid: work.metadata.uid ?? '',
     deleting: work.metadata.deletionTimestamp !== undefined,
+    ...(work.metadata.deletionTimestamp !== undefined && {
+      finalizers: work.metadata.finalizers?.slice(0, 10),
+    }),
     ...(drpcUid !== undefined && { drpcUid }),
     ...(token !== undefined && { token }),
     replicationState: vrg?.spec.replicationState ?? '',

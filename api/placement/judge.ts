@@ -136,13 +136,13 @@ function placementRef(drpc: DRPlacementControl, around: Surroundings): Finding[]
     return [refused(`spec.placementRef.kind "${kind}": only Placement is allowed`)];
   if (around.placement === undefined)
     return [refused(`spec.placementRef.name "${name}": no such Placement in namespace "${own}"`)];
-  return placementItself(drpc, around.placement, around.decisions);
+  return placementItself(drpc, around.placement, around);
 }
 
 function placementItself(
   drpc: DRPlacementControl,
   { metadata }: Placement,
-  decisions: readonly PlacementDecision[],
+  { decisions, isDeployed }: Surroundings,
 ): Finding[] {
   const annotations = metadata.annotations ?? {};
   const disabled = annotations[RAMEN_ANNOTATIONS.schedulingDisabled];
@@ -163,10 +163,12 @@ function placementItself(
         'PlacementConflict',
       ),
     ];
-  if (decisions.length > 1)
+  // An empty one places nothing, and must not hold up a failover.
+  const counted = decisions.filter(({ status }) => !isDeployed || (status?.decisions ?? []).length > 0);
+  if (counted.length > 1)
     return [
       refused(
-        `Placement "${metadata.name}" has ${decisions.length} PlacementDecisions: one is allowed`,
+        `Placement "${metadata.name}" has ${counted.length} PlacementDecisions: one is allowed; delete all but one of ${counted.map((one) => one.metadata.name).join(', ')}`,
         'PlacementConflict',
       ),
     ];

@@ -95,8 +95,12 @@ export function controlLooks(deps: PlacementDeps): Wake[] {
     viewLooks(caches),
     onNews(caches.works, (change) => (isOwnWrite(change) ? [] : ownerKeys(change.object))),
     onNews(caches.decisions, (change) => {
-      const { namespace, labels } = change.object.metadata;
-      return isDecisionNews(change) ? placedBy(namespace, labels?.[RAMEN_LABELS.placement]) : [];
+      const { object, previous = object } = change.kind === 'gone' ? { object: change.object } : change;
+      const names = new Set(
+        [object, previous].map(({ metadata }) => metadata.labels?.[RAMEN_LABELS.placement]),
+      );
+      if (names.size === 1 && !isDecisionNews(change)) return [];
+      return [...names].flatMap((name) => placedBy(object.metadata.namespace, name));
     }),
     onChangeOf(
       caches.placements,

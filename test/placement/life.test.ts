@@ -25,7 +25,10 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.failOver('west');
     await app.restsOn('west');
     await app.relocate('east');
-    await app.restsOn('east');
+    const { status } = await app.restsOn('east');
+    expect(Date.parse(status?.lastGroupSyncTime ?? '')).toBeGreaterThanOrEqual(
+      Date.parse(status?.actionStartTime ?? ''),
+    );
     await expect.poll(() => app.paceOf('east'), { timeout: 60_000 }).toBe(30);
     const { workflowId } = await app.workflow();
     await app.remove();
@@ -79,12 +82,13 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     expect,
   }) => {
     const app = await new Application(stand, 'test').deploy();
+    const { actionStartTime, actionDuration } = (await app.get())?.status ?? {};
     await app.test('west');
     expect(await app.decisions()).toEqual(['west', '(east)']);
     await Promise.all([app.writesOn('east'), app.writesOn('west')]);
     await app.patch({ spec: { action: null, dryRun: null } });
     const control = await app.restsOn('east');
-    expect(control.status?.phase).toBe('Deployed');
+    expect(control.status).toMatchObject({ phase: 'Deployed', actionStartTime, actionDuration });
     for (const type of ['Available', 'PeerReady', 'Protected'])
       expect(conditionOf(control, type)).toMatchObject({ status: 'True', observedGeneration: 3 });
     await app.remove();
@@ -225,6 +229,10 @@ it(
       code: 4,
       err: expect.stringMatching(/east +does not answer[^]*what east has written since the last sync/),
     });
+    expect(await cli('resolve', 'app', '1/D2/retry', '--yes')).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('plan 1 is not at step D2; no plan runs'),
+    });
     await app.keepsOnly('west');
     expect(await cli('failover', 'app', 'west', '--watch', '--yes')).toMatchObject({
       code: 0,
@@ -239,14 +247,15 @@ it(
     await expect
       .poll(async () => (await cli('describe', 'app')).out, { timeout: 60_000 })
       .toMatch(
-        /drpolicies.ramendr.openshift.io\/regional[^]*F8 demote east .* under way[^]*east +Unknown[^]*placement abandon app/,
+        /drpolicies.ramendr.openshift.io\/regional[^]*F8 demote east .* under way[^]*east +Unknown[^]*placement abandon app east/,
       );
 
     expect(await doomed.says('Stuck', 'ClusterUnreachable')).toContain('placement abandon app');
     expect(
       await droverIn(stand.dataDir, 'placement', 'abandon', 'app', 'east', '--yes', '-n', doomed.namespace),
-    ).toMatchObject({ code: 0 });
+    ).toMatchObject({ code: 0, err: expect.stringContaining('taken') });
     await doomed.gone();
+    expect((await droverIn(stand.dataDir, 'status')).out).toMatch(/degraded[^]*east: agents +died/);
     expect(await stand.heal()).toEqual(['east: s3', 'east: agents']);
     await app.restsOn('west');
     await expect.poll(() => stand.hub.get(doomed.workKey('east')), { timeout: 60_000 }).toBeUndefined();

@@ -46,6 +46,16 @@ it('nothing is done while the original holds its Lease; then all is taken over [
   await Promise.all([old.remove(), fresh.remove()]);
 });
 
+it('a cancel that comes before the first task of a workflow is answered too [P9.1]', NIGHTLY, async () => {
+  await stand.kill('worker');
+  const app = await new Application(stand, 'early').create();
+  await (await app.workflow()).cancel();
+  await stand.heal();
+  expect(await app.event('CancelIgnored')).toContain('nothing runs');
+  await app.restsOn('east');
+  await app.remove();
+});
+
 it(
   'who reaches only Temporal moves nothing, even with seals from a history [P1.8] [P16.1]',
   NIGHTLY,

@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { conditionOf, homeOf, isAtRest } from '../../api/placement/control.js';
-import { RAMEN_API } from '../../api/placement/names.js';
+import { RAMEN_API, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { DRCluster } from '../../api/placement/types.js';
 import { applyObject, readObjects } from '../../local/apply.js';
-import { KINDS } from '../../local/placement/kinds.js';
+import { KINDS, type Decision } from '../../local/placement/kinds.js';
 import { poll } from '../support/poll.js';
 import { Application } from './support/application.js';
 import { startStand, type Stand } from './support/stand.js';
@@ -213,7 +213,7 @@ it(
 );
 
 it(
-  'a ManifestWork that is edited is mended, and one that a foreign finalizer holds is awaited [P3.1] [P3.8]',
+  'a ManifestWork that is edited is mended, and one that a foreign finalizer holds is awaited [P3.1] [P3.8] [P3.10]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'held').deploy();
@@ -225,10 +225,40 @@ it(
     );
     await app.event('DRPCDriftRepaired', 'runFinalSync in the ManifestWork of west was changed');
     await stand.hub.delete(app.workKey('west'));
+    await app.says('PeerReady', 'NotSecondary');
+    expect(await app.says('Stuck', 'WorkConflict')).toMatch(/^Drift: .*example.com\/held/);
     await app.failOver('west');
+    await app.waitsAt('F1');
     expect(await app.says('Stuck', 'WorkConflict')).toContain('is being deleted');
     await edit({ op: 'remove', path: '/metadata/finalizers' });
     await app.restsOn('west');
+    await app.remove();
+  },
+);
+
+it(
+  'a second decision is taken out, an empty PlacementDecision hinders nothing, and a label comes back [P3.8]',
+  NIGHTLY,
+  async () => {
+    const app = await new Application(stand, 'strays').deploy();
+    const { namespace } = app;
+    const keyOf = (n: number) => ({ ...KINDS.decision, namespace, name: `app-decision-${n}` });
+    const labels = { [RAMEN_LABELS.placement]: 'app' };
+    await stand.hub.create({ ...KINDS.decision, metadata: { namespace, name: keyOf(2).name, labels } });
+    await app.relocate('west');
+    await app.restsOn('west');
+
+    await stand.east.knobs({ partition: true });
+    const status = { decisions: [{ clusterName: 'east', reason: '' }] };
+    await stand.hub.patch(keyOf(2), { status }, { kind: 'merge', subresource: 'status' });
+    await app.event('DRPCDriftRepaired', 'west beside a second one and should be west');
+    expect((await stand.hub.get<Decision>(keyOf(2)))?.status?.decisions).toEqual([]);
+
+    await stand.hub.delete(keyOf(2));
+    await stand.hub.patch(keyOf(1), { metadata: { labels: null } }, { kind: 'merge' });
+    await app.event('DRPCDriftRepaired', 'the decision is none and should be west');
+    expect((await stand.hub.get(keyOf(1)))?.metadata.labels).toEqual(labels);
+    await stand.reset();
     await app.remove();
   },
 );

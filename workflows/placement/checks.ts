@@ -14,6 +14,8 @@ import {
   isSettled,
   otherOf,
   seenOf,
+  whyHeld,
+  decisionWords,
   workOf,
 } from './facts.js';
 import type { PlacementState, RunningPlan } from './state.js';
@@ -75,8 +77,9 @@ function waits(context: CheckContext, role: Role, reason: StuckReason, seen?: st
   const base = { ok: false as const, cluster, seen: seen ?? seenOf(answer) };
   if (answer.kind === 'Unknown') return { ...base, reason: 'ClusterUnreachable', seen: seenOf(answer) };
   const work = workOf(context.obs, cluster);
-  if (work?.deleting === true || work?.malformed === true)
-    return { ...base, reason: 'WorkConflict', seen: 'its ManifestWork is being deleted, or cannot be read' };
+  if (work?.deleting === true) return { ...base, reason: 'WorkConflict', seen: whyHeld(work) };
+  if (work?.malformed === true)
+    return { ...base, reason: 'WorkConflict', seen: 'its ManifestWork cannot be read' };
   const written = context.state.written[cluster];
   const isBehind =
     written !== undefined && (answer.kind === 'Absent' || compareTokens(answer.vrg.token, written.token) < 0);
@@ -285,8 +288,7 @@ export const PROOFS = {
           (is.current ?? null) === decision.current &&
           JSON.stringify([...is.retained].sort()) === JSON.stringify([...decision.retained].sort()));
       if (isOurs) return OK;
-      const retained = is.retained.length === 0 ? '' : `, retained ${is.retained.join(', ')}`;
-      return { ok: false, reason: 'WorkConflict', seen: `decision ${is.current ?? 'none'}${retained}` };
+      return { ok: false, reason: 'WorkConflict', seen: `decision ${decisionWords(is)}` };
     },
   },
   targetRestored: {

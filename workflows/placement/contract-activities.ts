@@ -135,7 +135,7 @@ export interface HubFacts {
     deleting: boolean;
     /** Finalizer and annotations of P1.5 are there. */ isMarked: boolean;
   };
-  /** All PDs of the Placement together. `uid`s for I3; `stray`: more PDs or unretained decisions than there may be. */
+  /** All PDs of the Placement together. `uid`s for I3; `stray`: more than one PD has decisions, or more than one is unretained. */
   decision: {
     /** Cluster with an unretained decision. */
     current?: string;
@@ -192,6 +192,8 @@ export interface HubClusterFacts {
 export interface WorkFacts {
   uid: string;
   deleting: boolean;
+  /** While it is being deleted. */
+  finalizers?: string[];
   /** `R/drpc-uid` in its VRG. */
   drpcUid?: string;
   token?: Token;

@@ -1,9 +1,9 @@
 /** What was written and is not there any more (P3.8). Pure, but for the writes. */
-import type { Mutation, Observation, WorkFacts } from './contract-activities.js';
-import { answerOf } from './facts.js';
+import type { HubFacts, Mutation, Observation, WorkFacts } from './contract-activities.js';
+import { answerOf, decisionWords } from './facts.js';
 import { show, tell, timesFor, write } from './life.js';
 import type { Life } from './life.js';
-import type { PlacementState, WrittenVrg } from './state.js';
+import type { PlacementState, WrittenDecision, WrittenVrg } from './state.js';
 
 /** Something that is to be written again. */
 export interface Drift {
@@ -32,16 +32,9 @@ export function driftOf(state: PlacementState, obs: Observation): Drift[] {
     obs.hub.placement !== undefined &&
     (state.home !== undefined || decision.token !== '')
   ) {
-    const is = obs.hub.decision;
-    const same = (a: readonly string[], b: readonly string[]): boolean =>
-      JSON.stringify([...a].sort()) === JSON.stringify([...b].sort());
-    if ((is.current ?? null) !== decision.current || !same(is.retained, decision.retained)) {
-      const { current, retained } = decision;
-      drifts.push({
-        mutation: { kind: 'decision', current, retained },
-        wrong: `the decision is ${is.current ?? 'none'} and should be ${current ?? 'none'}`,
-      });
-    }
+    const { current, retained } = decision;
+    const wrong = wrongWithDecision(state, decision, obs.hub.decision);
+    if (wrong !== undefined) drifts.push({ mutation: { kind: 'decision', current, retained }, wrong });
     if (state.home !== undefined && !obs.hub.placement.isMarked && !obs.hub.placement.deleting)
       drifts.push({
         mutation: { kind: 'placement' },
@@ -50,6 +43,31 @@ export function driftOf(state: PlacementState, obs: Observation): Drift[] {
   }
   return drifts;
 }
+
+function wrongWithDecision(
+  { written }: PlacementState,
+  ours: WrittenDecision,
+  is: HubFacts['decision'],
+): string | undefined {
+  const named = ({ current, retained }: WrittenDecision | HubFacts['decision']): string[] => [
+    current ?? '',
+    ...retained.toSorted(),
+  ];
+  // Of two decisions that were adopted ours is merely the first: the other may be the one that keeps the volumes.
+  const hasStray =
+    is.stray && (ours.current === null || written[ours.current]?.replicationState === 'primary');
+  if (!hasStray && named(is).join() === named(ours).join()) return undefined;
+  const left = named(ours).find((cluster) => !named(is).includes(cluster) && losesVolumes(written[cluster]));
+  const loss =
+    left === undefined
+      ? ''
+      : `; if GitOps has removed the application from ${left} meanwhile, its volumes were deleted with it: check its data`;
+  return `the decision is ${decisionWords(is)} and should be ${decisionWords(ours)}${loss}`;
+}
+
+/** P4.4a. */
+const losesVolumes = (vrg: WrittenVrg | undefined): boolean =>
+  vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync;
 
 function wrongWith(written: WrittenVrg, cluster: string, obs: Observation): string | undefined {
   const work = obs.hub.clusters[cluster]?.work;
@@ -80,29 +98,38 @@ function differing(written: WrittenVrg, work: WorkFacts): string | undefined {
 export const seemGone = ({ state, obs }: Life): string[] =>
   Object.keys(state.written).filter((cluster) => obs?.clusters[cluster]?.kind === 'Absent');
 
-/** Mends what drifted, at most once in a while; gives back whether somebody else has taken over. */
+/** Mends what drifted, each object at most once in a while; gives back whether somebody else has taken over. */
 export async function mend(life: Life, obs: Observation): Promise<'adopt' | undefined> {
   const { state, effects } = life;
   const now = effects.now();
   // What was seen is older than what was written.
   if (life.hasWritten === true) return undefined;
+  const allowedAt = (object: string): number =>
+    (state.mendedAt?.[object] ?? -Infinity) + timesFor(life).repair;
   const drifts = driftOf(state, obs);
-  const allowedAt = (state.repairedAt ?? -Infinity) + timesFor(life).repair;
-  life.mendAt = drifts.length > 0 || seemGone(life).length > 0 ? Math.max(allowedAt, now) : undefined;
-  if (now < allowedAt) return undefined;
-  const wrongs = drifts.flatMap(({ wrong }) => wrong ?? []);
-  for (const { mutation } of drifts) {
+  const objects = [...drifts.map(objectOf), ...seemGone(life).map((cluster) => `vrg/${cluster}`)];
+  life.mendAt = objects.length === 0 ? undefined : Math.max(Math.min(...objects.map(allowedAt)), now);
+  const due = drifts.filter((drift) => now >= allowedAt(objectOf(drift)));
+  life.unmended = drifts.flatMap((drift) => (due.includes(drift) ? [] : (drift.wrong ?? [])));
+  const told: string[] = [];
+  for (const drift of due) {
+    const { mutation, wrong } = drift;
     const result = await write(
       life,
       mutation,
-      wrongs.length > 0 ? 'mend what was changed' : 'follow the spec',
+      wrong === undefined ? 'follow the spec' : 'mend what was changed',
     );
     if (result.kind === 'adopt') return 'adopt';
-    if (result.kind === 'failed') wrongs.push(`it could not be written: ${result.message}`);
+    if (wrong !== undefined) told.push(wrong);
+    if (result.kind === 'failed') told.push(`it could not be written: ${result.message}`);
+    if (wrong !== undefined || result.kind === 'failed')
+      state.mendedAt = { ...state.mendedAt, [objectOf(drift)]: now };
   }
-  if (wrongs.length === 0) return undefined;
-  state.repairedAt = now;
-  tell(life, 'Warning', 'DRPCDriftRepaired', wrongs.join('; '));
+  if (told.length === 0) return undefined;
+  tell(life, 'Warning', 'DRPCDriftRepaired', told.join('; '));
   show(life);
   return undefined;
 }
+
+const objectOf = ({ mutation }: Drift): string =>
+  mutation.kind === 'vrg' ? `vrg/${mutation.cluster}` : mutation.kind;

@@ -56,9 +56,11 @@ export const otherOf = ([a, b]: readonly [string, string], cluster: string): str
 export function seenOf(answer: ClusterAnswer): string {
   switch (answer.kind) {
     case 'Found': {
-      const { replicationState, state, generation, observedGeneration } = answer.vrg;
+      const { replicationState, state, generation, observedGeneration, holdingPvcs } = answer.vrg;
       const behind = observedGeneration === generation ? '' : ', its status is of an older generation';
-      return `spec ${replicationState}, state ${state === '' ? 'none' : state}${behind}`;
+      const held =
+        holdingPvcs.length === 0 ? '' : `, held by PersistentVolumeClaims ${holdingPvcs.join(', ')}`;
+      return `spec ${replicationState}, state ${state === '' ? 'none' : state}${behind}${held}`;
     }
     case 'Absent':
       return 'no VolumeReplicationGroup';
@@ -66,6 +68,26 @@ export function seenOf(answer: ClusterAnswer): string {
       return `no answer (${answer.message})`;
   }
 }
+
+/** Decisions, for people. */
+export const decisionWords = ({
+  current,
+  retained,
+  stray,
+}: {
+  current?: string | null;
+  retained: readonly string[];
+  stray?: boolean;
+}): string =>
+  [
+    current ?? 'none',
+    ...(retained.length === 0 ? [] : [`with ${retained.join(' and ')} retained`]),
+    ...(stray === true ? ['beside a second one'] : []),
+  ].join(' ');
+
+/** What is said of a ManifestWork that is being deleted. */
+export const whyHeld = ({ finalizers = [] }: WorkFacts): string =>
+  `its ManifestWork is being deleted, and has the finalizers ${finalizers.join(', ')}`;
 
 /** Whether a relocate has left a cluster primary with a flag. Its claims may be deleted, and held by that flag alone (P4.4b). */
 export const hasFinalSyncFlag = (obs: Observation, cluster: string): boolean =>

@@ -23,6 +23,7 @@ import type {
 } from './contract-activities.js';
 import { answerOf, found, isSecondaryProven } from './facts.js';
 import { REFUSED_MEANWHILE } from '../../api/placement/control.js';
+import { workName } from '../../api/placement/names.js';
 import { compareTokens, formatToken, parseToken } from '../../api/placement/token.js';
 import { knownDecision, stepNameOf, summaryOf } from './plan.js';
 import type { PlacementState } from './state.js';
@@ -88,6 +89,8 @@ export interface Life {
   hasWritten?: boolean;
   /** Milliseconds: when drift that was seen may be mended, or looked at fresh (P3.8). */
   mendAt?: number;
+  /** What is wrong until then. */
+  unmended?: string[];
   /** Everything is to be taken over anew. */
   mustAdopt: boolean;
   events: PlacementEvent[];
@@ -317,7 +320,8 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
     delete state.stuck;
     return;
   }
-  const advice = adviceOf(reason, { cluster, name: name.name, namespace: name.namespace, step, plan });
+  const work = workName(name.name, state.vrgNamespace ?? name.namespace);
+  const advice = adviceOf(reason, { ...name, cluster, work, step, plan });
   const since =
     state.stuck?.step === step && state.stuck.plan === plan
       ? state.stuck.since

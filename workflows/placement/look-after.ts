@@ -5,7 +5,6 @@ import { carryOut, isHeldBack, isUndisturbed, placeOf } from './carry-out.js';
 import type { Observation, ObserveTask } from './contract-activities.js';
 import { mend, seemGone } from './drift.js';
 import {
-  clearWait,
   EpochOver,
   isOverwritten,
   isPutBack,
@@ -28,6 +27,7 @@ import { asksOf, decide } from './requests.js';
 import type { Decision } from './requests.js';
 import { retire } from './retire.js';
 import type { PlacementState } from './state.js';
+import { noteTrouble } from './trouble.js';
 import { pollAfter } from './waits.js';
 import { heed } from './words.js';
 
@@ -286,7 +286,7 @@ async function goOnWith(life: Life, obs: Observation): Promise<void> {
   else if (life.effects.retiring() !== undefined) return;
   else if (state.home !== undefined && hasAbandonedReturned(state, obs))
     await stayAt(life, state.home, 'failoverHome');
-  else await idle(life);
+  else await idle(life, obs);
 }
 
 /** An old home that was given up answers after all, and its clean-up can go on (P12.3). */
@@ -301,7 +301,7 @@ function hasAbandonedReturned(state: PlacementState, obs: Observation): boolean 
 }
 
 /** No plan runs: a request waits for its gate, or for nothing at all. */
-async function idle(life: Life): Promise<void> {
+async function idle(life: Life, obs: Observation): Promise<void> {
   const { effects, state, request } = life;
   if (request !== undefined) {
     const step = request.action === 'Relocate' ? 'R1' : 'F1';
@@ -325,12 +325,12 @@ async function idle(life: Life): Promise<void> {
     await effects.wait(pollAfter(age, timesFor(life)));
     return;
   }
-  clearWait(life);
+  const troubleAt = noteTrouble(life, obs);
   show(life);
   await effects.rest(state, false);
   const isAwaiting = effects.desired().generation > state.handled && state.refused === undefined;
   const soon = pollAfter(0, timesFor(life));
-  const due = [life.mendAt, slowDownAt(life)].filter((at) => at !== undefined);
+  const due = [life.mendAt, slowDownAt(life), troubleAt].filter((at) => at !== undefined);
   if (isAwaiting) await effects.wait(soon);
   else await effects.wait(due.length === 0 ? undefined : Math.max(soon, Math.min(...due) - effects.now()));
 }

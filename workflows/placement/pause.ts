@@ -14,6 +14,7 @@ export function showPaused(life: Life): void {
   const { answer, message, reason, since } = state.paused;
   const observedGeneration = effects.desired().generation;
   state.observed = Math.max(state.observed, observedGeneration);
+  delete state.trouble;
   const isAllowed = answer === 'AllowFailover';
   const status = isAllowed ? 'True' : 'False';
   state.shown = {

@@ -129,6 +129,7 @@ async function letGoOfClaims(life: Life, { claimed, record: { clusters } }: Runn
 /** Brings a plan to a step, and shows it. */
 export function enter(life: Life, plan: RunningPlan): void {
   life.state.running = plan;
+  delete life.state.trouble;
   clearWait(life);
   shows(life, plan, 'enter');
 }
@@ -352,11 +353,10 @@ export function end(life: Life): void {
     else state.settled = settled;
     const { peerReady } = state.shown;
     state.shown = { ...shown, progression: 'Completed', ...(peerReady !== undefined && { peerReady }) };
+  } else {
+    const actionDuration = goDuration(Math.max(0, effects.now() - Date.parse(running.record.startedAt)));
+    state.shown = { ...state.shown, actionDuration };
   }
-  state.shown = {
-    ...state.shown,
-    actionDuration: goDuration(Math.max(0, effects.now() - Date.parse(running.record.startedAt))),
-  };
   const event = ENDS[running.sequence];
   if (event !== undefined) tell(life, 'Normal', event, `${running.record.target}: Completed`);
   show(life);

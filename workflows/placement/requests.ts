@@ -4,7 +4,17 @@ import type { Cell, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../core/contract-entity.js';
 import type { PlacementAction, PlacementDesired } from './contract.js';
 import type { Observation } from './contract-activities.js';
-import { answerOf, found, holds, isPrimary, isSecondaryProven, otherOf, seenOf, workOf } from './facts.js';
+import {
+  answerOf,
+  found,
+  holds,
+  isPrimary,
+  isSecondaryProven,
+  otherOf,
+  seenOf,
+  whyHeld,
+  workOf,
+} from './facts.js';
 import { standingOn, stepNameOf } from './plan.js';
 import type { PlacementState, RunningPlan, Wish } from './state.js';
 import type { SequenceName, StuckReason } from './terms.js';
@@ -172,12 +182,12 @@ function failoverGate({ state, obs }: RequestContext, target: string): GateVerdi
   if (answer.kind === 'Unknown') return refuse('ClusterUnreachable');
   if (policy?.isMetro === true && clusters[target]?.drCluster?.fenced === true)
     return refuse('TargetNotSecondary', `DRCluster ${target} is fenced`);
-  if (workOf(obs, target)?.deleting === true)
-    return refuse('WorkConflict', 'its ManifestWork is being deleted');
+  const work = workOf(obs, target);
+  if (work?.deleting === true) return refuse('WorkConflict', whyHeld(work));
   if (answer.kind === 'Absent')
     return {
       ...{ ok: false, reason: 'TargetNotSecondary', cluster: target, seen: seenOf(answer) },
-      ...(answer.fresh && workOf(obs, target) === undefined && { provision: true as const }),
+      ...(answer.fresh && work === undefined && { provision: true as const }),
     };
   if (isSecondaryProven(answer)) return { ok: true };
   const { prepareForFinalSync, runFinalSync } = answer.vrg;
@@ -199,8 +209,8 @@ function relocateGate({ obs }: RequestContext, home: string, target: string): Ga
     return refuse('ClusterUnreachable', home, `${seenOf(here)}: to leave a dead cluster use Failover`);
   if (there.kind === 'Unknown') return refuse('ClusterUnreachable', target, seenOf(there));
   if (isPrimary(here) && isPrimary(there)) return refuse('TwoPrimaries', target, 'both say primary');
-  if (workOf(obs, target)?.deleting === true)
-    return refuse('WorkConflict', target, 'its ManifestWork is being deleted');
+  const work = workOf(obs, target);
+  if (work?.deleting === true) return refuse('WorkConflict', target, whyHeld(work));
   if (!isSecondaryProven(there)) return refuse('TargetNotSecondary', target, seenOf(there));
   if (!isPrimary(here) || here.kind !== 'Found') return refuse('DataNotProtected', home, seenOf(here));
   const missing = ['DataReady', 'ClusterDataProtected'].find((type) => !holds(here.vrg, type));
@@ -297,7 +307,7 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
         ...{ kind: 'wait', wish, names: 'Failover' },
         wait: {
           ...{ ok: false, reason: 'WorkNotApplied', cluster: plan.record.target },
-          seen: `plan ${plan.record.plan} goes on first; Failover to ${wish.to} is taken at once`,
+          seen: `plan ${plan.record.plan} goes on first; only a Failover would not wait for it, and that loses what is not synced`,
         },
       };
     case 'promote':

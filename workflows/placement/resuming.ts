@@ -1,5 +1,6 @@
 /** Going on from what an earlier epoch, hub or controller has left (P13.3). */
 import type { RecordedPlan } from './contract.js';
+import type { Observation } from './contract-activities.js';
 import { lostDecision, resumeAt } from './adoption.js';
 import { answerOf, hasFinalSyncFlag, isSecondaryProven, otherOf } from './facts.js';
 import { record, tell, write } from './life.js';
@@ -9,6 +10,7 @@ import { ANNOTATIONS, atStep } from './plan.js';
 import { enter, indexOf, stayAt } from './planning.js';
 import { isSameWish, wishOf } from './requests.js';
 import type { Paused, PlacementState, RunningPlan, Wish } from './state.js';
+import { SEQUENCES, type StepName } from './steps.js';
 import type { SequenceName } from './terms.js';
 
 const wishOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Wish => ({
@@ -51,9 +53,23 @@ export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<v
   const lost = lostDecision(plan, name, obs);
   if (lost !== undefined) await write(life, { kind: 'decision', ...lost }, 'write lost decisions again');
   state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
-  enter(life, atStep(running, indexOf(plan.sequence, name), now));
+  const index = indexOf(plan.sequence, name);
+  if (isUnavailableAt(plan.sequence, index, obs)) {
+    const reason = phaseOf(plan.sequence);
+    const available = { status: 'False', reason, message: reason, observedGeneration: generation } as const;
+    state.shown = { ...state.shown, available };
+  }
+  enter(life, atStep(running, index, now));
   await record(life, { [ANNOTATIONS.plan]: JSON.stringify(own) });
 }
+
+/** The steps that make Available True (P10.2). */
+const MAKE_AVAILABLE: ReadonlySet<StepName> = new Set(['D3', 'F6', 'R7']);
+
+/** Whether a plan that goes on at a step has left home, and not yet arrived. */
+const isUnavailableAt = (sequence: SequenceName, index: number, { hub }: Observation): boolean =>
+  (index > 0 || hub.decision.current === undefined) &&
+  SEQUENCES[sequence].slice(index).some((step) => MAKE_AVAILABLE.has(step));
 
 const claimsOf = ({ obs, state }: Life): string[] =>
   (state.clusters ?? []).flatMap((cluster) => obs?.hub.clusters[cluster]?.claims ?? []);

@@ -125,8 +125,11 @@ export interface PlacementState {
   heard?: string[];
   /** When the original had last held its Lease, at the adoption. */
   leaseRenewedAt?: string;
+  /** What is wrong at rest (P3.10): since when, in milliseconds, and why the peer cannot take over. */
+  trouble?: { since: number; ofPeer?: string };
+  /** Milliseconds: when each object was last mended. */
+  mendedAt?: Record<string, number>;
   /** Milliseconds. */
-  repairedAt?: number;
   raisedAt?: number;
   /** Problems that were told of, so that each is told once. */
   refused?: { generation: number; message: string; available?: PlacementCondition };

@@ -89,8 +89,12 @@ export function updateOf(
   state: PlacementState,
   progressing: Omit<PlacementCondition, 'observedGeneration'>,
 ): PlacementUpdate {
-  const { shown, observed, handled, running, stuck } = state;
+  const { shown, observed, handled, running, stuck, trouble } = state;
   const { phase, progression, preferredDecision, actionStartTime, actionDuration } = shown;
+  const peerReady =
+    trouble?.ofPeer === undefined || shown.peerReady === undefined
+      ? shown.peerReady
+      : { ...shown.peerReady, status: 'False' as const, reason: 'NotSecondary', message: trouble.ofPeer };
   // A later spec that needed no plan of its own leaves a proof standing; else `kubectl wait` would wait for ever (P10.3).
   const standing = (proven: PlacementCondition | undefined): PlacementCondition | undefined =>
     proven === undefined || proven.observedGeneration < (running?.record.generation ?? 0)
@@ -105,7 +109,7 @@ export function updateOf(
     actionDuration: actionDuration ?? null,
     conditions: {
       Available: standing(shown.available),
-      PeerReady: standing(shown.peerReady),
+      PeerReady: standing(peerReady),
       Stuck: {
         status: stuck === undefined ? 'False' : 'True',
         reason: stuck?.reason ?? 'NotStuck',

@@ -36,7 +36,7 @@ export const patientPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pol
 export const boundMs = (bound: Step['bound'] | 'delete', times: PlacementTimes): number | undefined =>
   bound === 'none' ? undefined : times[bound];
 
-/** What each reason of `Stuck` means, and what a person does about it. `{cluster}`, `{name}`, `{step}`, `{plan}` are filled in. */
+/** What each reason of `Stuck` means, and what a person does about it. Names in braces are filled in. */
 export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   ClusterUnreachable: {
     means: 'a cluster does not answer: its agents, or the cluster, are away',
@@ -44,11 +44,11 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   },
   WorkNotApplied: {
     means: 'an agent has not taken a manifest up',
-    todo: 'look at the ManifestWork of {name} in namespace {cluster} of the hub and at the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` drives it again',
+    todo: 'look at ManifestWork {work} in namespace {cluster} of the hub and at the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` drives it again',
   },
   WorkConflict: {
     means: 'somebody holds or changes what was written: a foreign finalizer, a hand, another controller',
-    todo: 'find out who writes the ManifestWork or PlacementDecision of {name}, and let it be; it is written again once a minute',
+    todo: 'find out who writes the ManifestWork or PlacementDecision of {name}, or holds it by a finalizer, and let it be; it is written again once a minute',
   },
   TargetNotSecondary: {
     means: 'the target has no copy that is Secondary, so it cannot take over',
@@ -104,9 +104,9 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
 /** A reason's advice for an object. */
 export const adviceOf = (
   reason: StuckReason,
-  names: { cluster: string; name: string; namespace: string; step: string; plan: number },
+  names: { cluster: string; name: string; namespace: string; work: string; step: string; plan: number },
 ): string =>
-  STUCK[reason].todo.replace(/\{(cluster|name|namespace|step|plan)\}/g, (_, key: keyof typeof names) =>
+  STUCK[reason].todo.replace(/\{(cluster|name|namespace|work|step|plan)\}/g, (_, key: keyof typeof names) =>
     String(names[key]),
   );
 

@@ -172,6 +172,7 @@ drover cancel drill`,
     steps: [
       { begins: 'drover up --ephemeral --placement', shows: [/shop runs on west: Relocated, Completed/] },
       { begins: 'kubectl -n retail patch drpc shop', shows: [/FailedOver/] },
+      { begins: 'kubectl apply -f examples/placement/20-more.yaml', shows: [/2 stages completed/] },
     ],
   },
   {

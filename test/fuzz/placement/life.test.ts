@@ -49,6 +49,76 @@ group('a placement', () => {
     expect((driver.looked?.at ?? 0) - ended).toBe(60_000);
   });
 
+  it('mends each object by itself, and says what it may not mend yet [P3.8] [P3.10]', async () => {
+    const driver = await deployed();
+    const { world } = driver;
+    const conditions = () => driver.updates.at(-1)?.conditions;
+    const edit = async (): Promise<void> => {
+      Object.assign(world.works.west ?? {}, { action: 'Relocate' });
+      await driver.look();
+    };
+    world.clusters.east.lazy = true;
+    world.clusters.west.lazy = true;
+    await edit();
+    const { now } = world;
+    world.placementMarked = false;
+    await driver.look();
+    expect(world.placementMarked).toBe(true);
+    world.now = now;
+    await edit();
+    expect(conditions()?.Stuck).toMatchObject({
+      reason: 'WorkConflict',
+      message: expect.stringContaining('action in the ManifestWork of west was changed'),
+    });
+    world.clusters.west.lazy = false;
+    await driver.rest();
+    expect(world.works.west?.action).toBe('');
+    expect(conditions()).toMatchObject({ Stuck: { status: 'False' }, Progressing: { reason: 'Idle' } });
+  });
+
+  it('says that its peer is not ready while that is not Secondary [P3.10]', async () => {
+    const driver = await deployed();
+    const { west } = driver.world.clusters;
+    const conditions = () => driver.updates.at(-1)?.conditions;
+    west.lazy = true;
+    Object.assign(west.vrg ?? {}, { state: 'Unknown' });
+    await driver.look();
+    expect(conditions()).toMatchObject({
+      PeerReady: { status: 'False', message: 'spec secondary, state Unknown' },
+      Stuck: { status: 'False' },
+    });
+    await driver.look();
+    expect(conditions()?.Stuck?.reason).toBe('TargetNotSecondary');
+    Object.assign(west.vrg ?? {}, { state: 'Secondary' });
+    await driver.rest();
+    expect(conditions()).toMatchObject({ PeerReady: { status: 'True' }, Stuck: { status: 'False' } });
+  });
+
+  it('warns that volumes may be gone when the decision of home was taken away [P3.8] [P4.4]', async () => {
+    const driver = await deployed();
+    delete driver.world.decision.current;
+    await driver.look();
+    expect(driver.events.at(-1)).toMatch(
+      /^DRPCDriftRepaired: .* from east meanwhile, its volumes were deleted/,
+    );
+  });
+
+  it.each([
+    ['F5', { action: 'Failover', failoverCluster: 'west' }],
+    ['R4', { action: 'Relocate', preferredCluster: 'west' }],
+  ] as const)('is not Available when it is taken over at %s [P10.2] [P13.3]', async (step, spec) => {
+    const driver = await deployed();
+    driver.ask(spec);
+    await driver.until(step, () => driver.step() === step);
+    driver.restart();
+    driver.updates.length = 0;
+    await driver.look();
+    const first = driver.updates.find(({ conditions }) => conditions.Available !== undefined);
+    expect(first?.conditions.Available?.status).toBe('False');
+    await driver.rest();
+    expect(driver.updates.at(-1)?.conditions.Available?.status).toBe('True');
+  });
+
   it('slows both views of a test that lasts [P3.6]', async () => {
     const driver = await deployed();
     driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
