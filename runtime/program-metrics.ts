@@ -8,6 +8,9 @@ import { packageVersion } from './package-version.js';
 import type { Ring } from './ring.js';
 import type { SdkMetrics } from './sdk-metrics.js';
 
+/** Between two samples of the event loop's delay, which include it. At the default of 10 they are most of an idle program's CPU. */
+export const EVENT_LOOP_TICK_MS = 50;
+
 /** A program of Drover. */
 export type ProgramName = 'bridge' | 'worker' | 'server';
 /** Operators of the task-flow kit count the same of themselves. */
@@ -71,7 +74,7 @@ export function createProgramMetrics(options: {
 }): ProgramMetrics {
   const { program, isReady, sdk, exemplar } = options;
   const registry = exemplar === undefined ? new Registry() : new ExemplarRegistry(exemplar);
-  collectDefaultMetrics({ register: registry });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_TICK_MS });
   const own = { program };
   const gauge: MakeGauge = (name, help, collect) => {
     registry.registerMetric(

@@ -1,4 +1,5 @@
 /** Metrics that others make, as far as dashboards, alerts and the manual name them. A test finds them on the running programs. */
+import { EVENT_LOOP_TICK_MS } from '../../runtime/program-metrics.js';
 import type { MetricRow } from './metric-row.js';
 
 const worker = ['worker'] as const;
@@ -133,7 +134,7 @@ export const PROCESS_METRICS: MetricRow[] = [
     name: 'nodejs_eventloop_lag_p99_seconds',
     type: 'gauge',
     labels: [],
-    help: 'How late timers fire, in the slowest hundredth.',
+    help: `How long a timer of ${EVENT_LOOP_TICK_MS} ms takes, in the slowest hundredth.`,
     programs: both,
   },
   {

@@ -1,3 +1,4 @@
+import { EVENT_LOOP_TICK_MS } from '../../../runtime/program-metrics.js';
 import { quantiles, rates, slotWaits, whole } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 
@@ -40,7 +41,7 @@ export const CAPACITY: Dashboard = {
           unit: 's',
           queries: [
             {
-              expr: 'nodejs_eventloop_lag_p99_seconds * on (job, instance) group_left (program) (drover_ready >= bool 0)',
+              expr: `clamp_min(nodejs_eventloop_lag_p99_seconds - ${EVENT_LOOP_TICK_MS / 1000}, 0) * on (job, instance) group_left (program) (drover_ready >= bool 0)`,
               legend: '{{program}} {{instance}}',
             },
           ],
