@@ -8,9 +8,7 @@ import { followObject } from '../../core/follow.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { oneLine } from '../../core/render/text.js';
 import { openControl, phaseOf, type Opened } from '../control.js';
-
-/** For so long a wait is usual, and what was last seen is only noise. */
-const USUAL_MS = 5000;
+import { startLines } from './lines.js';
 
 /** Follows what the spec of a DRPlacementControl asks for. */
 export const watch = async (
@@ -30,7 +28,10 @@ export async function watchOpened(
   const until = options.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
   const began = context.now();
   const interrupt = onInterrupt();
-  const lines = printLines(context, began);
+  const print = (text: string): void => {
+    out(`${style.dim(`${((context.now() - began) / 1000).toFixed(1)}s`.padStart(7))}  ${text}`);
+  };
+  const lines = startLines(print, context.now);
   try {
     for await (const event of followObject<DRPlacementControl>(
       hub.kube,
@@ -53,11 +54,11 @@ export async function watchOpened(
       }
       if (state.kind === 'done') {
         const where = move.dryRun ? `is tested on ${move.cluster}` : `runs on ${homeOf(object) ?? ''}`;
-        lines.print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${phaseOf(object)}`);
+        print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${phaseOf(object)}`);
         return EXIT.ok;
       }
       const isGate = ['F1', 'R1'].includes(conditionOf(object, 'Progressing')?.reason ?? '');
-      lines.show(oneLine(state.message), { isWarning: state.isStuck || isGate });
+      lines.show(oneLine(state.message), state.isStuck || isGate ? style.warn : undefined);
     }
   } finally {
     lines.stop();
@@ -65,31 +66,4 @@ export async function watchOpened(
   }
   note(`stopped watching; it goes on: ${context.say(`placement watch ${key.name}`)}`);
   return EXIT.interrupted;
-}
-
-/** Prints each step and wait once, and what was last seen while a wait lasts. */
-function printLines({ terminal: { out, outStyle: style }, now }: CommandContext, began: number) {
-  const shown = new Set<string>();
-  let current = { what: '', seen: '', since: began };
-  const print = (text: string): void => {
-    out(`${style.dim(`${((now() - began) / 1000).toFixed(1)}s`.padStart(7))}  ${text}`);
-  };
-  const once = (key: string, text: string): void => {
-    if (!shown.has(key)) print(text);
-    shown.add(key);
-  };
-  const timer = setInterval(() => {
-    const { what, seen, since } = current;
-    if (seen !== '' && now() - since >= USUAL_MS) once(`${what}; ${seen}`, `  last seen: ${seen}`);
-  }, 1000);
-  return {
-    print,
-    show(message: string, { isWarning }: { isWarning: boolean }): void {
-      const [what = '', ...seen] = message.split('; last seen: ');
-      const since = what === current.what ? current.since : now();
-      current = { what, seen: isWarning ? '' : seen.join('; last seen: '), since };
-      once(what, isWarning ? style.warn(message) : what);
-    },
-    stop: () => clearInterval(timer),
-  };
 }
