@@ -32,7 +32,7 @@ async function demote(manual: Manual): Promise<void> {
   await manual.until(east, (vrg) => isSecondary(vrg) && isProtected(vrg));
 }
 
-describe('the right order', () => {
+describe('the right order', { tags: ['nightly'] }, () => {
   it('relocates without losing a line [P17.1]', async () => {
     const manual = await begin('relocate');
     const { east, west } = stand;

@@ -14,6 +14,9 @@ const OPTIONS = group('Faults', {
     means: 'faults in all; one counts for each step at which it catches an application',
   }),
   journeys: setting(count({ min: 8 }), '16', { means: 'applications on their way at once' }),
+  patience: setting(count({ min: 1 }), '900', {
+    means: 'seconds after which a move that has not ended is a violation',
+  }),
   seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
 });
 
@@ -37,7 +40,7 @@ export async function strikePlacement(argv: readonly string[]): Promise<number> 
   log('bringing up a hub and two clusters');
   const stand = await startStand({
     isDurable: true,
-    patienceMs: 900_000,
+    patienceMs: values.patience * 1000,
     // Every sync keeps three API servers busy. A demotion that takes no time is over before its step is reached.
     knobs: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000 },
   });
