@@ -300,19 +300,19 @@ it('a policy that comes late is awaited, and is held while it is named [P2.2] [P
 });
 
 it.for([
-  ['edited', [{ clusterName: 'east', reason: 'RetainedForFailover' }]],
-  ['taken away', null],
+  ['edited', [{ clusterName: 'east', reason: 'RetainedForFailover' }], 'none with east retained'],
+  ['taken away', null, 'none'],
 ] as const)(
   'a decision that is %s at rest, when nothing polls, is written again [P3.8] [P11.1]',
   NIGHTLY,
-  async ([, decisions]) => {
+  async ([, decisions, seen]) => {
     const app = await new Application(stand, 'edited').deploy();
     await stand.hub.patch(
       { ...app.key, ...KINDS.decision, name: 'app-decision-1' },
       { status: { decisions } },
       { kind: 'merge', subresource: 'status' },
     );
-    await app.event('DRPCDriftRepaired', 'the decision is none and should be east');
+    await app.event('DRPCDriftRepaired', `the decision is ${seen} and should be east`);
     expect(await app.decisions()).toEqual(['east']);
     await app.remove();
   },
