@@ -1,6 +1,7 @@
 /** How a placement is taken over: first in every epoch, and when the hub was put back (P13.3). Pure. */
 import type { Desired } from '../core/contract-entity.js';
 import type { PlacementDesired, RecordedPlan, Token } from './contract.js';
+import { lastVrgOf } from './contract-activities.js';
 import type { Observation, StoreAnswer } from './contract-activities.js';
 import { answerOf, found, holds, isPrimary, otherOf, workOf } from './facts.js';
 import { MAX_NUMBER, compareTokens, formatToken, parseToken } from '../../api/placement/token.js';
@@ -42,7 +43,7 @@ export function highestFence({ obs, clusters, plan }: AdoptionContext): number {
 export function tokensOf(obs: Observation, clusters: readonly string[]): Token[] {
   const all = clusters.flatMap((cluster) => {
     const answer = answerOf(obs, cluster);
-    const seen = answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
+    const seen = lastVrgOf(answer);
     return [seen?.token, workOf(obs, cluster)?.token];
   });
   return [...all, obs.hub.decision.token].filter((token) => token !== undefined);

@@ -3,7 +3,8 @@
  * P5 to P8). Pure. Unknown is never taken for Absent, and no effect rests on it (P3.3).
  */
 import { compareTokens } from '../../api/placement/token.js';
-import type { ReplicationId, StoreAnswer, Observation, VrgFacts } from './contract-activities.js';
+import { lastVrgOf } from './contract-activities.js';
+import type { ReplicationId, StoreAnswer, Observation } from './contract-activities.js';
 import {
   answerOf,
   found,
@@ -114,9 +115,7 @@ export function showsOurs({ state, obs }: Pick<CheckContext, 'state' | 'obs'>, c
 /** Replication ids that the target has to be prepared for; undefined while nobody knows them (F3). */
 export function identifiersOf({ plan, state, obs, store }: CheckContext): ReplicationId[] | undefined {
   const { home } = plan.record;
-  const answer = answerOf(obs, home);
-  const seen: VrgFacts | undefined =
-    answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
+  const seen = lastVrgOf(answerOf(obs, home));
   if (seen?.replicationState === 'primary') return seen.failoverIds;
   const known = state.replicationIds[home];
   if (known !== undefined) return known;

@@ -64,9 +64,13 @@ export type ClusterAnswer =
       at?: string;
     };
 
+/** The VRG that a view shows, be it the result of before. */
+export const lastVrgOf = (answer: ClusterAnswer): VrgFacts | undefined =>
+  answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
+
 /** Whether a view shows a primary that is not protected, be its cluster heard or not. */
 export function awaitsProtection(answer: ClusterAnswer): boolean {
-  const vrg = answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
+  const vrg = lastVrgOf(answer);
   return vrg?.replicationState === 'primary' && !vrg.protected.ok;
 }
 

@@ -1,6 +1,6 @@
 /** What was written and is not there any more (P3.8). Pure, but for the writes. */
 import type { HubFacts, Mutation, Observation, WorkFacts } from './contract-activities.js';
-import { answerOf, decisionWords } from './facts.js';
+import { answerOf, decisionWords, isUnflaggedPrimary } from './facts.js';
 import { show, tell, timesFor, write } from './life.js';
 import type { Life } from './life.js';
 import type { PlacementState, WrittenDecision, WrittenVrg } from './state.js';
@@ -57,17 +57,15 @@ function wrongWithDecision(
   const hasStray =
     is.stray && (ours.current === null || written[ours.current]?.replicationState === 'primary');
   if (!hasStray && named(is).join() === named(ours).join()) return undefined;
-  const left = named(ours).find((cluster) => !named(is).includes(cluster) && losesVolumes(written[cluster]));
+  const left = named(ours).find(
+    (cluster) => !named(is).includes(cluster) && isUnflaggedPrimary(written[cluster]),
+  );
   const loss =
     left === undefined
       ? ''
       : `; if GitOps has removed the application from ${left} meanwhile, its volumes were deleted with it: check its data`;
   return `the decision is ${decisionWords(is)} and should be ${decisionWords(ours)}${loss}`;
 }
-
-/** P4.4a. */
-const losesVolumes = (vrg: WrittenVrg | undefined): boolean =>
-  vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync;
 
 function wrongWith(written: WrittenVrg, cluster: string, obs: Observation): string | undefined {
   const work = obs.hub.clusters[cluster]?.work;

@@ -1,5 +1,5 @@
 /** What an observation says: small questions that steps, requests and adoption ask alike. Pure. */
-import type { ClusterAnswer, Observation, VrgFacts, WorkFacts } from './contract-activities.js';
+import type { ClusterAnswer, Observation, VrgFacts, VrgWant, WorkFacts } from './contract-activities.js';
 
 /** A cluster's answer that was Found. */
 export type Found = Extract<ClusterAnswer, { kind: 'Found' }>;
@@ -94,3 +94,7 @@ export const hasFinalSyncFlag = (obs: Observation, cluster: string): boolean =>
   [found(obs, cluster)?.vrg, workOf(obs, cluster)].some(
     (vrg) => vrg?.replicationState === 'primary' && (vrg.prepareForFinalSync || vrg.runFinalSync),
   );
+
+/** Whether a manifest says primary without such a flag: its volumes go with its decision (P4.4a). */
+export const isUnflaggedPrimary = (vrg: VrgWant | undefined): boolean =>
+  vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync;

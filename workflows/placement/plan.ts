@@ -4,7 +4,7 @@ import { GATES, gateOf, clusterOf, identifiersOf, isOfPlan, PROOFS, proofOf } fr
 import type { Check, CheckContext, Verdict } from './checks.js';
 import type { RecordedPlan, Token } from './contract.js';
 import type { Mutation, Observation, ObserveTask, VrgWant } from './contract-activities.js';
-import { answerOf, workOf } from './facts.js';
+import { answerOf, isUnflaggedPrimary, workOf } from './facts.js';
 import type { PlacementState, RunningPlan, WrittenDecision } from './state.js';
 import { SEQUENCES, stepAt, stepOf } from './steps.js';
 import type { DecisionWrite, Step, StepName, StepWrite } from './steps.js';
@@ -341,7 +341,7 @@ export function standingOn(context: Pick<CheckContext, 'state' | 'obs'>): string
     const last = state.written[cluster];
     if (last === undefined)
       return state.placed[cluster] !== false && answerOf(obs, cluster).kind !== 'Absent';
-    return last.replicationState === 'primary' && !last.prepareForFinalSync && !last.runFinalSync;
+    return isUnflaggedPrimary(last);
   });
 }
 
