@@ -14,7 +14,7 @@ x-postgres: &postgres
   POSTGRES_PWD: ${POSTGRES_PASSWORD:-temporal}
 
 x-drover: &drover
-  image: drover:${DROVER_VERSION:-0.1.0}
+  image: drover:${DROVER_VERSION:-0.2.0}
   build:
     context: .
     dockerfile: deploy/Dockerfile

@@ -24,7 +24,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: bridge
-          image: drover:0.1.0
+          image: drover:0.2.0
           args: [dist/programs/crd-bridge.js]
           env:
             - { name: TEMPORAL_ADDRESS, value: 'temporal-frontend.temporal:7233' }

@@ -1,7 +1,7 @@
 # Drover's image with what Terraform runs need: git for workers that fetch repositories; an engine, and a shell for
 # provisioners, for Jobs. The context is a folder with your engines, programs called terraform... or tofu...:
-#   docker build -f deploy/terraform/Dockerfile --build-arg DROVER=drover:0.1.0 -t drover-terraform:0.1.0 engines/
-ARG DROVER=drover:0.1.0
+#   docker build -f deploy/terraform/Dockerfile --build-arg DROVER=drover:0.2.0 -t drover-terraform:0.2.0 engines/
+ARG DROVER=drover:0.2.0
 FROM ${DROVER} AS drover
 
 FROM debian:trixie-slim

@@ -61,7 +61,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: server
-          image: drover:0.1.0
+          image: drover:0.2.0
           args: [dist/programs/drover-server.js]
           env:
             - name: DROVER_STORE_URL

@@ -54,7 +54,7 @@ bridge:
 worker:
   replicas: 4
   shutdownGraceSeconds: 120
-  settings: { max-activities: 400, pin-runs: true, build-id: 0.1.0-blue }
+  settings: { max-activities: 400, pin-runs: true, build-id: 0.2.0-blue }
   topologySpreadConstraints: []
   extraEnv: [{ name: HTTP_AGENT, value: drover }]
   extraVolumes: [{ name: trust, configMap: { name: trust } }]

@@ -1,5 +1,5 @@
 # The other way wherever there are two, beside everything-values.yaml.
-image: { tag: 0.1.0-rc.1 }
+image: { tag: 0.2.0-rc.1 }
 rbac: { userRoles: false }
 temporal: { ui: '', tls: { enabled: true } }
 webhook: { certificates: { from: secret, secret: drover-certificate } }

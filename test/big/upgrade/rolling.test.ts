@@ -29,8 +29,8 @@ let recorder: Recorder;
 let fleet: Fleet;
 const revision = await olderRevision();
 const here = await thisBuild();
-const next = lazily(() => buildAs('0.2.0'));
-const older = lazily(() => buildOlder(revision ?? '', '0.0.9'));
+const next = lazily(() => buildAs('0.3.0'));
+const older = lazily(() => buildOlder(revision ?? '', '0.1.0'));
 
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('rolling', { admission: 'disabled' }), startRecorder()]);

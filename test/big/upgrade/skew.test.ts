@@ -24,10 +24,10 @@ const PARALLEL = 6;
 const revision = await olderRevision();
 const here = await thisBuild();
 const others: [string, () => Promise<Build>][] = [
-  ['the next release', lazily(() => buildAs('0.2.0'))],
+  ['the next release', lazily(() => buildAs('0.3.0'))],
   ...(revision === undefined
     ? []
-    : ([['an older commit', lazily(() => buildOlder(revision, '0.0.9'))]] satisfies typeof others)),
+    : ([['an older commit', lazily(() => buildOlder(revision, '0.1.0'))]] satisfies typeof others)),
 ];
 /** Who is of the other build. */
 type Part = 'bridge' | 'worker' | 'definitions';
