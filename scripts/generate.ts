@@ -1,5 +1,5 @@
 /**
- * Writes everything that is generated: `deploy/crds/*.yaml` and `docs/reference.md` from the schemas, `docs/settings.md`
+ * Writes everything that is generated: `deploy/crds/*.yaml`, `deploy/schemas` and `docs/reference.md` from the schemas, `docs/settings.md`
  * from the options of the programs, `docs/limits.md` from the bounds in the code, `docs/placement-steps.md` from the steps of placements, the rules about our kinds in `deploy/rbac`, `deploy/webhook/configurations.yaml` from
  * what the bridge registers, the same for the chart, `docs/metrics.md` from what the programs count, dashboards and the
  * object of alert rules in `deploy/observability`, and the tables of rules and field items with their tests from pages and
@@ -22,6 +22,7 @@ import { LIMITS_PAGE, limitsPage } from './generate/limits.js';
 import { STEPS_PAGE, stepsPage } from './generate/placement-steps.js';
 import { RBAC_FILES, withKindRules } from './generate/rbac.js';
 import { reference } from '../api/core/reference.js';
+import { generateSchemaFiles } from './generate/schemas.js';
 import { settings } from './generate/settings.js';
 import { ALERTS, observabilityFiles } from './observability/files.js';
 import { RULE_TABLE, ruleTable } from './rules/rule-table.js';
@@ -101,7 +102,11 @@ function webhooks(configurations: readonly object[]): string {
 
 async function main(check: boolean): Promise<number> {
   const stale: string[] = [];
-  const files = new Map([...generatedFiles(), ...FOREIGN_SYSTEMS.flatMap(systemFiles)]);
+  const files = new Map([
+    ...generatedFiles(),
+    ...FOREIGN_SYSTEMS.flatMap(systemFiles),
+    ...generateSchemaFiles(),
+  ]);
   const titles = testTitles(resolve('.'));
   files.set(RULE_TABLE, ruleTable(readRules(resolve('.')), titles));
   files.set(FIELD_PAGE, fieldPage(titles));

@@ -1,0 +1,15 @@
+import { crd } from '../../api/core/crd.js';
+import { buildSchemaFiles, type CrdWithSchemas } from '../../api/core/json-schema.js';
+import { ALL_KINDS } from '../../api/kinds.js';
+import { MANAGED_KINDS } from '../../api/placement/kinds.js';
+import { crdsOf } from '../../operator/generate/crds.js';
+import oceanbase from '../../operators/oceanbase/operator.js';
+
+/** The JSON Schemas of every kind that has a CRD in `deploy`, by path. */
+export function generateSchemaFiles(): [string, string][] {
+  const crds: object[] = [...[...ALL_KINDS, ...MANAGED_KINDS].map(crd), ...crdsOf(oceanbase)];
+  return [...buildSchemaFiles(crds as CrdWithSchemas[])].map(([file, schema]) => [
+    `deploy/schemas/${file}`,
+    `${JSON.stringify(schema, null, 2)}\n`,
+  ]);
+}
