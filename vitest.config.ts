@@ -5,7 +5,7 @@ export default defineConfig({
   resolve: { alias: { 'drover/operator': '/operator/index.ts' } },
   test: {
     include: [
-      '{api,runtime,runner,operator,operators,store,server,workflows,activities,worker,hub-agent,gateway,client,crd-bridge,kube,local,scripts,examples,bench}/**/*.test.ts',
+      '{api,runtime,runner,operator,operators,store,server,workflows,activities,worker,hub-agent,gateway,client,crd-bridge,kube,local,demo,scripts,examples,bench}/**/*.test.ts',
       'test/fuzz/**/*.test.ts',
     ],
     exclude: ['**/node_modules/**', 'dist/**'],

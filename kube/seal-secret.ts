@@ -42,7 +42,7 @@ export function sealSecret(options: {
       if (isAlreadyExists(error)) return;
       if (!isNotFound(error)) throw error;
       throw new Error(
-        `${where} cannot be made: there is no namespace ${namespace}; apply deploy/rbac/bridge.yaml, or name the namespace of this installation by DROVER_NAMESPACE`,
+        `${where} cannot be made: there is no namespace ${namespace}; apply deploy/rbac/bridge.yaml from the Drover package, or name the namespace of this installation by DROVER_NAMESPACE`,
         { cause: error },
       );
     }

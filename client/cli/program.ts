@@ -9,6 +9,7 @@ import { addCancel } from './plan/commands/cancel.js';
 import { addCheck } from './plan/commands/check.js';
 import { addCodec } from './core/commands/codec.js';
 import { addCompletion } from './core/commands/completion.js';
+import { addDemo } from './core/commands/demo.js';
 import { addDescribe } from './plan/commands/describe.js';
 import { addDoctor } from './core/commands/doctor.js';
 import { addDown } from './core/commands/down.js';
@@ -16,6 +17,7 @@ import { addEngines } from './terraform/commands/engines.js';
 import { addTf } from './terraform/tf-commands.js';
 import { addGet } from './plan/commands/get.js';
 import { addImport } from './plan/commands/import.js';
+import { addInit } from './plan/commands/init.js';
 import { addKubectl } from './core/commands/kubectl.js';
 import { addHubs, addMigrationPrograms } from './migration/commands/hubs.js';
 import { addMigration } from './migration/commands/migration.js';
@@ -40,6 +42,7 @@ import { createContext, type GlobalOptions } from './core/context.js';
 import { EXIT_CODE_HELP } from './core/exit-codes.js';
 import { programName } from './core/program-name.js';
 import type { Terminal } from './core/terminal.js';
+import { shippedArgument } from './core/shipped-argument.js';
 
 /** What the command line is built from. */
 export interface ProgramParts {
@@ -104,6 +107,8 @@ export function buildProgram(parts: ProgramParts): Command {
     )
     .addOption(new Option('--no-color', 'no colours (also: NO_COLOR=1)'));
 
+  program.commandsGroup('Getting started:');
+  for (const add of [addDemo, addInit]) add(program, perform);
   program.commandsGroup('The embedded default:');
   for (const add of [addUp, addDown, addStatus, addDoctor]) add(program, perform);
   program.commandsGroup('Runs:');
@@ -139,7 +144,7 @@ ${clusters}
 Examples:
   # from nothing to a first run
   ${name} up
-  ${name} kubectl apply -f examples/minimal/plan.yaml
+  ${name} kubectl apply -f ${shippedArgument('examples/minimal/plan.yaml')}
   ${name} run hello --watch
 
   # look back, and undo; the name is the one that "run" has printed

@@ -10,7 +10,7 @@ const MAX_NAMED = 3;
 
 /** What makes definitions those of this release. */
 const APPLY =
-  'apply those of this release: kubectl apply --server-side --force-conflicts -f deploy/crds (Helm does it, unless crds.install is false)';
+  'apply those of this release: kubectl apply --server-side --force-conflicts -f deploy/crds, in the directory of the Drover package (Helm does it, unless crds.install is false)';
 
 /**
  * Looks whether the cluster's definitions have all that this bridge writes: the API server drops the rest without a word,

@@ -55,7 +55,7 @@ function takeoverLook(config: BridgeConfig, kube: KubeClient): () => Promise<str
     } catch (error) {
       const advice =
         error instanceof KubeError && error.code === 403
-          ? '; grant what deploy/rbac/bridge.yaml lists, or, where no other controller of these kinds was ever installed, set --previous-controller= (DROVER_PREVIOUS_CONTROLLER)'
+          ? '; grant what deploy/rbac/bridge.yaml in the Drover package lists, or, where no other controller of these kinds was ever installed, set --previous-controller= (DROVER_PREVIOUS_CONTROLLER)'
           : '';
       throw new Error(
         `cannot tell whether another controller runs: ${error instanceof Error ? error.message : String(error)}${advice}`,

@@ -33,7 +33,7 @@ export function createMigrationReview({ config, kube }: Pick<MigrationDeps, 'con
           open.length === 0
             ? []
             : [
-                `deleting undoes nothing, and work is left for ${firstFive(open)}; see docs/migration.md#by-hand`,
+                `deleting undoes nothing, and work is left for ${firstFive(open)}; see "By hand" under "Moving clusters between hubs" in the Drover manual`,
               ],
         );
       }

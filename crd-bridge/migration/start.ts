@@ -64,9 +64,9 @@ async function objectionTo({ kube }: MigrationDeps, migration: Migration): Promi
     (metadata.annotations?.[ANNOTATIONS.stamp] ?? metadata.uid) !== metadata.uid ||
     restoreKey(metadata) !== undefined
   )
-    return 'RestoredCopy: this is a copy of an earlier migration; if that had not ended and its run is lost, clusters may be half moved: see docs/migration.md#by-hand; otherwise create a new one without its labels and annotations';
+    return 'RestoredCopy: this is a copy of an earlier migration; if that had not ended and its run is lost, clusters may be half moved: see "By hand" under "Moving clusters between hubs" in the Drover manual; otherwise create a new one without its labels and annotations';
   if ((status?.phase ?? 'Pending') !== 'Pending')
-    return `AbandonedByPreviousController: another controller has left it in ${status?.phase}; check hubAcceptsClient of its clusters on both hubs, then remove its KlusterletConfig, bootstrap Secret, bindings and ManagedServiceAccount as docs/migration.md#by-hand describes`;
+    return `AbandonedByPreviousController: another controller has left it in ${status?.phase}; check hubAcceptsClient of its clusters on both hubs, then remove its KlusterletConfig, bootstrap Secret, bindings and ManagedServiceAccount; see "By hand" under "Moving clusters between hubs" in the Drover manual`;
   const errors = errorsOf(validateMigration(spec));
   if (errors.length > 0) return describeProblems(errors.slice(0, MAX_PROBLEMS));
   return (await isResultNameTaken(kube, migration))

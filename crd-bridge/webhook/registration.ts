@@ -60,7 +60,7 @@ export function foreignRegistration(kube: KubeClient, options: RegistrationOptio
         const present = await kube.get<WebhookConfiguration>(key);
         if (present === undefined) {
           throw new Error(
-            `${key.kind} "${key.name}" does not exist; apply deploy/webhook, or let the bridge keep it (webhook-register: true)`,
+            `${key.kind} "${key.name}" does not exist; apply deploy/webhook from the Drover package, or let the bridge keep it (webhook-register: true)`,
           );
         }
         if (caBundle === undefined) continue;

@@ -32,7 +32,7 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
       if (found !== undefined && !isAbandoned(found))
         claimed.push({
           cluster,
-          message: `the migration with uid ${uid} has sent it away; ask that to roll back, or see docs/migration.md#by-hand`,
+          message: `the migration with uid ${uid} has sent it away; ask that to roll back, or see "By hand" under "Moving clusters between hubs" in the Drover manual`,
         });
     }
     return { managedClusters: clusters, ...objecting([...claimed, ...objections]) };

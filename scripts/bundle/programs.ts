@@ -21,6 +21,8 @@ export const PROGRAMS = {
   'oceanbase-simulator': 'local/oceanbase/main.js',
   clusternet: 'local/clusternet/main.js',
   placement: 'local/placement/main.js',
+  demo: 'demo/main.js',
+  'traffic-manager': 'examples/traffic-manager/server.js',
 } as const;
 
 /**

@@ -35,6 +35,8 @@ const PROGRAMS: readonly ProgramName[] = [
   'hub-agent',
   'gateway',
   'hubs',
+  'demo',
+  'traffic-manager',
 ];
 /** What the command line and the embedded default read, and what hints tell people to apply. */
 const FILES = [
@@ -45,6 +47,8 @@ const FILES = [
     'local/placement/crds',
     'deploy/placement',
     'deploy/migration',
+    'deploy/schemas',
+    'examples/init',
     'examples/migration',
     'examples/minimal',
     'examples/placement',

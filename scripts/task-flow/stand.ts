@@ -38,6 +38,8 @@ export interface Stand extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
   kill(...names: ProcessName[]): Promise<void>;
   /** Starts again what has died. */
   revive(): Promise<unknown>;
+  /** Stops the informers, and leaves the processes running. */
+  stopWatching(): void;
   close(): Promise<void>;
 }
 
@@ -105,6 +107,7 @@ export async function openStand(operator: Operator, given: Omit<UpOptions, 'prog
         );
     },
     revive: () => up(options),
+    stopWatching: () => closing.abort(),
     async close() {
       closing.abort();
       await down({ ...options, graceMs: 500 });

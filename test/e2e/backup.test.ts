@@ -92,7 +92,7 @@ async function runAndLose(): Promise<DRPlanExecution> {
   expect(ended.status?.phase).toBe('Succeeded');
   expect(await site()).toBe('b');
   const taken = await drover('backup', file, '--with-secrets');
-  expect(taken.err).toContain('back it up at the same time (docs/backup.md)');
+  expect(taken.err).toContain('back it up at the same time');
   expect(taken.code).toBe(0);
   await remove('DRPlanExecution', ended.metadata.name);
   await remove('DRPlan', 'move');

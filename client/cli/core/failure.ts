@@ -2,6 +2,7 @@ import { GROUP } from '../../../api/core/group.js';
 import { KubeError } from '../../../kube/error.js';
 import { CliError } from './cli-error.js';
 import { EXIT } from './exit-codes.js';
+import { shippedArgument } from './shipped-argument.js';
 
 /** A failure as it is shown. */
 export interface Failure {
@@ -72,7 +73,9 @@ function forbiddenHints(error: KubeError): string[] {
 
 function kubeHints(error: KubeError, program: string): string[] {
   if (error.reason === 'KindNotFound') {
-    return [`the definitions are missing: "${program} up" applies them, or use kubectl apply -f deploy/crds`];
+    return [
+      `the definitions are missing: "${program} up" applies them, or use kubectl apply -f ${shippedArgument('deploy/crds')}`,
+    ];
   }
   if (error.reason === 'Unreachable') {
     return [`is it up? "${program} status" says; "${program} up" starts again what has died`];

@@ -1,5 +1,17 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { packageRoot } from '../../../runtime/package-root.js';
+
 /** How this program was called, and so how the commands it suggests begin. */
 export function programName(environment: { env: NodeJS.ProcessEnv; asKubectlPlugin: boolean }): string {
   if (environment.asKubectlPlugin) return 'kubectl dr';
-  return environment.env['npm_command'] === 'exec' ? 'npx drover' : 'drover';
+  const { npm_command: command, npm_lifecycle_event: script = '' } = environment.env;
+  const startedByNpm = command === 'exec' || script.startsWith('demo');
+  // Anywhere else, npx could download the unrelated package that has this name on the public registry.
+  return startedByNpm && isInCheckout() ? 'npx drover' : 'drover';
+}
+
+function isInCheckout(): boolean {
+  const root = packageRoot();
+  return existsSync(join(root, 'tsconfig.build.json')) && `${process.cwd()}/`.startsWith(`${root}/`);
 }

@@ -41,7 +41,8 @@ const ADVICE: Record<string, string> = {
     'Bring Temporal back. The migration goes on by itself, and the outage does not count against it.',
   TemporalMismatch:
     'Connect the bridge to the Temporal that has the run. If that is lost, set the annotation that the message names, and ask for a rollback.',
-  WorkflowTaskFailing: 'Go back to the release of the worker that began the run: see docs/upgrading.md.',
+  WorkflowTaskFailing:
+    'Go back to the release of the worker that began the run: see "Upgrading" in the Drover manual.',
   Progressing: 'The bridge tries again by itself; its log has the details.',
 };
 

@@ -11,6 +11,7 @@ import { systemNamespace } from '../../../local/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
 import type { Cluster } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
+import { shippedArgument } from '../core/shipped-argument.js';
 
 /** The global hub, in the namespace of migrations. */
 export interface GlobalHub extends Cluster {
@@ -32,7 +33,7 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
     throw new CliError(`this cluster has no kind ${MIGRATION.kind}`, {
       hints: [
         `to try migrations: ${context.say('up --hubs hub-a,hub-b')}`,
-        'to install them: docs/migration.md',
+        `to install them: kubectl apply -f ${shippedArgument('deploy/crds/migration')}, and see "Moving clusters between hubs" in the Drover manual`,
       ],
     });
   });

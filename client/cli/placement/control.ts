@@ -19,7 +19,9 @@ export interface Opened {
 export function explainNoHub(error: unknown): never {
   if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
   throw new CliError('this cluster has no DRPlacementControls', {
-    hints: ['to try them: drover up --placement; on a hub of your own: docs/placement.md'],
+    hints: [
+      'to try them: drover up --placement; on a hub of your own, see "Placements" in the Drover manual',
+    ],
   });
 }
 

@@ -33,7 +33,7 @@ const whenItRuns = (name: string): string =>
 const SHOP = 'examples/switchover/00-setup.yaml -f examples/switchover/10-workflows.yaml';
 /** The web shop with its traffic manager, so that it can be moved. */
 const MOVABLE_SHOP = `drover up
-node dist/examples/traffic-manager/server.js &
+node dist/programs/traffic-manager.js &
 kubectl apply -f ${SHOP} -f examples/switchover/20-plan.yaml
 kubectl -n shop wait --for=condition=Ready drplan/shop-switchover --timeout 60s
 `;
@@ -46,26 +46,26 @@ const firstHour = (page: string): Walk => ({
   page,
   files: { 'shop.yaml': 0, 'plan.yaml': 1 },
   steps: [
-    { begins: 'npm ci', ownCluster: true },
+    { begins: 'kubectl config current-context', ownCluster: true },
     {
-      begins: 'npx drover up --use-current-cluster',
+      begins: 'drover up --use-current-cluster',
       ownCluster: true,
       shows: [/drplans\.dr\.bkbcs/, /up after/],
     },
     { begins: 'kubectl apply -f shop.yaml', ownCluster: true, shows: [/web-a +2\/2/, /web-b +0\/0/] },
-    { begins: 'npx drover validate plan.yaml', ownCluster: true },
+    { begins: 'drover validate plan.yaml', ownCluster: true },
     {
-      begins: 'npx drover run move-web',
+      begins: 'drover run move-web',
       ownCluster: true,
       shows: [/web-a +\d\/0/, /web-b +2\/2/, /site: b/, /Succeeded/],
     },
-    { begins: 'npx drover revert first-move', ownCluster: true, shows: [/web-a +\d\/2/, /web-b +\d\/0/] },
+    { begins: 'drover revert first-move', ownCluster: true, shows: [/web-a +\d\/2/, /web-b +\d\/0/] },
     { begins: 'kubectl delete namespace first-hour', ownCluster: true },
   ],
 });
 
 const example = (name: string, ...steps: Step[]): Walk => ({ page: `examples/${name}/README.md`, steps });
-const UP: Step = { begins: 'npx drover up' };
+const UP: Step = { begins: 'drover up' };
 
 export const WALKS: readonly Walk[] = [
   example(
@@ -73,16 +73,16 @@ export const WALKS: readonly Walk[] = [
     UP,
     { begins: 'kubectl apply', shows: [/move-six +Completed/, /cluster1 +hub-b/, /edge1 +hub-a/] },
     { begins: 'kubectl --kubeconfig', shows: [/Migrated: +edge1, edge2/] },
-    { begins: 'npx drover hubs set', shows: [/Migrated: +cluster5/, /RolledBack: +cluster6/] },
+    { begins: 'drover hubs set', shows: [/Migrated: +cluster5/, /RolledBack: +cluster6/] },
     { begins: 'kubectl -n' },
   ),
   {
     page: 'docs/migration.md',
     steps: [
-      { begins: 'npm run demo -- migration', shows: [/Demo succeeded/] },
+      { begins: 'drover demo migration', shows: [/Demo succeeded/] },
       { ...UP, shows: [/ready: 2 clusters/, /Migrated: +cluster1, cluster2/] },
       {
-        begins: 'npx drover migration agents key',
+        begins: 'drover migration agents key',
         with: { 'hub-a.kubeconfig': '.drover/clusters/hub-a/kubeconfig' },
         shows: [/hub-a is trusted/],
       },
@@ -141,6 +141,8 @@ done
   {
     page: 'docs/cli.md',
     steps: [
+      { begins: 'drover demo', shows: [/Demo succeeded/] },
+      { begins: 'drover init', shows: [/Succeeded/] },
       {
         begins: 'drover run shop-switchover',
         before: MOVABLE_SHOP,
@@ -321,7 +323,7 @@ drover watch shop-install -n shop-modes
       ...UP,
       with: {
         'kubectl get drpx -n shop -w':
-          'kubectl get drpx -n shop\nnpx drover watch shop-switchover-1 -n shop || { npx drover describe shop-switchover-1 -n shop; exit 1; }',
+          'kubectl get drpx -n shop\ndrover watch shop-switchover-1 -n shop || { drover describe shop-switchover-1 -n shop; exit 1; }',
       },
     },
     { begins: 'kubectl create -f examples/switchover/40-revert.yaml' },

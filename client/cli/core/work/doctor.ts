@@ -24,6 +24,7 @@ import { endOtherRuns, findOtherRuns } from '../other-runs.js';
 import { openTemporalOf, temporalTarget } from '../temporal.js';
 import { findWebhooks } from '../uninstall.js';
 import { CRD_DIR } from './status.js';
+import { shippedArgument } from '../shipped-argument.js';
 
 /** Examines this machine, the data dir and the chosen cluster; ends with 3 where there is a problem. */
 export async function examine(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
@@ -65,7 +66,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
               subject,
               level: 'problem',
               message: error instanceof Error ? error.message : String(error),
-              advice: 'apply the definitions: kubectl apply -f deploy/crds',
+              advice: `apply the definitions: kubectl apply -f ${shippedArgument('deploy/crds')}`,
             },
           ];
         }
@@ -97,7 +98,8 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
 /** It matters only to those who want migrations, so a lack of rights is no finding. */
 async function globalHubFindings(kube: KubeClient): Promise<Finding[]> {
   const message = await findGlobalHubManager(kube, GLOBAL_HUB_NAMESPACE).catch(() => undefined);
-  const advice = 'see docs/migration.md#beside-global-hubs-manager';
+  const advice =
+    'let its migrations end and scale it to 0, or serve another namespace with --migration-namespaces';
   return message === undefined ? [] : [{ subject: 'migrations', level: 'warning', message, advice }];
 }
 
@@ -146,7 +148,7 @@ async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
       level: 'warning',
       message:
         'none of Drover are registered: nothing is checked when it is created, and who asked is not known',
-      advice: 'start a bridge with webhooks (docs/admission.md); it registers them',
+      advice: 'start a bridge with webhooks enabled; it registers them',
     },
   ];
 }
@@ -176,7 +178,7 @@ async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
           subject: 'definitions',
           level: 'warning',
           message: `${kind} is older than this command line: it lacks ${lacking}, for instance`,
-          advice: `what upgrades: kubectl apply --server-side --force-conflicts -f deploy/crds; look first: drover upgrade --check`,
+          advice: `what upgrades: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')}; look first: drover upgrade --check`,
         },
       ];
     if (state !== 'newer') return [];
@@ -209,7 +211,7 @@ async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
               subject,
               level: 'problem',
               message: `still runs: ${describeSigns(signs)}; the bridge begins nothing beside it`,
-              advice: 'scale it to zero as docs/migrating.md says; the bridge notices by itself',
+              advice: 'let its executions end, then scale it to zero; the bridge notices by itself',
             },
           ];
     const left = webhooks.map(({ kind, name, blocks }): Finding => ({

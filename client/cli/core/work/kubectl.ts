@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
-import { constants, devNull } from 'node:os';
+import { devNull } from 'node:os';
 import { lookup } from '../../../../local/index.js';
 import { chooseKubeconfig } from '../cluster.js';
 import { CliError } from '../cli-error.js';
 import type { CommandContext } from '../context.js';
+import { runAttached } from '../run-attached.js';
 
 /** Takes `--data-dir` out of kubectl's arguments: the hints of other commands end with it. */
 export function takeDataDir(args: readonly string[]): { args: string[]; dataDir?: string } {
@@ -59,22 +59,4 @@ export async function passOn(context: CommandContext, given: readonly string[]):
     ...(options.namespace === undefined ? [] : ['--namespace', options.namespace]),
   ];
   return runAttached(found.kubectl.path, [...flags, ...args], env);
-}
-
-/** Runs a program on this terminal and gives its exit code. Ctrl-C reaches it by the terminal itself. */
-async function runAttached(path: string, args: string[], env: NodeJS.ProcessEnv): Promise<number> {
-  const ignore = (): void => undefined;
-  process.on('SIGINT', ignore);
-  try {
-    return await new Promise<number>((resolve, reject) => {
-      const child = spawn(path, args, { stdio: 'inherit', env });
-      child.once('error', reject);
-      child.once('exit', (code, signal) => {
-        const SIGNAL_BASE = 128;
-        resolve(code ?? SIGNAL_BASE + (signal === null ? 0 : constants.signals[signal]));
-      });
-    });
-  } finally {
-    process.off('SIGINT', ignore);
-  }
 }

@@ -15,6 +15,7 @@ import {
   removeSnapshots,
 } from '../uninstall.js';
 import type { FoundExecution, Installation } from '../uninstall.js';
+import { shippedArgument } from '../shipped-argument.js';
 
 /** Options of `drover uninstall`. */
 export interface UninstallOptions {
@@ -72,7 +73,9 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
     return EXIT.ok;
   }
   terminal.out('Drover is gone from this cluster, but for its accounts, rights and keys:');
-  terminal.out('  kubectl delete --ignore-not-found -f deploy/programs -f deploy/webhook -f deploy/rbac');
+  terminal.out(
+    `  kubectl delete --ignore-not-found -f ${shippedArgument('deploy/programs')} -f ${shippedArgument('deploy/webhook')} -f ${shippedArgument('deploy/rbac')}`,
+  );
   return EXIT.ok;
 }
 

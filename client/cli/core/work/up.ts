@@ -21,6 +21,7 @@ import { printProgress } from '../local-progress.js';
 import { printValue } from '../output.js';
 import type { OutputFormat } from '../output-format.js';
 import { type Field, fieldLines } from '../render/fields.js';
+import { shippedArgument } from '../shipped-argument.js';
 
 /** Options of `drover up`. */
 export interface UpFlags {
@@ -123,8 +124,8 @@ async function upUnlessInterrupted(
 function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
   const main = join(root, 'dist', 'programs', `${room}.js`);
   if (!existsSync(main)) {
-    throw new CliError(`${main} is not there: the package has not been built`, {
-      hints: ['run "npm run build"'],
+    throw new CliError(`${main} is not there: the package is incomplete`, {
+      hints: ['install Drover again, or rebuild it if this is a checkout'],
     });
   }
   return nodeProgram(room, main);
@@ -132,10 +133,11 @@ function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'
 
 /** What to try first with what was brought up. */
 function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
-  if (flags.with === 'oceanbase') return ['kubectl apply -f examples/oceanbase', 'flow watch obcluster/east'];
+  if (flags.with === 'oceanbase')
+    return [`kubectl apply -f ${shippedArgument('examples/oceanbase')}`, 'flow watch obcluster/east'];
   if (sites.length > 0)
     return [
-      'kubectl apply -f examples/placement/00-policy.yaml -f examples/placement/10-shop.yaml',
+      `kubectl apply -f ${shippedArgument('examples/placement/00-policy.yaml')} -f ${shippedArgument('examples/placement/10-shop.yaml')}`,
       'placement watch shop -n retail',
     ];
   const [from, to] = flags.hubs?.split(',') ?? [];
@@ -144,7 +146,7 @@ function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
       `hubs add ${from} cluster1 cluster2`,
       `migration run cluster1 cluster2 --from ${from} --to ${to} --watch`,
     ];
-  return ['kubectl apply -f examples/minimal/plan.yaml', 'run hello --watch'];
+  return [`kubectl apply -f ${shippedArgument('examples/minimal/plan.yaml')}`, 'run hello --watch'];
 }
 
 function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {

@@ -31,6 +31,7 @@ import {
   statusOf,
   withNewUids,
 } from './restorable.js';
+import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** How many objects of a sort were made, and how many were there already. */
 export interface Restored {
@@ -123,7 +124,9 @@ function stopped(object: KubeObject, error: unknown): CliError {
     hints: [
       'mend the cause, then run the same command again with --merge: what is restored already stays as it is',
       ...(/unknown field/.test(why)
-        ? ['the definitions are older than the backup: kubectl apply --server-side -f deploy/crds']
+        ? [
+            `the definitions are older than the backup: kubectl apply --server-side -f ${shippedArgument('deploy/crds')}`,
+          ]
         : []),
     ],
     cause: error,

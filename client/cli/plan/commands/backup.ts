@@ -8,7 +8,7 @@ export function addBackup(program: Command, perform: Perform): void {
     .command('backup')
     .summary('write all objects of Drover, and what runs have kept, into one archive')
     .description(
-      "Writes plans, workflows, executions and policies of all namespaces into a tar file (mode 0600), with the snapshots of runs, and with secrets the state that reverts restore and the keys of seals. Changes nothing. Temporal's database is not part of it: docs/backup.md says what belongs together.",
+      "Writes plans, workflows, executions and policies of all namespaces into a tar file (mode 0600), with the snapshots of runs, and with secrets the state that reverts restore and the keys of seals. Changes nothing. Temporal's database is not part of it: back that up at the same time.",
     )
     .argument('<file>', 'the archive; - for standard output')
     .addOption(

@@ -5,6 +5,7 @@ import type { Version } from '../../../../local/program-version.js';
 import type { LiveRun } from './live-runs.js';
 import type { FoundProgram } from './programs.js';
 import { stepsBehind } from './steps.js';
+import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** What is known. */
 export interface Situation {
@@ -74,7 +75,7 @@ function pinned({ target, kept, runs }: Situation): Obstacle[] {
   return [...builds].map(([build, those]) => ({
     reason: 'pinned',
     what: `${countOf(those, 'run is', 'runs are')} pinned to build "${build}", which nobody runs afterwards (${namesOf(those)})`,
-    advice: `keep workers of that build until it has no run left, and say so with --keep ${build}; or let the runs end, or move them (docs/upgrading.md#a-build-that-nobody-runs-any-more)`,
+    advice: `keep workers of that build until it has no run left, and say so with --keep ${build}; or let the runs end, or move them (see "Upgrading" in the Drover manual)`,
     runs: those.map(nameOf),
   }));
 }
@@ -126,7 +127,7 @@ function notesOn(situation: Situation, direction: Judgement['direction']): strin
   if (missing.length > 0) notes.push(`the cluster has no definition of ${kindsOf(missing)}`);
   if (direction !== 'downgrade' && older.length + missing.length > 0)
     notes.push(
-      `bring the definitions up to date before the programs: kubectl apply --server-side --force-conflicts -f deploy/crds (Helm does it by itself)`,
+      `bring the definitions up to date before the programs: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')} (Helm does it by itself)`,
     );
   if (direction === 'downgrade' || newer.length > 0)
     notes.push(
@@ -135,7 +136,7 @@ function notesOn(situation: Situation, direction: Judgement['direction']): strin
   const failing = runs.filter(({ failing: why }) => why !== undefined);
   if (failing.length > 0)
     notes.push(
-      `${countOf(failing, 'run stands', 'runs stand')} still already, as the code of the workers does not fit (${namesOf(failing)}): docs/upgrading.md#a-run-that-no-code-can-carry-on`,
+      `${countOf(failing, 'run stands', 'runs stand')} still already, as the code of the workers does not fit (${namesOf(failing)}): see "Upgrading" in the Drover manual`,
     );
   for (const program of ['bridge', 'worker'] as const) {
     if (!programs.some((one) => one.program === program && one.where === 'Temporal'))

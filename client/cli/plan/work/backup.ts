@@ -184,9 +184,7 @@ function report({ terminal }: CommandContext, file: string, { manifest, bytes, s
     namespace === null
       ? 'a Temporal'
       : `Temporal namespace "${namespace}"${address === null ? '' : ` at ${address}`}`;
-  note(
-    `  not in it: the database of ${where}, which holds the runs themselves; back it up at the same time (docs/backup.md)`,
-  );
+  note(`  not in it: the database of ${where}, which holds the runs themselves; back it up at the same time`);
   if (manifest.live.length > 0)
     note(
       style.warn(

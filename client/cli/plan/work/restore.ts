@@ -23,6 +23,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { endOtherRuns, findOtherRuns } from '../../core/other-runs.js';
 import { table } from '../../core/render/table.js';
 import { openTemporalOf, temporalTarget } from '../../core/temporal.js';
+import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** Options of `drover restore`. */
 export interface RestoreOptions {
@@ -118,7 +119,7 @@ function refuseMissingKinds({ missingKinds }: Comparison): void {
     `this cluster does not serve what is in the archive: ${missingKinds.join(', ')}; nothing was restored`,
     {
       hints: [
-        'install the definitions first: kubectl apply --server-side -f deploy/crds, or the chart (docs/install.md)',
+        `install the Helm chart first, or the CRDs alone: kubectl apply --server-side -f ${shippedArgument('deploy/crds')}`,
         'start bridge and worker after the restore: they then find their keys and plans',
       ],
     },

@@ -33,7 +33,7 @@ export async function upgrade(context: CommandContext, options: UpgradeOptions):
     throw usageError(
       'this command only looks, and changes nothing',
       'to look whether an upgrade is safe now, pass --check',
-      'what upgrades: helm upgrade, or kubectl apply of the new release (docs/install.md#upgrade)',
+      'what upgrades: helm upgrade, or kubectl apply of the new release',
     );
   const { terminal } = context;
   const target = targetOf(options.to);

@@ -138,7 +138,7 @@ async function accountToken(
           : `you may not make a token of ServiceAccount ${namespace}/${name}: ${error.message}`,
         {
           hints: [
-            `make one: kubectl -n ${namespace} create serviceaccount ${name}; bind it to what docs/server.md lists under "People"`,
+            `make one: kubectl -n ${namespace} create serviceaccount ${name}; grant it, in API group iac.drover.dev: get and update on workspaces/state, unlock on workspaces, get on terraformruns/log`,
           ],
           cause: error,
         },

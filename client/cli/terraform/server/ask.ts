@@ -47,7 +47,7 @@ export function openDesk({ url, ca, token, whose }: ServerAccess): ServerDesk {
           hints:
             answer.status >= 500
               ? ['it is asked again by the same command; its log says more']
-              : [`asked with ${whose}; docs/server.md lists the rights under "People"`],
+              : [`asked with ${whose}; see "People" under "Operating drover-server" in the Drover manual`],
         });
       return answer;
     },

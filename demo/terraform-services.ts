@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { packageRoot } from '../../runtime/package-root.js';
+import { packageRoot } from '../runtime/package-root.js';
 
 /** A service that listens. */
 export interface DemoService {

@@ -1,7 +1,7 @@
 /** Objects of the example of Terraform runs, as the demo reads them back. */
-import type { TerraformRun } from '../../api/terraform/schema/run.js';
-import type { Workspace } from '../../api/terraform/schema/workspace.js';
-import type { KubeClient } from '../../kube/client.js';
+import type { TerraformRun } from '../api/terraform/schema/run.js';
+import type { Workspace } from '../api/terraform/schema/workspace.js';
+import type { KubeClient } from '../kube/client.js';
 
 /** Namespace of the example. */
 export const NAMESPACE = 'iac';

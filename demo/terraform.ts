@@ -4,7 +4,10 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { KubeObject } from '../../kube/object.js';
+import type { Terminal } from '../client/cli/core/terminal.js';
+import type { KubeObject } from '../kube/object.js';
+import { withBuiltEngine } from '../local/engines.js';
+import { findEngines } from '../runtime/engines.js';
 import { applyFolder, killApply, killWorker } from './terraform-crash.js';
 import { NAMESPACE, readRun, readWorkspace, setVariables } from './terraform-objects.js';
 import { startDemoServices, type DemoService } from './terraform-services.js';
@@ -14,7 +17,14 @@ import { applyExample, check, until, type DemoTools } from './tools.js';
 const PAUSE = 12;
 const FILES = ['00-setup.yaml', '10-workspaces.yaml', '20-around.yaml'];
 
-/** Carries the demo out on what is up. */
+/** @throws Error if this machine has no engine */
+export async function prepareEngine(_terminal: Terminal): Promise<void> {
+  const { engines } = await findEngines(await withBuiltEngine(process.env));
+  if (engines.length === 0)
+    throw new Error('this demo needs terraform or tofu; install one, or run "drover engines build"');
+}
+
+/** Runs the demo in the local environment. */
 export async function demoTerraform(tools: DemoTools): Promise<void> {
   const services = await startDemoServices();
   try {
@@ -36,7 +46,7 @@ async function setUp(
   { kube, out, heading }: DemoTools,
   { gate, hook }: { gate: DemoService; hook: DemoService },
 ): Promise<void> {
-  heading('2. Two workspaces, a gate, somebody who is told, a trigger');
+  heading('2. Two workspaces, a gate, a notification target and a trigger');
   for (const file of FILES)
     await applyExample({ kube, out }, `terraform/${file}`, (text) =>
       text.replace('http://127.0.0.1:8480/', gate.url).replace('http://127.0.0.1:8490/', hook.url),
@@ -52,7 +62,7 @@ async function setUp(
 
 async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
   const { kube, heading, report } = tools;
-  heading('3. Plan, look, approve, apply; the run of app follows by itself');
+  heading('3. Plan, review, approve and apply; the trigger then starts a run of app');
   await tf(tools, 5, 'run', 'network', '--name', 'first', '--yes');
   await tf(tools, 0, 'describe', 'first');
   await tf(tools, 0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
@@ -105,7 +115,7 @@ async function followRun(tools: DemoTools, name: string): Promise<string> {
 
 async function passGate(tools: DemoTools): Promise<void> {
   const { kube, heading, report } = tools;
-  heading('4. A plan that destroys: the gate fails, somebody else lets it go on');
+  heading('4. A plan that destroys: the gate fails, and another user overrides it');
   const run: KubeObject = {
     apiVersion: 'iac.drover.dev/v1alpha1',
     kind: 'TerraformRun',
@@ -138,7 +148,7 @@ async function passGate(tools: DemoTools): Promise<void> {
 
 async function findDrift(tools: DemoTools): Promise<void> {
   const { kube, paths, heading, report } = tools;
-  heading('5. Drift: something outside is not as it was');
+  heading('5. Drift: a resource is changed outside Terraform');
   const flag = join(paths.root, 'flag');
   await writeFile(flag, 'up');
   await setVariables(kube, 'app', { flag });
@@ -178,7 +188,9 @@ async function beginSlowApply(tools: DemoTools, name: string, links: number): Pr
 
 async function loseWorker(tools: DemoTools): Promise<void> {
   const { kube, paths, out, heading, report, mustEnd } = tools;
-  heading('6. The worker is killed in the middle of an apply: the engine goes on, the next worker adopts it');
+  heading(
+    '6. The worker is killed in the middle of an apply: the engine continues, and the next worker adopts it',
+  );
   await beginSlowApply(tools, 'adopted', 1);
   out(`  killed the worker, process ${await killWorker(paths)}`);
   await mustEnd(0, 'up', '--ephemeral');
@@ -196,7 +208,7 @@ async function loseWorker(tools: DemoTools): Promise<void> {
 
 async function loseEngine(tools: DemoTools): Promise<void> {
   const { kube, paths, out, heading, report } = tools;
-  heading('7. Runner and engine are killed: nobody knows what was done, and a run finds out');
+  heading('7. Runner and engine are killed: the result is unknown until a reconcile run finds it');
   const uid = await beginSlowApply(tools, 'lost', 2);
   out(`  killed processes ${(await killApply(paths, uid)).join(', ')}`);
   await tf(tools, 1, 'watch', 'lost');

@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process';
 import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { packageRoot } from '../../runtime/package-root.js';
-import { choosePorts } from '../../local/ports.js';
-import { processIdentity } from '../../runtime/process-identity.js';
+import { packageRoot } from '../runtime/package-root.js';
+import { choosePorts } from '../local/ports.js';
+import { processIdentity } from '../runtime/process-identity.js';
 
 /** A traffic manager that runs. */
 export interface TrafficProcess {
@@ -29,7 +29,7 @@ export async function startTrafficProcess(dataDir: string): Promise<TrafficProce
   const { port } = await choosePorts({ names: ['port'], remembered: {}, keep: () => false });
   const url = `http://127.0.0.1:${port}`;
   const output = await open(log, 'a');
-  const program = join(packageRoot(), 'dist', 'examples', 'traffic-manager', 'server.js');
+  const program = join(packageRoot(), 'dist', 'programs', 'traffic-manager.js');
   const child = spawn(process.execPath, [program, '--port', String(port)], {
     detached: true,
     stdio: ['ignore', output.fd, output.fd],

@@ -1,9 +1,9 @@
 /** What the switchover example changes, as it can be read back. */
-import { API_VERSION, PLURALS } from '../../api/core/group.js';
-import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
-import type { Effects, TrafficState } from '../../examples/traffic-manager/server.js';
-import type { KubeClient } from '../../kube/client.js';
-import type { KubeObject } from '../../kube/object.js';
+import { API_VERSION, PLURALS } from '../api/core/group.js';
+import type { DRPlan, DRPlanExecution } from '../api/plan/types.js';
+import type { Effects, TrafficState } from '../examples/traffic-manager/server.js';
+import type { KubeClient } from '../kube/client.js';
+import type { KubeObject } from '../kube/object.js';
 
 /** Namespace of the example. */
 export const NAMESPACE = 'shop';

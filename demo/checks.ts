@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
-import type { Effects } from '../../examples/traffic-manager/server.js';
-import type { KubeClient } from '../../kube/client.js';
+import type { ActionStatus, DRPlanExecution } from '../api/plan/types.js';
+import type { Effects } from '../examples/traffic-manager/server.js';
+import type { KubeClient } from '../kube/client.js';
 import { readEffects, readExecution, readJobs, readPlan, readShop } from './shop.js';
 import type { Shop } from './shop.js';
 

@@ -1,6 +1,6 @@
 /** The life of a protected application: deploy, the loss of its cluster, the way back, a test, a plan, the end. Each step is read back. */
-import { conditionOf } from '../../api/placement/control.js';
-import { lost } from '../../local/placement/site-handle.js';
+import { conditionOf } from '../api/placement/control.js';
+import { lost } from '../local/placement/site-handle.js';
 import { NAMESPACE, openRetail, type Retail } from './placement-objects.js';
 import { applyExample, check, until, type DemoTools } from './tools.js';
 

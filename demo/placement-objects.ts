@@ -1,10 +1,10 @@
 /** The applications of the example of placements, as the demo reads them back from the hub and from the clusters' disks. */
-import { conditionOf, isAtRest } from '../../api/placement/control.js';
-import { DRPC } from '../../api/placement/names.js';
-import type { DRPlacementControl, VolumeReplicationGroup } from '../../api/placement/types.js';
-import { KINDS, type Decision } from '../../local/placement/kinds.js';
-import { SITES } from '../../local/placement/records.js';
-import { openSite, type SiteHandle, type SiteName } from '../../local/placement/site-handle.js';
+import { conditionOf, isAtRest } from '../api/placement/control.js';
+import { DRPC } from '../api/placement/names.js';
+import type { DRPlacementControl, VolumeReplicationGroup } from '../api/placement/types.js';
+import { KINDS, type Decision } from '../local/placement/kinds.js';
+import { SITES } from '../local/placement/records.js';
+import { openSite, type SiteHandle, type SiteName } from '../local/placement/site-handle.js';
 import type { Check } from './checks.js';
 import { check, until, type DemoTools } from './tools.js';
 

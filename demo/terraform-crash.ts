@@ -2,9 +2,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readEndpoints } from '../../local/endpoints.js';
-import type { DataPaths } from '../../local/paths.js';
-import { processesOfSession } from '../../runtime/session.js';
+import { readEndpoints } from '../local/endpoints.js';
+import type { DataPaths } from '../local/paths.js';
+import { processesOfSession } from '../runtime/session.js';
 
 /** Kills the worker of a data dir. */
 export async function killWorker(paths: DataPaths): Promise<number> {

@@ -3,16 +3,21 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAllDocuments } from 'yaml';
-import { keyOf, type KubeClient } from '../../kube/client.js';
-import type { KubeObject } from '../../kube/object.js';
-import type { DataPaths } from '../../local/paths.js';
-import { packageRoot } from '../../runtime/package-root.js';
+import { keyOf, type KubeClient } from '../kube/client.js';
+import type { KubeObject } from '../kube/object.js';
+import type { DataPaths } from '../local/paths.js';
+import { packageRoot } from '../runtime/package-root.js';
+import { shippedPath } from '../runtime/shipped-path.js';
 import type { Check } from './checks.js';
 
-/** What the demo is told and told with. */
+/** What a demo uses to act and to report. */
 export interface DemoTools {
   kube: KubeClient;
   paths: DataPaths;
+  /** Whether the environment stays up afterwards. */
+  keep: boolean;
+  /** Aborted by Ctrl-C and SIGTERM. */
+  signal: AbortSignal;
   out: (line: string) => void;
   heading: (text: string) => void;
   report: (checks: Check[]) => void;
@@ -34,7 +39,7 @@ export async function applyExample(
     const object = document.toJS() as KubeObject;
     await kube.patch(keyOf(object), object, { kind: 'apply', force: true, fieldManager: 'demo' });
   }
-  out(`  applied examples/${file} (${documents.length} objects)`);
+  out(`  applied ${shippedPath(`examples/${file}`)} (${documents.length} objects)`);
 }
 
 /** Reads again and again. @throws Error with what was seen last */

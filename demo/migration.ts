@@ -1,5 +1,5 @@
-import { HUB_KINDS, isAvailable, type ManagedCluster } from '../../api/migration/hub-kinds.js';
-import { openHubs } from '../../local/hubs/control.js';
+import { HUB_KINDS, isAvailable, type ManagedCluster } from '../api/migration/hub-kinds.js';
+import { openHubs } from '../local/hubs/control.js';
 import type { Check } from './checks.js';
 
 const CLUSTERS = [1, 2, 3, 4, 5, 6].map((number) => `cluster${number}`);

@@ -1,0 +1,36 @@
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { commandLine } from '../client/cli/testing/command-line.js';
+import { dataPaths } from '../local/paths.js';
+import { refuseForeignData, resetDataDir } from './data-dir.js';
+
+let dir: string;
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), 'drover-demo-'));
+});
+afterEach(() => rm(dir, { recursive: true, force: true }));
+
+describe('drover demo', () => {
+  it('refuses the data directory of "drover up"', async () => {
+    const paths = dataPaths(dir);
+    await writeFile(paths.state, '{}');
+    await expect(refuseForeignData(paths)).rejects.toThrow('holds data that no demo created');
+  });
+
+  it('replaces the data of an earlier demo', async () => {
+    const paths = dataPaths(join(dir, 'data'));
+    await resetDataDir(paths);
+    await mkdir(paths.logs);
+    await refuseForeignData(paths);
+    await resetDataDir(paths);
+    expect(await readdir(paths.root)).toEqual(['created-by-demo']);
+  });
+
+  it('refuses an unknown system, and a cluster', async () => {
+    const run = (...args: string[]) => commandLine().program.parseAsync(['demo', ...args], { from: 'user' });
+    await expect(run('teraform')).rejects.toThrow('plans, terraform, placement, migration, oceanbase');
+    await expect(run('--context', 'prod')).rejects.toThrow('does not take --context');
+  });
+});

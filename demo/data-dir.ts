@@ -1,0 +1,33 @@
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import type { DataPaths } from '../local/paths.js';
+
+/** The data directory of demos, relative to the current directory. */
+export const DEMO_DATA_DIR = '.drover-demo';
+
+/** Marks a data directory that the next demo may delete. */
+const MARKER = 'created-by-demo';
+
+/** @throws Error if the directory holds anything but an earlier demo, such as the data of `drover up` */
+export async function refuseForeignData({ root, state }: DataPaths): Promise<void> {
+  if (!existsSync(root) || existsSync(join(root, MARKER))) return;
+  // Release 0.1.0 wrote no marker.
+  if (basename(root) === DEMO_DATA_DIR && existsSync(state)) return;
+  if ((await readdir(root)).length > 0)
+    throw new Error(`${root} holds data that no demo created; choose another directory with --data-dir`);
+}
+
+/** Empties the data directory, so that the objects of an earlier demo cannot pass for effects of this one. */
+export async function resetDataDir({ root }: DataPaths): Promise<void> {
+  try {
+    await rm(root, { recursive: true, force: true });
+    await mkdir(root, { recursive: true, mode: 0o700 });
+    await writeFile(join(root, MARKER), 'The next demo deletes this directory.\n');
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new Error(`cannot write to ${root} (${code}); choose a writable directory with --data-dir`, {
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,161 @@
+/**
+ * The process behind `drover demo`. It starts a local environment, runs the demo of one system with the commands that a
+ * user would type, and verifies every effect. It exits with 1 if a step or a check fails.
+ */
+import { quoted } from '../client/cli/core/context.js';
+import type { DemoRequest, DemoSystem } from '../client/cli/core/demo-request.js';
+import { EXIT } from '../client/cli/core/exit-codes.js';
+import { processTerminal } from '../client/cli/core/terminal.js';
+import { loadKubeConfig } from '../kube/config.js';
+import { createKubeClient } from '../kube/kubeconfig-client.js';
+import { readEndpoints } from '../local/endpoints.js';
+import { status } from '../local/index.js';
+import { dataPaths } from '../local/paths.js';
+import { displayPath } from '../runtime/shipped-path.js';
+import type { Check } from './checks.js';
+import { runCli } from './cli.js';
+import { DEMO_DATA_DIR, refuseForeignData, resetDataDir } from './data-dir.js';
+import { demoMigration } from './migration.js';
+import { demoOceanbase } from './oceanbase.js';
+import { demoPlacement } from './placement.js';
+import { demoPlans } from './plans.js';
+import { demoTerraform, prepareEngine } from './terraform.js';
+import type { DemoTools } from './tools.js';
+import { stopTrafficProcess } from './traffic-process.js';
+
+interface Demo {
+  /** Obtains what the demo needs, before anything is started. */
+  prepare?: () => Promise<void>;
+  /** Flags for `drover up`. */
+  up: string[];
+  run: (tools: DemoTools) => Promise<void>;
+  /** A command that shows the result after `--keep`. */
+  explore: string;
+}
+
+const terminal = processTerminal(process);
+const { out, outStyle: style } = terminal;
+
+const DEMOS: Record<DemoSystem, Demo> = {
+  plans: { up: [], run: demoPlans, explore: 'get executions -n shop' },
+  terraform: { prepare: () => prepareEngine(terminal), up: [], run: demoTerraform, explore: 'tf get -n iac' },
+  placement: { up: ['--placement'], run: demoPlacement, explore: 'placement list -n retail' },
+  migration: { up: ['--hubs', 'hub-a,hub-b'], run: demoMigration, explore: 'migration clusters move-six' },
+  oceanbase: { up: ['--with', 'oceanbase'], run: demoOceanbase, explore: 'flow get -n shop' },
+};
+
+const request = JSON.parse(process.argv[2] ?? '') as DemoRequest;
+const paths = dataPaths(request.dataDir ?? DEMO_DATA_DIR);
+const dataDir = displayPath(paths.root);
+const started = Date.now();
+const failed: Check[] = [];
+const interrupt = new AbortController();
+
+const commandLine = (args: string[]): string => [request.program, ...args.map(quoted)].join(' ');
+
+function drover(args: string[], signal?: AbortSignal): Promise<number> {
+  const command = [...args, '--data-dir', dataDir];
+  out(style.dim(`$ ${commandLine(command)}`));
+  return runCli(request.program, command, signal);
+}
+
+async function mustEnd(wanted: number, ...args: string[]): Promise<void> {
+  interrupt.signal.throwIfAborted();
+  const code = await drover(args, interrupt.signal);
+  interrupt.signal.throwIfAborted();
+  if (code !== wanted)
+    throw new Error(
+      `"${args[0]}" exited with ${code}, not ${wanted}; logs are in ${displayPath(paths.logs)}`,
+    );
+}
+
+function heading(text: string): void {
+  out('');
+  out(style.bold(text));
+}
+
+function report(checks: Check[]): void {
+  for (const check of checks) {
+    out(`  ${style.sign(check.ok ? 'Succeeded' : 'Failed')} ${check.what}`);
+    if (check.problem !== undefined) out(`      ${style.bad(check.problem)}`);
+  }
+  failed.push(...checks.filter((check) => !check.ok));
+}
+
+async function takeDown(): Promise<number> {
+  await stopTrafficProcess(paths.root);
+  return drover(['down']);
+}
+
+async function clearEarlierDemo(): Promise<void> {
+  const { processes } = await status({ dataDir: paths.root });
+  if (processes.some(({ state }) => state === 'running')) {
+    heading('Stop the earlier demo, which is still running');
+    if ((await takeDown()) !== EXIT.ok) throw new Error('the earlier demo did not stop; fix the error above');
+  }
+  await resetDataDir(paths);
+}
+
+/** @returns the error that ended the demo early, if one did */
+async function runDemo({ up, run }: Demo): Promise<string | undefined> {
+  try {
+    heading('1. Start Kubernetes, Temporal and Drover on this machine');
+    await mustEnd(0, 'up', '--ephemeral', ...up);
+    const kube = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
+    await run({ kube, paths, out, heading, report, mustEnd, keep: request.keep, signal: interrupt.signal });
+    return undefined;
+  } catch (error) {
+    return interrupt.signal.aborted ? 'it was interrupted' : messageOf(error);
+  }
+}
+
+async function printHowToExplore({ explore }: Demo): Promise<void> {
+  const endpoints = await readEndpoints(paths.endpoints);
+  if (endpoints === undefined) return;
+  heading('Everything is still running');
+  out(`  Web UI      ${endpoints.temporalUi}`);
+  out(`  kubeconfig  ${displayPath(paths.kubeconfig)}`);
+  out(`  logs        ${displayPath(paths.logs)}`);
+  out(`  explore     ${commandLine([...explore.split(' '), '--data-dir', dataDir])}`);
+  out(`  stop        ${commandLine(['demo', '--down', '--data-dir', dataDir])}`);
+}
+
+function printResult(problem: string | undefined): boolean {
+  const succeeded = failed.length === 0 && problem === undefined;
+  const seconds = Math.round((Date.now() - started) / 1000);
+  heading(`Demo ${succeeded ? style.good('succeeded') : style.bad('failed')} after ${seconds} s`);
+  for (const { what, problem: why } of failed) out(`  ${style.bad(what)}: ${why}`);
+  if (problem !== undefined) out(`  ${style.bad(problem)}`);
+  if (succeeded && !request.keep) {
+    out(`  To explore it afterwards:  ${commandLine(['demo', request.system, '--keep'])}`);
+    out(`  To write your own plan:    ${commandLine(['init', 'my-plan'])}`);
+  }
+  return succeeded;
+}
+
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+async function main(): Promise<number> {
+  if (request.down) return takeDown();
+  const demo = DEMOS[request.system];
+  await refuseForeignData(paths);
+  await demo.prepare?.();
+  await clearEarlierDemo();
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupt.abort(name));
+  let problem = await runDemo(demo);
+  if (request.keep && !interrupt.signal.aborted) await printHowToExplore(demo);
+  else {
+    heading('Stop everything');
+    if ((await takeDown()) !== EXIT.ok) problem ??= 'not everything could be stopped';
+  }
+  if (printResult(problem)) return EXIT.ok;
+  return interrupt.signal.aborted ? EXIT.interrupted : EXIT.runFailed;
+}
+
+// Open keep-alive connections would delay the exit by seconds.
+process.exit(
+  await main().catch((error: unknown) => {
+    terminal.note(`${terminal.noteStyle.bad('error:')} ${messageOf(error)}`);
+    return EXIT.error;
+  }),
+);
