@@ -63,6 +63,9 @@ export const ROOMS = {
   activities: ['api', 'kube', 'runtime', 'runner', ...CONTRACTS, ...SEALS],
   worker: ['api', 'kube', 'runtime', 'workflows', 'activities'],
   'client/runs': ['api', 'kube', 'runtime', ...CONTRACTS],
+  // What the CLI and `drover/client` share. Neither of these two reaches Temporal.
+  'client/shared': ['api', 'kube'],
+  'client/api': ['api', 'kube', 'client/shared'],
   // The command line brings up the embedded default too, and tries plans by the code that carries them out.
   'client/cli': [
     'api',
@@ -70,6 +73,7 @@ export const ROOMS = {
     'runtime',
     'local',
     'client/runs',
+    'client/shared',
     'operator/generate',
     'activities/preflight',
     'activities/core/egress.ts',

@@ -1,5 +1,5 @@
 /** A DR plan moves a web shop to another site and is reverted. Every effect is verified. */
-import { executionName } from '../client/cli/plan/execution-name.js';
+import { executionName } from '../client/shared/execution-name.js';
 import { readEndpoints } from '../local/endpoints.js';
 import { checkRevert, checkSetUp, checkSwitchover, type Places } from './checks.js';
 import { NAMESPACE, PLAN, readExecution, readPlan } from './shop.js';

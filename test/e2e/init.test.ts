@@ -26,6 +26,28 @@ async function readActiveSite(): Promise<string | undefined> {
   return (await stack.kube.get<{ data: { site: string } }>(key))?.data.site;
 }
 
+/** On a cluster the worker has only this ServiceAccount; in the local environment it is an administrator. */
+async function mayWorkerImpersonate(name: string): Promise<boolean> {
+  const { status } = await stack.kube.raw<{ status: { allowed: boolean } }>({
+    method: 'POST',
+    path: '/apis/authorization.k8s.io/v1/subjectaccessreviews',
+    body: {
+      apiVersion: 'authorization.k8s.io/v1',
+      kind: 'SubjectAccessReview',
+      spec: {
+        user: 'system:serviceaccount:drover-system:drover-worker',
+        resourceAttributes: {
+          namespace: stack.namespace,
+          verb: 'impersonate',
+          resource: 'serviceaccounts',
+          name,
+        },
+      },
+    },
+  });
+  return status.allowed;
+}
+
 describe('drover init', () => {
   it('prints commands that apply, run and revert the plan', async () => {
     const [, next = ''] = (await succeed('init', dir)).split('Next:\n');
@@ -35,6 +57,10 @@ describe('drover init', () => {
     await succeed(...apply);
     await succeed(...run, '--yes');
     expect(await readActiveSite()).toBe('site-b');
+    expect([await mayWorkerImpersonate('failover'), await mayWorkerImpersonate('default')]).toEqual([
+      true,
+      false,
+    ]);
     await succeed(...revert, '--yes');
     expect(await readActiveSite()).toBeUndefined();
   });

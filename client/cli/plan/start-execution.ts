@@ -1,23 +1,17 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { API_VERSION, FIELD_MANAGER } from '../../../api/core/group.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isAlreadyExists, KubeError } from '../../../kube/error.js';
+import { isAlreadyExists } from '../../../kube/error.js';
+import { submitExecution } from '../../shared/executions.js';
 import { CliError } from '../core/cli-error.js';
 import type { Cluster } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { EXIT } from '../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../core/output.js';
 import type { OutputFormat } from '../core/output-format.js';
-import { keyFor } from '../core/resources.js';
 import { watchExecution } from './watch-execution.js';
 
-const ATTEMPTS = 3;
-const PAUSE_MS = 500;
-
 /**
- * Creates an execution. When the answer is lost it is sent again under the same name, so that there is never a second
- * run.
+ * Creates an execution.
  *
  * @throws CliError when the name is taken by another execution.
  */
@@ -25,24 +19,14 @@ export async function createExecution(
   kube: KubeClient,
   wanted: { namespace: string; name: string; spec: DRPlanExecutionSpec },
 ): Promise<DRPlanExecution> {
-  const { namespace, name, spec } = wanted;
-  const object = { apiVersion: API_VERSION, kind: 'DRPlanExecution', metadata: { name, namespace }, spec };
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await kube.create<DRPlanExecution>(object, { fieldManager: FIELD_MANAGER });
-    } catch (error) {
-      if (isAlreadyExists(error)) {
-        const present = await kube.get<DRPlanExecution>(keyFor('DRPlanExecution', namespace, name));
-        // After a lost answer the one that is there is ours.
-        if (attempt > 1 && present !== undefined) return present;
-        throw new CliError(`execution "${name}" already exists in namespace ${namespace}`, {
-          hints: ['give another --name, or leave it out to get a new one'],
-        });
-      }
-      const isLost = error instanceof KubeError && error.code === 0;
-      if (!isLost || attempt === ATTEMPTS) throw error;
-      await sleep(PAUSE_MS);
-    }
+  try {
+    return await submitExecution(kube, wanted);
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    throw new CliError(`execution "${wanted.name}" already exists in namespace ${wanted.namespace}`, {
+      hints: ['give another --name, or leave it out to get a new one'],
+      cause: error,
+    });
   }
 }
 

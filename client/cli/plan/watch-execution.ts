@@ -4,7 +4,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { CliError } from '../core/cli-error.js';
 import type { CommandContext } from '../core/context.js';
 import { EXIT, exitCodeOf } from '../core/exit-codes.js';
-import { follow } from '../core/follow.js';
+import { follow } from '../../shared/follow.js';
 import { onInterrupt } from '../core/interrupt.js';
 import type { OutputFormat } from '../core/output-format.js';
 import { createWatchView } from './watch-view.js';

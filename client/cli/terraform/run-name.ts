@@ -1,4 +1,4 @@
-import { nameSuffix } from '../core/name-suffix.js';
+import { nameSuffix } from '../../shared/name-suffix.js';
 
 /** Leaves room for what the bridge adds to it, as of a reconcile run. */
 const MAX_HEAD = 40;

@@ -2,7 +2,7 @@ import { MIGRATION } from '../../../../api/migration/names.js';
 import { firstFive } from '../../../../api/migration/stages.js';
 import { confirmIntent } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
-import { nameSuffix } from '../../core/name-suffix.js';
+import { nameSuffix } from '../../../shared/name-suffix.js';
 import { withoutManagedFields } from '../../core/output.js';
 import { specOf, type SpecFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';

@@ -4,7 +4,7 @@ import { DRPC } from '../../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { followObject } from '../../core/follow.js';
+import { followObject } from '../../../shared/follow.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { oneLine } from '../../core/render/text.js';
 import { openControl, phaseOf, type Opened } from '../control.js';

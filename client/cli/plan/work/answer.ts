@@ -1,13 +1,13 @@
-import { findPending, MAX_COMMENT, pendingApprovals } from '../../../../api/plan/actions/approval-answers.js';
+import { findPending, MAX_COMMENT } from '../../../../api/plan/actions/approval-answers.js';
 import type { PendingApproval } from '../../../../api/plan/actions/approval-answers.js';
-import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
-import type { DRPlanExecution, StageStatus } from '../../../../api/plan/types.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { selectApprovals, sendAnswer } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmIntent } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { getObject, keyFor } from '../../core/resources.js';
+import { getObject } from '../../core/resources.js';
 import { executionArgument } from '../../core/name-argument.js';
 
 /** Options of `drover approve` and `drover reject`. */
@@ -33,7 +33,7 @@ export async function give(
   if (isTerminalExecution(status?.phase)) {
     throw new CliError(`execution "${name}" has ended already (${status?.phase}); it waits for nobody`);
   }
-  const pending = choose(status?.stageStatuses ?? [], name, options);
+  const pending = choose(execution, name, options);
   const { state } = pending;
   const { users = [], groups = [] } = state.approvers;
   await confirmIntent(
@@ -53,12 +53,8 @@ export async function give(
     options.yes === true,
   );
   const comment = options.comment?.slice(0, MAX_COMMENT) ?? '';
-  const written = await kube.patch<DRPlanExecution>(
-    keyFor('DRPlanExecution', namespace, name),
-    { metadata: { annotations: { [ANNOTATIONS[answer]]: `${pending.at} ${comment}`.trim() } } },
-    { kind: 'merge', fieldManager: FIELD_MANAGER },
-  );
-  if (written.metadata.annotations?.[ANNOTATIONS[answer]] !== undefined) {
+  const { verified } = await sendAnswer(kube, { namespace, name }, { answer, at: pending.at, comment });
+  if (!verified) {
     context.terminal.note(
       context.terminal.noteStyle.warn(
         'nothing verifies who answers in this cluster (no admission webhook): it counts only where the bridge runs with --unverified-approvals',
@@ -70,16 +66,12 @@ export async function give(
   return EXIT.ok;
 }
 
-function choose(stages: readonly StageStatus[], name: string, options: AnswerOptions): PendingApproval {
-  const fits = pendingApprovals(stages).filter(
-    (one) =>
-      (options.stage === undefined || one.stage === options.stage) &&
-      (options.action === undefined || one.action.name === options.action || one.at === options.action),
-  );
+function choose(execution: DRPlanExecution, name: string, options: AnswerOptions): PendingApproval {
+  const fits = selectApprovals(execution, options);
   const [only, ...others] = fits;
   if (only !== undefined && others.length === 0) return only;
   if (only === undefined) {
-    const all = findPending(stages, undefined);
+    const all = findPending(execution.status?.stageStatuses ?? [], undefined);
     const what =
       'problem' in all ? all.problem : `waiting: ${all.at} (${all.action.name} in stage ${all.stage})`;
     throw new CliError(`no approval of execution "${name}" fits`, { hints: [what] });

@@ -1,8 +1,8 @@
 import { userInfo } from 'node:os';
-import { CANCEL_VALUES, type CancelAsked } from '../../../../api/core/cancel.js';
-import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
+import type { CancelAsked } from '../../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { requestCancel } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
 import { confirmIntent } from '../../core/confirm.js';
@@ -68,15 +68,7 @@ export async function cancel(context: CommandContext, text: string, options: Can
   // The signal goes first: the annotation alone carries no reason, and the first request is the one recorded.
   if (options.reason !== undefined || options.force === true)
     await signal(context, cluster, execution, options);
-  const annotated = await kube.patch<DRPlanExecution>(
-    key,
-    {
-      metadata: {
-        annotations: { [ANNOTATIONS.cancel]: CANCEL_VALUES[askedBy(options)] },
-      },
-    },
-    { kind: 'merge', fieldManager: FIELD_MANAGER },
-  );
+  const annotated = await requestCancel(kube, { namespace, name }, askedBy(options));
   if (isTermination) return awaitTermination(context, kube, annotated, options.output);
   context.terminal.note(`asked for the cancel of ${namespace}/${name}`);
   context.terminal.note(`next: ${context.say(`watch ${name}`)}`);

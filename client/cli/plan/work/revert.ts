@@ -1,10 +1,10 @@
-import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { buildRevertSpec, findRevertObstacle, type RevertObstacle } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmIntent } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { restoredFrom } from '../backup/restored-from.js';
-import { executionName } from '../execution-name.js';
+import { executionName } from '../../../shared/execution-name.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { age } from '../../core/render/time.js';
 import { getObject } from '../../core/resources.js';
@@ -49,37 +49,31 @@ export async function revert(context: CommandContext, text: string, options: Rev
     },
     options.yes === true,
   );
-  const execution = await createExecution(kube, {
-    namespace,
-    name,
-    spec: {
-      planRef,
-      operationType: 'Revert',
-      revertExecutionRef: targetName,
-      ...(options.force === true && { force: true }),
-    },
-  });
+  const spec = buildRevertSpec(target, options.force);
+  const execution = await createExecution(kube, { namespace, name, spec });
   return afterCreate(context, cluster, execution, options);
 }
 
-function refuseWhatCannotBeReverted(target: DRPlanExecution, context: CommandContext): void {
-  const { metadata, spec, status } = target;
-  if (spec.operationType === 'Revert') {
-    throw new CliError(`execution "${metadata.name}" is itself a revert and cannot be undone`, {
-      hints: [`to go forward again run the plan: ${context.say(`run ${spec.planRef}`)}`],
-    });
-  }
-  if (!isTerminalExecution(status?.phase)) {
-    throw new CliError(`execution "${metadata.name}" has not ended (${status?.phase ?? 'Pending'})`, {
-      hints: [
-        `wait for it: ${context.say(`watch ${metadata.name}`)}`,
-        `or cancel it first: ${context.say(`cancel ${metadata.name}`)}`,
-      ],
-    });
-  }
-  if (status?.revertedBy !== undefined) {
-    throw new CliError(`execution "${metadata.name}" was reverted by "${status.revertedBy.name}" already`, {
-      hints: [`see how: ${context.say(`describe ${status.revertedBy.name}`)}`],
-    });
+function refuseWhatCannotBeReverted(target: DRPlanExecution, { say }: CommandContext): void {
+  const obstacle = findRevertObstacle(target);
+  if (obstacle !== undefined)
+    throw new CliError(obstacle.message, { hints: listHints(obstacle, target, say) });
+}
+
+function listHints(
+  obstacle: RevertObstacle,
+  { metadata, spec }: DRPlanExecution,
+  say: CommandContext['say'],
+): string[] {
+  switch (obstacle.kind) {
+    case 'isRevert':
+      return [`to go forward again run the plan: ${say(`run ${spec.planRef}`)}`];
+    case 'notEnded':
+      return [
+        `wait for it: ${say(`watch ${metadata.name}`)}`,
+        `or cancel it first: ${say(`cancel ${metadata.name}`)}`,
+      ];
+    case 'reverted':
+      return [`see how: ${say(`describe ${obstacle.by}`)}`];
   }
 }

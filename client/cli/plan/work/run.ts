@@ -7,7 +7,7 @@ import type { Cluster } from '../../core/cluster.js';
 import { confirmIntent } from '../../core/confirm.js';
 import { type CommandContext, quoted, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { executionName } from '../execution-name.js';
+import { executionName } from '../../../shared/execution-name.js';
 import { missingAccount } from '../missing-account.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';

@@ -3,7 +3,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { followObject } from '../../core/follow.js';
+import { followObject } from '../../../shared/follow.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';

@@ -8,7 +8,7 @@ import {
 } from '../../../../workflows/terraform/contract-ping.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { nameSuffix } from '../../core/name-suffix.js';
+import { nameSuffix } from '../../../shared/name-suffix.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';

@@ -1,9 +1,9 @@
-import { API_VERSION } from '../../../api/core/group.js';
-import type { DRPlanExecution } from '../../../api/plan/types.js';
-import type { KubeClient } from '../../../kube/client.js';
-import type { KubeError } from '../../../kube/error.js';
-import type { KubeObject } from '../../../kube/object.js';
-import { listAndWatch } from '../../../kube/list-and-watch.js';
+import { API_VERSION } from '../../api/core/group.js';
+import type { DRPlanExecution } from '../../api/plan/types.js';
+import type { KubeClient } from '../../kube/client.js';
+import type { KubeError } from '../../kube/error.js';
+import type { KubeObject } from '../../kube/object.js';
+import { listAndWatch } from '../../kube/list-and-watch.js';
 
 /** What following an object reports. */
 export type Followed<T> =

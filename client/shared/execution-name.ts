@@ -1,5 +1,5 @@
-import { shorten } from '../../../api/plan/naming.js';
-import { nameSuffix } from '../core/name-suffix.js';
+import { shorten } from '../../api/plan/naming.js';
+import { nameSuffix } from './name-suffix.js';
 
 /** Leaves room for the suffixes of Jobs and other objects that carry the name. */
 const MAX_HEAD = 40;

@@ -1,0 +1,85 @@
+/** Applies the signal and the timeout of a call, and converts its errors. */
+import { KubeError } from '../../kube/error.js';
+import { startTimer } from '../../kube/long-timer.js';
+import { DroverError, type DroverErrorCode } from './errors.js';
+import type { CallOptions } from './types.js';
+
+/** A call in progress. */
+export interface Call {
+  /** Its reason is a DroverError. */
+  signal: AbortSignal;
+  /** Releases the timer, the listener and any open request. */
+  end(): void;
+}
+
+/** @param what the call in messages, such as `watch of execution shop/first` */
+export function beginCall(what: string, { signal, timeoutMs }: CallOptions): Call {
+  if (timeoutMs !== undefined && !(timeoutMs > 0))
+    throw new DroverError('Invalid', `timeoutMs is ${timeoutMs}; pass a positive number, or omit it`);
+  const controller = new AbortController();
+  const abort = (): void =>
+    controller.abort(new DroverError('Aborted', `${what} was aborted`, { cause: signal?.reason }));
+  const expire = (): void =>
+    controller.abort(new DroverError('Timeout', `${what} timed out after ${timeoutMs} ms`));
+  const stopTimer = timeoutMs === undefined ? undefined : startTimer(timeoutMs, expire);
+  if (signal?.aborted === true) abort();
+  else signal?.addEventListener('abort', abort);
+  return {
+    signal: controller.signal,
+    end() {
+      stopTimer?.();
+      signal?.removeEventListener('abort', abort);
+      controller.abort();
+    },
+  };
+}
+
+/** Runs the requests of one call. */
+export async function runCall<T>(
+  what: string,
+  options: CallOptions,
+  work: (call: { signal: AbortSignal }) => Promise<T>,
+): Promise<T> {
+  const call = beginCall(what, options);
+  const { signal } = call;
+  try {
+    return await untilAborted(signal, () => work({ signal }));
+  } catch (error) {
+    throw toDroverError(error);
+  } finally {
+    call.end();
+  }
+}
+
+/** Rejects as soon as the signal aborts. API discovery and credential plugins do not take a signal themselves. */
+export async function untilAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  signal.throwIfAborted();
+  let onAbort = (): void => undefined;
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      onAbort = () => reject(signal.reason as Error);
+      signal.addEventListener('abort', onAbort);
+      work().then(resolve, reject);
+    });
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
+}
+
+/** Converts any error of a request. */
+export function toDroverError(error: unknown): DroverError {
+  if (error instanceof DroverError) return error;
+  const message = error instanceof Error ? error.message : String(error);
+  if (!(error instanceof KubeError)) return new DroverError('ApiError', message, { cause: error });
+  const reason = error.details?.causes?.[0]?.reason ?? error.reason;
+  return new DroverError(classify(error.code, reason), message, { cause: error, reason });
+}
+
+function classify(status: number, reason: string): DroverErrorCode {
+  if (reason === 'AlreadyExists' || reason === 'NotFound') return reason;
+  if (status === 0) return 'Unreachable';
+  if (status === 401 || reason === 'Forbidden' || reason === 'NotAuthorized') return 'Forbidden';
+  // Admission responds with 403 also when permissions are not the cause.
+  if (status === 403) return 'Refused';
+  return status === 400 || status === 422 ? 'Invalid' : 'ApiError';
+}

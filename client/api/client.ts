@@ -1,0 +1,30 @@
+import { connect } from './connect.js';
+import {
+  answerApproval,
+  cancelExecution,
+  createExecution,
+  getExecution,
+  revertExecution,
+} from './requests.js';
+import type { ClientOptions, DroverClient } from './types.js';
+import { waitForExecution, watchExecution } from './watch.js';
+
+/**
+ * Creates a client for one cluster. It needs no Temporal address and does not have to be closed.
+ *
+ * @throws DroverError with the code `InvalidConfig`
+ */
+export function createClient(clientOptions: ClientOptions = {}): DroverClient {
+  const connection = connect(clientOptions);
+  return {
+    namespace: connection.namespace,
+    create: (plan, options) => createExecution(connection, plan, options),
+    get: (ref, options) => getExecution(connection, ref, options),
+    watch: (ref, options) => watchExecution(connection, ref, options),
+    wait: (ref, options) => waitForExecution(connection, ref, options),
+    cancel: (ref, options) => cancelExecution(connection, ref, options),
+    approve: (ref, options) => answerApproval(connection, ref, 'approve', options),
+    reject: (ref, options) => answerApproval(connection, ref, 'reject', options),
+    revert: (ref, options) => revertExecution(connection, ref, options),
+  };
+}

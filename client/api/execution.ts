@@ -1,0 +1,45 @@
+/** Converts a DRPlanExecution into the public types. */
+import { isTerminalExecution } from '../../api/core/phase.js';
+import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
+import type { DRPlanExecution, StageStatus } from '../../api/plan/types.js';
+import type { Approval, Execution, ExecutionPhase, Progress, Stage, StepPhase } from './types.js';
+
+export function toExecution({ metadata, spec, status = {} }: DRPlanExecution): Execution {
+  const stages = status.stageStatuses ?? [];
+  const finished = isTerminalExecution(status.phase);
+  return {
+    ...toProgress<ExecutionPhase>({ ...status, name: metadata.name }),
+    namespace: metadata.namespace ?? '',
+    uid: metadata.uid ?? '',
+    plan: spec.planRef,
+    operation: spec.operationType,
+    finished,
+    stages: stages.map(toStage),
+    omitted: status.omitted,
+    pendingApprovals: finished ? [] : pendingApprovals(stages).map(toApproval),
+    revertedBy: status.revertedBy?.name,
+  };
+}
+
+export const toApproval = ({ at, stage, action, state }: PendingApproval): Approval => ({
+  stage,
+  action: action.name,
+  position: at,
+  message: state.message,
+  quorum: state.quorum,
+  approvedBy: state.answers.filter(({ decision }) => decision === 'Approve').map(({ user }) => user),
+});
+
+const toStage = (stage: StageStatus): Stage => ({
+  ...toProgress<StepPhase>(stage),
+  actions: (stage.workflowExecutions ?? []).flatMap(({ workflowRef, actionStatuses = [] }) =>
+    actionStatuses.map((action) => ({ ...toProgress<StepPhase>(action), workflow: workflowRef.name })),
+  ),
+});
+
+function toProgress<Phase>(status: Partial<Progress<string>> & { name: string }): Progress<Phase> {
+  const { name, phase = 'Pending', reason, message, startTime, completionTime } = status;
+  // Later releases of bcs-drplan-controller write "Canceled".
+  const known = (phase === 'Canceled' ? 'Cancelled' : phase) as Phase;
+  return { name, phase: known, reason, message, startTime, completionTime };
+}

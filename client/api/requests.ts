@@ -1,0 +1,133 @@
+/** The calls of the client that return after one or two requests. */
+import { isTerminalExecution } from '../../api/core/phase.js';
+import { MAX_COMMENT, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
+import { executionName } from '../shared/execution-name.js';
+import {
+  buildRevertSpec,
+  findRevertObstacle,
+  requestCancel,
+  selectApprovals,
+  sendAnswer,
+  submitExecution,
+} from '../shared/executions.js';
+import { runCall } from './call.js';
+import type { Connection } from './connect.js';
+import { DroverError } from './errors.js';
+import { toApproval, toExecution } from './execution.js';
+import { describeTarget, readExecution, resolveRef } from './lookup.js';
+import type {
+  Answer,
+  AnswerOptions,
+  CallOptions,
+  CreateOptions,
+  Execution,
+  ExecutionRef,
+  RevertOptions,
+} from './types.js';
+
+export async function createExecution(
+  { kube, namespace }: Connection,
+  plan: string,
+  options: CreateOptions = {},
+): Promise<Execution> {
+  if (!plan) throw new DroverError('Invalid', 'the name of the plan is empty; pass the name of a DRPlan');
+  const { name = executionName(plan, 'Execute'), params, mode, runMode, rerun } = options;
+  const spec: DRPlanExecutionSpec = {
+    planRef: plan,
+    operationType: 'Execute',
+    params: params && Object.entries(params).map(([key, value]) => ({ name: key, value })),
+    mode,
+    runMode,
+    rerun: rerun === true ? 'Allowed' : undefined,
+    startDeadlineSeconds: options.startDeadlineSeconds,
+    ttlSecondsAfterFinished: options.ttlSecondsAfterFinished,
+  };
+  return runCall(`the creation of ${describeTarget({ namespace, name })}`, options, async (call) =>
+    toExecution(await submitExecution(kube, { namespace, name, spec }, call)),
+  );
+}
+
+export async function getExecution(
+  connection: Connection,
+  ref: ExecutionRef,
+  options: CallOptions = {},
+): Promise<Execution> {
+  const target = resolveRef(connection, ref);
+  return runCall(`the read of ${describeTarget(target)}`, options, async (call) =>
+    toExecution(await readExecution(connection, target, call)),
+  );
+}
+
+export async function cancelExecution(
+  connection: Connection,
+  ref: ExecutionRef,
+  options: CallOptions = {},
+): Promise<Execution> {
+  const target = resolveRef(connection, ref);
+  return runCall(`the cancel request for ${describeTarget(target)}`, options, async (call) => {
+    refuseFinished(await readExecution(connection, target, call), 'cancel');
+    return toExecution(await requestCancel(connection.kube, target, 'cancel', call));
+  });
+}
+
+export async function answerApproval(
+  connection: Connection,
+  ref: ExecutionRef,
+  answer: 'approve' | 'reject',
+  options: AnswerOptions = {},
+): Promise<Answer> {
+  const target = resolveRef(connection, ref);
+  const { comment = '' } = options;
+  if (comment.length > MAX_COMMENT)
+    throw new DroverError(
+      'Invalid',
+      `comment has ${comment.length} characters; shorten it to ${MAX_COMMENT}`,
+    );
+  return runCall(`the answer to ${describeTarget(target)}`, options, async (call) => {
+    const execution = await readExecution(connection, target, call);
+    refuseFinished(execution, answer);
+    const pending = chooseApproval(execution, options);
+    const { verified } = await sendAnswer(connection.kube, target, { answer, at: pending.at, comment }, call);
+    return { approval: toApproval(pending), verified };
+  });
+}
+
+export async function revertExecution(
+  connection: Connection,
+  ref: ExecutionRef,
+  options: RevertOptions = {},
+): Promise<Execution> {
+  const target = resolveRef(connection, ref);
+  return runCall(`the revert request for ${describeTarget(target)}`, options, async (call) => {
+    const execution = await readExecution(connection, target, call);
+    const obstacle = findRevertObstacle(execution);
+    if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
+    const spec = buildRevertSpec(execution, options.force);
+    const name = options.name ?? executionName(spec.planRef, 'Revert');
+    return toExecution(
+      await submitExecution(connection.kube, { namespace: target.namespace, name, spec }, call),
+    );
+  });
+}
+
+function refuseFinished({ metadata, status }: DRPlanExecution, verb: string): void {
+  if (!isTerminalExecution(status?.phase)) return;
+  throw new DroverError(
+    'InvalidState',
+    `execution "${metadata.name}" has finished (${status?.phase}), so there is nothing to ${verb}`,
+  );
+}
+
+function chooseApproval(execution: DRPlanExecution, selection: AnswerOptions): PendingApproval {
+  const [only, ...others] = selectApprovals(execution, selection);
+  if (only !== undefined && others.length === 0) return only;
+  const subject = `execution "${execution.metadata.name}"`;
+  const pending = selectApprovals(execution, {}).map(({ at, action }) => `${at} (${action.name})`);
+  if (pending.length === 0)
+    throw new DroverError('InvalidState', `${subject} has no pending approval; wait until it has one`);
+  throw new DroverError(
+    'Invalid',
+    `${only === undefined ? 'no pending approval' : 'more than one pending approval'} of ${subject} matches; set "action" to one of ${pending.join(', ')}`,
+  );
+}

@@ -1,0 +1,158 @@
+/** The public types of `drover/client`. They import nothing, so a consumer needs no other package's types. */
+
+/** Which cluster and namespace a client uses. */
+export interface ClientOptions {
+  /** Path of a kubeconfig file. Default: the pod's ServiceAccount. `KUBECONFIG` is never read implicitly. */
+  kubeconfig?: string | undefined;
+  /** Context of the kubeconfig. Default: its current context. */
+  context?: string | undefined;
+  /** Default: the namespace of the context or pod, otherwise `default`. */
+  namespace?: string | undefined;
+}
+
+/** Limits on one call. Neither cancels a run. */
+export interface CallOptions {
+  /** Ends the call with the error code `Aborted`. */
+  signal?: AbortSignal | undefined;
+  /** Ends the call with the error code `Timeout`. By default, `watch` and `wait` have no limit. */
+  timeoutMs?: number | undefined;
+}
+
+/** Options of {@link DroverClient.create}. */
+export interface CreateOptions extends CallOptions {
+  /** Default: the plan's name and a random suffix. With a fixed name, a repeated call cannot start a second run. */
+  name?: string | undefined;
+  /** Parameters of this run. They override those of the plan. */
+  params?: Readonly<Record<string, string>> | undefined;
+  /** Selects the hooks that run; conditions read it as `mode`. */
+  mode?: 'Install' | 'Upgrade' | 'Delete' | 'Rollback' | undefined;
+  /** Default: `Planned`. Conditions read it as `runMode`. */
+  runMode?: 'Planned' | 'Emergency' | 'Drill' | undefined;
+  /** Runs a plan again although its last run was not reverted. */
+  rerun?: boolean | undefined;
+  /** The run fails unless it starts within this time. Default: 900. */
+  startDeadlineSeconds?: number | undefined;
+  /** Deletes the execution this long after it finishes, unless a revert still needs it. */
+  ttlSecondsAfterFinished?: number | undefined;
+}
+
+/** Options of {@link DroverClient.watch}. */
+export interface WatchOptions extends CallOptions {
+  /** Called once for each outage of the API server. The client keeps reconnecting. */
+  onDisconnect?: ((message: string) => void) | undefined;
+}
+
+/** Options of {@link DroverClient.wait}. */
+export interface WaitOptions extends WatchOptions {
+  /** Returns early, with the first state for which this is true. */
+  until?: ((execution: Execution) => boolean) | undefined;
+}
+
+/** Options of {@link DroverClient.approve} and {@link DroverClient.reject}. */
+export interface AnswerOptions extends CallOptions {
+  /** Selects one of several pending approvals by its stage. */
+  stage?: string | undefined;
+  /** Selects one of several pending approvals by its action's name or its position. */
+  action?: string | undefined;
+  /** At most 500 characters. */
+  comment?: string | undefined;
+}
+
+/** Options of {@link DroverClient.revert}. */
+export interface RevertOptions extends CallOptions {
+  /** Name of the new execution. */
+  name?: string | undefined;
+  /** Reverts the execution although a newer one has not been reverted. */
+  force?: boolean | undefined;
+}
+
+/** Phase of an execution. */
+export type ExecutionPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Cancelled';
+
+/** Phase of a stage or an action. */
+export type StepPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Skipped';
+
+/** The state of an execution, a stage or an action. */
+export interface Progress<Phase> {
+  readonly name: string;
+  readonly phase: Phase;
+  /** A stable CamelCase reason, for programs. */
+  readonly reason: string | undefined;
+  /** An explanation, for people. */
+  readonly message: string | undefined;
+  /** RFC 3339. */
+  readonly startTime: string | undefined;
+  /** RFC 3339. */
+  readonly completionTime: string | undefined;
+}
+
+/** A DRPlanExecution at one moment. */
+export interface Execution extends Progress<ExecutionPhase> {
+  readonly namespace: string;
+  readonly uid: string;
+  readonly plan: string;
+  readonly operation: 'Execute' | 'Revert';
+  /** Whether the phase is Succeeded, Failed or Cancelled. */
+  readonly finished: boolean;
+  readonly stages: readonly Stage[];
+  /** Set if the status was too large: which details are missing from `stages`. */
+  readonly omitted: string | undefined;
+  readonly pendingApprovals: readonly Approval[];
+  /** Name of the execution that has reverted this one. */
+  readonly revertedBy: string | undefined;
+}
+
+/** A stage of a run. */
+export interface Stage extends Progress<StepPhase> {
+  /** The actions of all its workflows. */
+  readonly actions: readonly Action[];
+}
+
+/** An action of a run. */
+export interface Action extends Progress<StepPhase> {
+  readonly workflow: string;
+}
+
+/** An Approval action that waits for an answer. */
+export interface Approval {
+  readonly stage: string;
+  readonly action: string;
+  /** Indexes of stage, workflow and action, such as `0/0/2`. Unique within the execution. */
+  readonly position: string;
+  readonly message: string;
+  /** How many users must approve. */
+  readonly quorum: number;
+  readonly approvedBy: readonly string[];
+}
+
+/** An answer that the API server has accepted. */
+export interface Answer {
+  /** The approval, as it was before this answer. */
+  readonly approval: Approval;
+  /** False without the admission webhook. The answer then counts only if the bridge has `--unverified-approvals`. */
+  readonly verified: boolean;
+}
+
+/** A name in the client's namespace, or an execution that the client returned. The latter never matches a namesake. */
+export type ExecutionRef = string | Pick<Execution, 'name' | 'namespace' | 'uid'>;
+
+/** Runs DR plans. Every method fails with a `DroverError`. */
+export interface DroverClient {
+  readonly namespace: string;
+  /** Starts a plan, and returns without waiting for the run. */
+  create(plan: string, options?: CreateOptions): Promise<Execution>;
+  /** Reads the current state. */
+  get(execution: ExecutionRef, options?: CallOptions): Promise<Execution>;
+  /** Yields the current state and each change, and ends after the finished state. It reconnects by itself. */
+  watch(execution: ExecutionRef, options?: WatchOptions): AsyncIterable<Execution>;
+  /** Waits until the run has finished. A failed or cancelled run is a result, not an error: check `phase`. */
+  wait(execution: ExecutionRef, options?: WaitOptions): Promise<Execution>;
+  /** Requests a cancel, and returns without waiting for the run to stop. */
+  cancel(execution: ExecutionRef, options?: CallOptions): Promise<Execution>;
+  /** Approves a pending approval as the authenticated user. */
+  approve(execution: ExecutionRef, options?: AnswerOptions): Promise<Answer>;
+  /** Rejects a pending approval as the authenticated user. */
+  reject(execution: ExecutionRef, options?: AnswerOptions): Promise<Answer>;
+  /** Starts the revert of a finished run, and returns that new execution. */
+  revert(execution: ExecutionRef, options?: RevertOptions): Promise<Execution>;
+}

@@ -1,0 +1,121 @@
+/** The requests about executions that the CLI and `drover/client` both make. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CANCEL_VALUES, type CancelAsked } from '../../api/core/cancel.js';
+import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
+import { isTerminalExecution } from '../../api/core/phase.js';
+import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
+import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
+import type { CallOptions, KubeClient } from '../../kube/client.js';
+import { isAlreadyExists, KubeError } from '../../kube/error.js';
+
+/** The kind of executions. */
+export const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
+
+/** Identifies an execution. */
+export interface ExecutionKey {
+  namespace: string;
+  name: string;
+}
+
+const ATTEMPTS = 3;
+const PAUSE_MS = 500;
+
+/**
+ * Creates an execution. If the response is lost, the request is repeated with the same name, so there is never a second run.
+ *
+ * @throws KubeError, with reason AlreadyExists if another execution has the name
+ */
+export async function submitExecution(
+  kube: KubeClient,
+  { namespace, name, spec }: ExecutionKey & { spec: DRPlanExecutionSpec },
+  call: CallOptions = {},
+): Promise<DRPlanExecution> {
+  const object = { ...EXECUTION, metadata: { name, namespace }, spec };
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await kube.create<DRPlanExecution>(object, { ...call, fieldManager: FIELD_MANAGER });
+    } catch (error) {
+      if (isAlreadyExists(error) && attempt > 1) {
+        // The attempt whose response was lost has created it.
+        const present = await kube.get<DRPlanExecution>({ ...EXECUTION, namespace, name }, call);
+        if (present !== undefined) return present;
+      }
+      const isLost = error instanceof KubeError && error.code === 0;
+      if (!isLost || attempt === ATTEMPTS) throw error;
+      await sleep(PAUSE_MS, undefined, { signal: call.signal });
+    }
+  }
+}
+
+/** Sets the annotation that cancels a run. */
+export const requestCancel = (
+  kube: KubeClient,
+  key: ExecutionKey,
+  asked: CancelAsked,
+  call: CallOptions = {},
+): Promise<DRPlanExecution> => annotate(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[asked] }, call);
+
+/** The pending approvals in a stage, or of an action given by name or position. */
+export const selectApprovals = (
+  { status }: DRPlanExecution,
+  { stage, action }: { stage?: string; action?: string },
+): PendingApproval[] =>
+  pendingApprovals(status?.stageStatuses ?? []).filter(
+    (one) =>
+      (stage === undefined || one.stage === stage) &&
+      (action === undefined || one.action.name === action || one.at === action),
+  );
+
+/**
+ * Approves or rejects the approval at a position.
+ *
+ * @returns whether the admission webhook has verified the user; it then removes the annotation
+ */
+export async function sendAnswer(
+  kube: KubeClient,
+  key: ExecutionKey,
+  { answer, at, comment }: { answer: 'approve' | 'reject'; at: string; comment: string },
+  call: CallOptions = {},
+): Promise<{ verified: boolean }> {
+  const written = await annotate(kube, key, { [ANNOTATIONS[answer]]: `${at} ${comment}`.trim() }, call);
+  return { verified: written.metadata.annotations?.[ANNOTATIONS[answer]] === undefined };
+}
+
+/** Why an execution cannot be reverted. */
+export type RevertObstacle = { message: string } & (
+  | { kind: 'isRevert' }
+  | { kind: 'notEnded' }
+  | { kind: 'reverted'; by: string }
+);
+
+/** What the execution itself shows against a revert; undefined if nothing. */
+export function findRevertObstacle({ metadata, spec, status }: DRPlanExecution): RevertObstacle | undefined {
+  const subject = `execution "${metadata.name}"`;
+  if (spec.operationType === 'Revert')
+    return { kind: 'isRevert', message: `${subject} is itself a revert and cannot be undone` };
+  if (!isTerminalExecution(status?.phase))
+    return { kind: 'notEnded', message: `${subject} has not ended (${status?.phase ?? 'Pending'})` };
+  const by = status?.revertedBy?.name;
+  if (by === undefined) return undefined;
+  return { kind: 'reverted', by, message: `${subject} was reverted by "${by}" already` };
+}
+
+/** The spec of the execution that reverts `target`. */
+export const buildRevertSpec = (target: DRPlanExecution, force = false): DRPlanExecutionSpec => ({
+  planRef: target.spec.planRef,
+  operationType: 'Revert',
+  revertExecutionRef: target.metadata.name,
+  ...(force && { force }),
+});
+
+const annotate = (
+  kube: KubeClient,
+  { namespace, name }: ExecutionKey,
+  annotations: Record<string, string>,
+  call: CallOptions,
+): Promise<DRPlanExecution> =>
+  kube.patch<DRPlanExecution>(
+    { ...EXECUTION, namespace, name },
+    { metadata: { annotations } },
+    { ...call, kind: 'merge', fieldManager: FIELD_MANAGER },
+  );
