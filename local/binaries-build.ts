@@ -8,14 +8,18 @@ import { versions } from './versions.js';
 
 /** A program that `go build` makes from a module committed here. */
 export interface BuildRecipe {
-  /** Name of the program, and of the folder under `local/build/`. */
-  name: 'kubernetes' | 'kwok' | 'helm' | 'opentofu' | 'promtool';
+  /** Name of the program. */
+  name: 'kubernetes' | 'etcd' | 'kwok' | 'helm' | 'opentofu' | 'promtool' | 'temporal' | 'rclone';
+  /** The folder under `local/build/` that holds its Go module. Defaults to the name. */
+  module?: string;
   version: string;
   /** The Go package to build. */
   target: string;
   ldflags: string;
   /** Build tags. */
   tags?: string;
+  /** Patterns of packages that compile without optimization, which is much quicker. For programs that do little work. */
+  unoptimized?: readonly string[];
   /** Names under which the program is to be found besides its own; it acts by the name it is called by. */
   aliases: readonly string[];
   /** For a person who waits: what a first build takes. */
@@ -41,11 +45,22 @@ export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
     aliases: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'],
     expectation: 'a first build takes 4 to 10 minutes, about 2.5 GB of disk and 3 GB of memory',
   },
+  // For when the Kubernetes programs come from elsewhere.
+  etcd: {
+    name: 'etcd',
+    module: 'kubernetes',
+    version: versions.etcd,
+    target: 'go.etcd.io/etcd/server/v3',
+    ldflags: '-s -w',
+    aliases: [],
+    expectation: 'a first build takes 1 to 2 minutes',
+  },
   kwok: {
     name: 'kwok',
     version: versions.kwok,
     target: 'sigs.k8s.io/kwok/cmd/kwok',
     ldflags: '-s -w',
+    unoptimized: ['k8s.io/...', 'sigs.k8s.io/...', 'github.com/...', 'google.golang.org/...'],
     aliases: [],
     expectation: 'a first build takes 1 to 3 minutes',
   },
@@ -76,11 +91,27 @@ export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
     aliases: [],
     expectation: 'a first build takes 3 to 6 minutes',
   },
+  temporal: {
+    name: 'temporal',
+    version: versions.temporalFromSource,
+    target: 'github.com/temporalio/cli/cmd/temporal',
+    ldflags: `-s -w -X github.com/temporalio/cli/temporalcli.Version=${versions.temporalFromSource}`,
+    aliases: [],
+    expectation: 'a first build takes 3 to 10 minutes',
+  },
+  rclone: {
+    name: 'rclone',
+    version: versions.rclone,
+    target: '.',
+    ldflags: `-s -w -X github.com/rclone/rclone/fs.Version=v${versions.rclone}`,
+    aliases: [],
+    expectation: 'a first build takes 1 to 3 minutes',
+  },
 };
 
 /** Where a recipe's committed module is. */
 export function recipeFolder(recipe: BuildRecipe): string {
-  return join(packageRoot(), 'local', 'build', recipe.name);
+  return join(packageRoot(), 'local', 'build', recipe.module ?? recipe.name);
 }
 
 /** A short digest of everything that decides what a recipe builds, so that a changed recipe is built anew. */
@@ -100,7 +131,7 @@ export async function recipeDigest(recipe: BuildRecipe): Promise<string> {
  *
  * @throws Error with the last lines of Go's output.
  */
-export async function goBuild(recipe: BuildRecipe, output: string): Promise<void> {
+export async function goBuild(recipe: BuildRecipe, output: string, env: NodeJS.ProcessEnv): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'drover-build-'));
   try {
     // Built from a copy: the package's folder may be read-only.
@@ -110,19 +141,22 @@ export async function goBuild(recipe: BuildRecipe, output: string): Promise<void
       'go',
       [
         ...['build', '-trimpath', '-buildvcs=false', '-ldflags', recipe.ldflags],
+        // The linker drops debug information (-w), so the compiler need not produce it.
+        '-gcflags=all=-dwarf=false',
+        ...(recipe.unoptimized ?? []).map((pattern) => `-gcflags=${pattern}=-dwarf=false -N -l`),
         ...(recipe.tags === undefined ? [] : ['-tags', recipe.tags]),
         ...['-o', output, recipe.target],
       ],
       folder,
+      { ...env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' },
     );
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-function run(command: string, args: string[], cwd: string): Promise<void> {
+function run(command: string, args: string[], cwd: string, env: NodeJS.ProcessEnv): Promise<void> {
   return new Promise((resolve, reject) => {
-    const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' };
     const child = spawn(command, args, { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
     let tail = '';
     child.stderr.on('data', (chunk: Buffer) => (tail = (tail + chunk.toString()).slice(-2000)));

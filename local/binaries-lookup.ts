@@ -10,7 +10,7 @@ import {
   programVersion,
   type Version,
 } from './program-version.js';
-import { oldestAccepted, versions } from './versions.js';
+import { type CondaPackage, condaPackages, oldestAccepted, versions } from './versions.js';
 
 /** Every program the embedded default needs. */
 export const programNames = [
@@ -23,11 +23,14 @@ export const programNames = [
   'temporal',
 ] as const;
 
-/** A program that only tests, scripts and `drover up --placement` use. */
-export type ToolName = 'helm' | 'promtool' | 'rclone';
+/** A program that only tests, scripts, Terraform runs and `drover up --placement` use. */
+export type ToolName = 'helm' | 'promtool' | 'rclone' | 'tofu';
 
 /** The name of one needed program, or of a tool. */
 export type ProgramName = (typeof programNames)[number] | ToolName;
+
+/** The oldest acceptable version of some programs: the version that wrote the data they will open. */
+export type MinimumVersions = Partial<Record<ProgramName, string>>;
 
 /** A program that was found. */
 export interface FoundProgram {
@@ -50,25 +53,37 @@ const VERSION_ARGUMENTS: Partial<Record<ProgramName, string[]>> = {
   rclone: ['version'],
 };
 
-/** Whether a program comes as a Python wheel where no release can be had. */
-export const isWheel = (name: ProgramName): name is 'temporal' | 'rclone' =>
-  name === 'temporal' || name === 'rclone';
-
-/** The committed module that a program is built from; undefined for one that is not built. */
-export function recipeOf(name: ProgramName): BuildRecipe['name'] | undefined {
-  if (isWheel(name)) return undefined;
-  return name === 'kwok' || name === 'helm' || name === 'promtool' ? name : 'kubernetes';
+/** The recipes that build a program. The first is the quickest; the Kubernetes recipe also contains etcd. */
+export function recipesOf(name: ProgramName): [BuildRecipe['name'], ...BuildRecipe['name'][]] {
+  if (name === 'etcd') return ['etcd', 'kubernetes'];
+  if (name === 'tofu') return ['opentofu'];
+  return [isKubernetes(name) ? 'kubernetes' : name];
 }
+
+/** Whether a program is part of a Kubernetes release. */
+export const isKubernetes = (name: ProgramName): name is Extract<ProgramName, `kube${string}`> =>
+  name.startsWith('kube');
 
 /** The three programs that must be of one minor version, as Kubernetes' version skew policy asks. */
 const controlPlane: readonly ProgramName[] = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
 /** The pinned version of a program. */
 export function pinnedVersion(name: ProgramName): string {
-  if (name === 'promtool') return versions.prometheus;
-  return name === 'etcd' || name === 'kwok' || name === 'helm' || isWheel(name)
-    ? versions[name]
-    : versions.kubernetes;
+  return name === 'temporal' ? versions.temporal : builtVersion(name);
+}
+
+/** The version of a program that its Go recipe builds. */
+export const builtVersion = (name: ProgramName): string => recipes[recipesOf(name)[0]].version;
+
+/** The conda-forge package that contains a program, if there is one. */
+export function condaPackageOf(name: ProgramName): CondaPackage | undefined {
+  return condaPackages.find(({ programs }) => programs.includes(name));
+}
+
+/** Whether a version of a program is at least the minimum that the caller has set for it. */
+export function meetsMinimum(name: ProgramName, version: string, atLeast: MinimumVersions): boolean {
+  const minimum = atLeast[name];
+  return minimum === undefined || compareVersions(parseVersion(version)!, parseVersion(minimum)!) >= 0;
 }
 
 /** The oldest version of a program that is accepted from the PATH. */
@@ -107,45 +122,106 @@ export async function buildFolder(
   return join(cacheDir(env), `${name}-${recipe.version}-${await recipeDigest(recipe)}`);
 }
 
+/** The cache folder of the programs that were taken from a conda-forge package. */
+export function condaFolder({ name, version }: CondaPackage, env: NodeJS.ProcessEnv = process.env): string {
+  return join(cacheDir(env), `conda-${name}-${version}`);
+}
+
+/** Runs a program to read its version; undefined when it does not run or prints none. */
+export function readVersion(name: ProgramName, path: string): Promise<Version | undefined> {
+  return programVersion(path, VERSION_ARGUMENTS[name]);
+}
+
 /**
- * Looks for programs on the PATH, then in the cache; installs nothing. From the
- * PATH the three control-plane programs are taken all together or not at all.
+ * Looks for programs on the PATH, then in the cache; installs nothing. The three control-plane programs always come from
+ * one place and have one minor version.
  */
 export async function lookup(
   names: readonly ProgramName[],
   env: NodeJS.ProcessEnv = process.env,
+  atLeast: MinimumVersions = {},
+): Promise<LookupResult> {
+  const result = await lookupOnPath(names, env, atLeast);
+  keepWholeControlPlane(names, result);
+  const missing = names.filter((name) => result.found[name] === undefined);
+  const groups = [
+    missing.filter((name) => controlPlane.includes(name)),
+    ...missing.filter((name) => !controlPlane.includes(name)).map((name) => [name]),
+  ];
+  for (const group of groups) Object.assign(result.found, await lookupInCache(group, env, atLeast));
+  return result;
+}
+
+async function lookupOnPath(
+  names: readonly ProgramName[],
+  env: NodeJS.ProcessEnv,
+  atLeast: MinimumVersions,
 ): Promise<LookupResult> {
   const result: LookupResult = { found: {}, rejected: [] };
   const candidates = await Promise.all(
     names.map(async (name) => {
       const path = await onPath(name, env);
-      const args = VERSION_ARGUMENTS[name] ?? ['--version'];
-      return path === undefined ? undefined : { name, path, version: await programVersion(path, args) };
+      return path === undefined ? [] : [{ name, path, parsed: await readVersion(name, path) }];
     }),
   );
-  for (const candidate of candidates) {
-    if (candidate === undefined) continue;
-    const { name, path, version } = candidate;
-    const reason = refuseVersion(name, version);
-    if (reason !== undefined) result.rejected.push({ name, path, reason });
-    else result.found[name] = { path, version: formatVersion(version!), source: 'path' };
-  }
-  keepWholeControlPlane(names, result);
-  for (const name of names) {
-    if (result.found[name] !== undefined) continue;
-    const recipe = recipeOf(name);
-    const places = [
-      downloadFolder(name, env),
-      ...(recipe === undefined ? [] : [await buildFolder(recipe, env)]),
-    ];
-    for (const folder of places) {
-      const path = join(folder, name);
-      if (result.found[name] === undefined && (await isExecutable(path))) {
-        result.found[name] = { path, version: pinnedVersion(name), source: 'cache' };
-      }
-    }
+  for (const { name, path, parsed } of candidates.flat()) {
+    const version = parsed === undefined ? '' : formatVersion(parsed);
+    const reason =
+      refuseVersion(name, parsed) ??
+      (meetsMinimum(name, version, atLeast)
+        ? undefined
+        : `version ${version} is older than ${atLeast[name]}, which wrote this data directory`);
+    if (reason === undefined) result.found[name] = { path, version, source: 'path' };
+    else result.rejected.push({ name, path, reason });
   }
   return result;
+}
+
+/** Finds all programs of a group in one version, or none of them. */
+async function lookupInCache(
+  group: readonly ProgramName[],
+  env: NodeJS.ProcessEnv,
+  atLeast: MinimumVersions,
+): Promise<LookupResult['found']> {
+  const copies = (await Promise.all(group.map((name) => cachedCopies(name, env))))
+    .flat()
+    .filter(({ name, version }) => meetsMinimum(name, version, atLeast));
+  // A data directory stays on the version that wrote it while that version is available.
+  const candidates = [
+    ...group.flatMap((name) => atLeast[name] ?? []),
+    ...copies.map(({ version }) => version),
+  ];
+  for (const version of candidates) {
+    const chosen = group.flatMap(
+      (name) => copies.find((copy) => copy.name === name && copy.version === version) ?? [],
+    );
+    if (chosen.length === group.length)
+      return Object.fromEntries(chosen.map(({ name, path }) => [name, { path, version, source: 'cache' }]));
+  }
+  return {};
+}
+
+/** The copies of a program in the cache, the newest first. */
+export async function cachedCopies(
+  name: ProgramName,
+  env: NodeJS.ProcessEnv,
+): Promise<{ name: ProgramName; path: string; version: string }[]> {
+  const built = await Promise.all(
+    recipesOf(name).map(async (recipe) => ({
+      folder: await buildFolder(recipe, env),
+      version: builtVersion(name),
+    })),
+  );
+  const conda = condaPackageOf(name);
+  const copies = [
+    { folder: downloadFolder(name, env), version: pinnedVersion(name) },
+    ...built,
+    ...(conda === undefined ? [] : [{ folder: condaFolder(conda, env), version: conda.version }]),
+  ].map(({ folder, version }) => ({ name, path: join(folder, name), version }));
+  const present = await Promise.all(copies.map(({ path }) => isExecutable(path)));
+  return copies
+    .filter((_, index) => present[index])
+    .sort((a, b) => compareVersions(parseVersion(b.version)!, parseVersion(a.version)!));
 }
 
 function keepWholeControlPlane(names: readonly ProgramName[], result: LookupResult): void {
@@ -161,7 +237,8 @@ function keepWholeControlPlane(names: readonly ProgramName[], result: LookupResu
   }
 }
 
-async function onPath(name: string, env: NodeJS.ProcessEnv): Promise<string | undefined> {
+/** The first executable of this name on the PATH. */
+export async function onPath(name: string, env: NodeJS.ProcessEnv): Promise<string | undefined> {
   for (const folder of (env['PATH'] ?? '').split(delimiter)) {
     if (folder === '') continue;
     const path = join(folder, name);

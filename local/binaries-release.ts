@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { checkDigest, type Downloader } from './download.js';
 import { versions } from './versions.js';
+import { unzipEntry } from './zip.js';
 
 /** What machine to fetch a program for, in the words of Go. */
 export interface GoTarget {
@@ -92,7 +93,7 @@ export interface GithubAsset {
 
 /** The release asset that holds a program for a target. */
 export function githubAsset(
-  program: 'etcd' | 'kwok' | 'promtool' | 'temporal',
+  program: 'etcd' | 'kwok' | 'promtool' | 'rclone' | 'temporal' | 'tofu',
   target: GoTarget,
 ): GithubAsset {
   const { os, arch } = target;
@@ -124,6 +125,22 @@ export function githubAsset(
         file: `temporal_cli_${versions.temporal}_${os}_${arch}.tar.gz`,
         inside: 'temporal',
       };
+    case 'rclone': {
+      const folder = `rclone-v${versions.rclone}-${os === 'darwin' ? 'osx' : os}-${arch}`;
+      return {
+        repository: 'rclone/rclone',
+        tag: `v${versions.rclone}`,
+        file: `${folder}.zip`,
+        inside: `${folder}/rclone`,
+      };
+    }
+    case 'tofu':
+      return {
+        repository: 'opentofu/opentofu',
+        tag: `v${versions.opentofu}`,
+        file: `tofu_${versions.opentofu}_${os}_${arch}.tar.gz`,
+        inside: 'tofu',
+      };
   }
 }
 
@@ -150,11 +167,15 @@ export function githubRelease(
 }
 
 async function extract(archive: Buffer, file: string, inside: string): Promise<Buffer> {
+  if (file.endsWith('.zip')) {
+    const program = unzipEntry(archive, (name) => name === inside);
+    if (program === undefined) throw new Error(`${file} does not contain ${inside}`);
+    return program;
+  }
   const folder = await mkdtemp(join(tmpdir(), 'drover-'));
   try {
     const path = join(folder, file);
     await writeFile(path, archive);
-    // The tar of macOS reads zip files too, and zip is what macOS releases come in.
     await promisify(execFile)('tar', ['-xf', path, '-C', folder, inside]);
     return await readFile(join(folder, inside));
   } finally {

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { findCondaClient } from './binaries-conda.js';
 import { lookup, oldestVersion, pinnedVersion, programNames, type ProgramName } from './binaries-lookup.js';
 import { goTarget } from './binaries-release.js';
 import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
@@ -95,7 +96,7 @@ function programFindings(
   return [...found, ...rejected, ...absent];
 }
 
-/** Go and Python matter only while something is missing that they would bring. */
+/** Go, conda and Python matter only while something is missing that they would bring. */
 async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEnv): Promise<Finding[]> {
   const buildable = missing.some((name) => name !== 'temporal');
   const go = await output('go', ['version'], env);
@@ -124,6 +125,9 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
   } else {
     findings.push({ subject: 'go', level: 'ok', message: formatVersion(goVersion) });
   }
+  const conda = await findCondaClient(env);
+  if (conda !== undefined && missing.length > 0)
+    findings.push({ subject: 'conda', level: 'ok', message: `${conda} is tried before anything is built` });
   if (missing.includes('temporal')) {
     const pip = await output('python3', ['-m', 'pip', '--version'], env);
     findings.push(

@@ -1,17 +1,31 @@
-import { delimiter, dirname, join } from 'node:path';
+import { delimiter, dirname } from 'node:path';
 import { fileDigest, findEngines, type InstalledEngine } from '../runtime/engines.js';
-import { buildFolder, isExecutable } from './binaries-lookup.js';
+import { findPrograms } from './binaries.js';
+import { cachedCopies } from './binaries-lookup.js';
 import type { Finding } from './finding.js';
+import type { Progress } from './progress.js';
+
+/** An environment in which the cache's copies of OpenTofu are found too, after all that `DROVER_ENGINES` names. */
+export async function withBuiltEngine(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
+  const cached = (await cachedCopies('tofu', env)).map(({ path }) => dirname(path));
+  if (cached.length === 0) return env;
+  const places = [env.DROVER_ENGINES ?? '', ...cached].filter((place) => place !== '');
+  return { ...env, DROVER_ENGINES: places.join(delimiter) };
+}
 
 /**
- * An environment in which the OpenTofu that `drover engines build` has made is found too, after all that
- * `DROVER_ENGINES` names.
+ * Installs OpenTofu into the cache if this machine has neither Terraform nor OpenTofu.
+ *
+ * @returns an environment in which `findEngines` finds at least one engine
  */
-export async function withBuiltEngine(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
-  const program = join(await buildFolder('opentofu', env), 'tofu');
-  if (!(await isExecutable(program))) return env;
-  const places = [env.DROVER_ENGINES ?? '', dirname(program)].filter((place) => place !== '');
-  return { ...env, DROVER_ENGINES: places.join(delimiter) };
+export async function ensureEngine(options: {
+  progress: Progress;
+  env?: NodeJS.ProcessEnv;
+}): Promise<NodeJS.ProcessEnv> {
+  const { progress, env = process.env } = options;
+  const { engines } = await findEngines(await withBuiltEngine(env));
+  if (engines.length === 0) await findPrograms({ names: ['tofu'], progress, env });
+  return withBuiltEngine(env);
 }
 
 /** What `doctor` says of engines: which are there, of what version and digest, and what to do where none is. */

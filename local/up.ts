@@ -4,6 +4,7 @@ import { lookup, type ProgramName } from './binaries-lookup.js';
 import { childSpec, type ChildContext } from './children.js';
 import { layOutControlPlane, type ControlPlane } from './control-plane.js';
 import { makeDataDir } from './data-dir.js';
+import { readDataVersions, recordDataVersions } from './data-versions.js';
 import { ensureServerFiles, serverSpec } from './drover-server.js';
 import { stopInOrder } from './down.js';
 import { endpointsOf } from './endpoints.js';
@@ -118,10 +119,13 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   const userCluster = await openChosenCluster(options, env);
   const mode = modeOf(options, userCluster);
   const state = await loadState(paths, mode);
+  // An ephemeral environment opens no stored data.
+  const atLeast = mode.ephemeral ? {} : await readDataVersions(paths);
   const programs = await unlessAborted(
-    findPrograms({ names: programsFor(mode), progress, env }),
+    findPrograms({ names: programsFor(mode), progress, env, atLeast }),
     options.signal,
   );
+  if (!mode.ephemeral) await recordDataVersions(paths, programs);
   const placement = options.placement ?? ((await hasStand(paths)) ? {} : undefined);
   if (placement !== undefined && mode.cluster !== 'embedded')
     throw new Error('managed clusters are brought up beside the embedded control plane alone');

@@ -1,0 +1,63 @@
+/** Writes to the program cache: one process at a time, and each folder whole or not at all. */
+import { access, constants, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { withLock } from '../runtime/file-lock.js';
+import { wordsFor } from './data-dir.js';
+import { cacheDir } from './paths.js';
+import type { Progress } from './progress.js';
+
+/** Another process may be building; a cold build on a slow machine takes this long at most. */
+const LOCK_TIMEOUT_MS = 60 * 60 * 1000;
+
+/** Runs `work` as the only writer of the cache, after removing the drafts of interrupted writers. */
+export async function withCacheLock<T>(
+  env: NodeJS.ProcessEnv,
+  progress: Progress,
+  work: () => Promise<T>,
+): Promise<T> {
+  const cache = cacheDir(env);
+  await requireWritable(cache);
+  const onWait = (pid: number): void =>
+    progress({
+      kind: 'notice',
+      subject: 'binaries',
+      message: `process ${pid} is already fetching or building; waiting for it`,
+    });
+  return withLock(join(cache, 'install.lock'), { timeoutMs: LOCK_TIMEOUT_MS, onWait }, async () => {
+    const drafts = (await readdir(cache)).filter((name) => name.endsWith('.tmp'));
+    for (const name of drafts) await rm(join(cache, name), { recursive: true, force: true });
+    return work();
+  });
+}
+
+async function requireWritable(cache: string): Promise<void> {
+  try {
+    await mkdir(cache, { recursive: true });
+    await access(cache, constants.W_OK);
+  } catch (error) {
+    throw new Error(
+      `the program cache ${cache} is not writable (${wordsFor(error)}); set XDG_CACHE_HOME to a writable directory`,
+      { cause: error },
+    );
+  }
+}
+
+/** Runs `work` in an empty draft of a cache folder, and removes whatever is left of the draft afterwards. */
+export async function withDraft<T>(folder: string, work: (draft: string) => Promise<T>): Promise<T> {
+  const draft = `${folder}.${process.pid}.tmp`;
+  await mkdir(draft, { recursive: true });
+  try {
+    return await work(draft);
+  } finally {
+    await rm(draft, { recursive: true, force: true });
+  }
+}
+
+/** Fills a cache folder under another name first, so that it appears whole or not at all. */
+export function fillFolder(folder: string, fill: (draft: string) => Promise<void>): Promise<void> {
+  return withDraft(folder, async (draft) => {
+    await fill(draft);
+    await rm(folder, { recursive: true, force: true });
+    await rename(draft, folder);
+  });
+}

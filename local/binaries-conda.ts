@@ -1,0 +1,85 @@
+/** Takes programs from conda-forge, through the conda client that is on the PATH. */
+import { execFile } from 'node:child_process';
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { fillFolder, withDraft } from './binaries-cache.js';
+import { condaFolder, onPath, type ProgramName, readVersion } from './binaries-lookup.js';
+import { cacheDir } from './paths.js';
+import { formatVersion } from './program-version.js';
+import type { CondaPackage } from './versions.js';
+
+/** In order of speed. */
+const CLIENTS = ['micromamba', 'mamba', 'conda'];
+/** A client that cannot reach its channel may retry for a long time. */
+const TIMEOUT_MS = 5 * 60_000;
+
+/** The path of a conda client; undefined when the PATH has none. */
+export async function findCondaClient(env: NodeJS.ProcessEnv): Promise<string | undefined> {
+  const paths = await Promise.all(CLIENTS.map((name) => onPath(name, env)));
+  return paths.find((path) => path !== undefined);
+}
+
+/**
+ * Installs packages into a temporary environment and copies their programs into the cache. The user's own environments and
+ * package cache are not touched.
+ *
+ * @throws Error with the client's last error line, or naming the program that does not run
+ */
+export function installFromConda(
+  client: string,
+  packages: readonly CondaPackage[],
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  return withDraft(join(cacheDir(env), 'conda'), async (work) => {
+    const prefix = join(work, 'env');
+    await runClient(
+      client,
+      [
+        ...[
+          'create',
+          '--yes',
+          '--quiet',
+          '--prefix',
+          prefix,
+          '--override-channels',
+          '--channel',
+          'conda-forge',
+        ],
+        // These are Go programs, which need no library but the system's.
+        '--no-deps',
+        ...packages.map(({ name, version }) => `${name}==${version}`),
+      ],
+      { ...env, CONDA_PKGS_DIRS: join(work, 'packages'), CONDA_REGISTER_ENVS: 'false' },
+    );
+    for (const installed of packages)
+      await fillFolder(condaFolder(installed, env), (draft) => copyPrograms(installed, prefix, draft));
+  });
+}
+
+async function copyPrograms(installed: CondaPackage, prefix: string, to: string): Promise<void> {
+  for (const name of installed.programs as readonly ProgramName[]) {
+    const path = join(to, name);
+    await copyFile(join(prefix, 'bin', name), path).catch((cause: unknown) => {
+      throw new Error(`the package ${installed.name} did not install ${name}`, { cause });
+    });
+    const version = await readVersion(name, path);
+    if (version === undefined || formatVersion(version) !== installed.version)
+      throw new Error(
+        `${name} from the package ${installed.name} does not run as version ${installed.version}`,
+      );
+  }
+}
+
+async function runClient(client: string, args: string[], env: NodeJS.ProcessEnv): Promise<void> {
+  try {
+    await promisify(execFile)(client, args, { env, timeout: TIMEOUT_MS, maxBuffer: 16 << 20 });
+  } catch (error) {
+    const { killed, code, stderr = '' } = error as { killed?: boolean; code?: unknown; stderr?: string };
+    if (killed === true) throw new Error(`no result after ${TIMEOUT_MS / 60_000} minutes`, { cause: error });
+    const lines = stderr.split('\n').map((line) => line.trim());
+    const reason =
+      lines.findLast((line) => /error|critical/i.test(line)) ?? lines.findLast((line) => line !== '');
+    throw new Error(reason ?? `it ended with ${String(code)}`, { cause: error });
+  }
+}

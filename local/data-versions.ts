@@ -1,0 +1,70 @@
+/** Remembers which versions of etcd, Kubernetes and Temporal wrote a data directory, so that no older one opens it. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { FoundProgram, MinimumVersions, ProgramName } from './binaries-lookup.js';
+import type { DataPaths } from './paths.js';
+import { parseVersion } from './program-version.js';
+import { writeJson } from './state.js';
+
+/** Programs that write stored data. The controller manager and the scheduler follow the API server's version. */
+const WRITERS = ['etcd', 'kube-apiserver', 'temporal'] as const satisfies readonly ProgramName[];
+
+/**
+ * Release 0.1.0 recorded no versions. Its logs have them; without a log, the version that it installed is assumed. etcd logs
+ * none, and refuses data of a newer minor version by itself.
+ */
+const UNRECORDED = [
+  {
+    name: 'kube-apiserver',
+    data: 'etcd',
+    log: 'apiserver.log',
+    line: /Version: v(\d+\.\d+\.\d+)/g,
+    assumed: '1.36.3',
+  },
+  {
+    name: 'temporal',
+    data: 'temporalDb',
+    log: 'temporal.log',
+    line: /CLI (\d+\.\d+\.\d+)/g,
+    assumed: '1.9.1',
+  },
+] as const;
+
+const recordOf = (paths: DataPaths): string => join(paths.data, 'versions.json');
+
+/** The oldest versions that may open a data directory. @throws Error when the record is damaged */
+export async function readDataVersions(paths: DataPaths): Promise<MinimumVersions> {
+  const versions = await readRecord(recordOf(paths));
+  for (const { name, data, log, line, assumed } of UNRECORDED) {
+    if (versions[name] !== undefined || !existsSync(paths[data])) continue;
+    const text = await readFile(join(paths.logs, log), 'utf8').catch(() => '');
+    versions[name] = [...text.matchAll(line)].at(-1)?.[1] ?? assumed;
+  }
+  return versions;
+}
+
+/** Records the programs that are about to open a data directory. They were chosen with {@link readDataVersions}. */
+export async function recordDataVersions(
+  paths: DataPaths,
+  programs: Partial<Record<ProgramName, FoundProgram>>,
+): Promise<void> {
+  const versions = await readRecord(recordOf(paths));
+  for (const name of WRITERS) versions[name] = programs[name]?.version ?? versions[name];
+  await writeJson(recordOf(paths), versions);
+}
+
+async function readRecord(file: string): Promise<MinimumVersions> {
+  if (!existsSync(file)) return {};
+  try {
+    const record = JSON.parse(await readFile(file, 'utf8')) as Record<string, string>;
+    const wrong = Object.entries(record).find(([, version]) => parseVersion(version) === undefined);
+    if (wrong !== undefined)
+      throw new Error(`${wrong[0]} is ${JSON.stringify(wrong[1])}, not a version like 1.2.3`);
+    return record;
+  } catch (error) {
+    throw new Error(`${file} cannot be read (${(error as Error).message}); correct or delete the file`, {
+      cause: error,
+    });
+  }
+}
