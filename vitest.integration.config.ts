@@ -26,10 +26,11 @@ export default defineConfig({
     hookTimeout: 300_000,
     passWithNoTests: true,
     tags: [
+      { name: 'faults', description: 'a sample of the fault harness, which takes minutes' },
       {
         name: 'nightly',
         description:
-          'takes a minute of the processors, or varies what another test shows: not part of npm test',
+          'takes a minute of the processors, or varies what another test shows: not part of npm run test:full',
       },
     ],
   },

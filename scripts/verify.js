@@ -1,158 +1,32 @@
 /**
- * All checks, each with its own time limit: `npm test`. Plain JavaScript, because it also builds the rest.
+ * Runs the checks and tests, each step with its own time limit. Plain JavaScript, because it also builds the rest.
  *
- *     npm test                          everything
+ *     npm test                          static checks, unit and compatibility tests, and each system from end to end
+ *     npm run test:full                 the same, plus all integration tests and the fault samples
  *     npm test -- NAME…                 only the steps of these names
  *     npm test -- --changed [COMMIT]    the files that differ from a commit (HEAD) and the unit tests that they reach
- *     npm test -- --nightly …           with the integration tests that have the tag "nightly"
- *     npm test -- --strict …            a test that passes only at the second try counts as failed, as every night
+ *     npm test -- --nightly …           the full suite, plus the integration tests that have the tag "nightly"
+ *     npm test -- --strict …            a test that passes only at the second try counts as failed
  *     npm test -- --serial …            one step, and one test file, after the other
  *
  * Ends with the tests that failed, by name, and a line "N passed, N failed".
  *
- * An integration test that fails gets one second try, its file alone on a fresh stack: real servers on a busy machine
- * miss a time limit now and then. One that then passes is named as unsteady, so that it is seen and mended.
+ * A failed integration test gets one second try, with its file alone on a fresh stack, because real servers on a busy
+ * machine sometimes miss a time limit. A test that then passes is reported as flaky, so that it gets fixed.
  */
-import { execFileSync, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, tmpdir, totalmem } from 'node:os';
+import { spawn } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { allSteps, FULL, hookFailuresOf, MINUTE, QUICK, results, stepsForChanges } from './verify/steps.js';
 
 const words = process.argv.slice(2);
 const takeFlag = (flag) => words.includes(flag) && words.splice(words.indexOf(flag), 1).length > 0;
 const nightly = takeFlag('--nightly');
+const full = takeFlag('--full') || nightly;
+const STEPS = allSteps({ nightly });
 
-const MINUTE = 60_000;
-/** Memory of a stack with the tests that run on it, in bytes. */
-const STACK_BYTES = 3 * 1024 ** 3;
-/** One for each processor: with one more, a load of ten made runs stand for a minute that take seconds alone. */
-const STACKS =
-  process.env.DROVER_TEST_STACKS ??
-  String(Math.max(1, Math.min(availableParallelism(), Math.floor(totalmem() / STACK_BYTES))));
 /** With more failed files than this something is broken, and a second try only takes time. */
 const SECOND_TRIES = 6;
-const results = mkdtempSync(join(tmpdir(), 'drover-verify-'));
-const hookFailuresOf = (name) => join(results, `${name}.hook-failures.jsonl`);
-const vitest = (name, config) => [
-  'vitest',
-  'run',
-  '--config',
-  config,
-  '--reporter=default',
-  '--reporter=json',
-  '--reporter=./scripts/hook-failures.js',
-  `--outputFile=${join(results, `${name}.json`)}`,
-];
-
-/** What may differ from one version of Node to the next: processes, TLS, HTTP, watches, cryptography, replay. */
-const SMOKE = [
-  'test/actions/job.test.ts',
-  'test/admission/approval.test.ts',
-  'test/bridge/informer.test.ts',
-  'test/e2e/cancel.test.ts',
-  'test/e2e/cli.test.ts',
-  'test/e2e/run.test.ts',
-  'test/field/http.test.ts',
-  'test/replay/replay.test.ts',
-  'test/security/encryption.test.ts',
-];
-
-/** What to do about a file that is not formatted. */
-const FORMAT = 'run "npm run format"';
-
-const STEPS = [
-  { name: 'format', command: ['oxfmt', '--check'], limit: MINUTE, mend: FORMAT },
-  {
-    name: 'types',
-    command: ['tsc', '-p', 'tsconfig.json', '--noEmit'],
-    limit: 5 * MINUTE,
-  },
-  { name: 'lint', command: ['oxlint'], limit: 10 * MINUTE },
-  // The step "types" checks.
-  { name: 'build', command: ['npm', 'run', '--silent', 'build:unchecked'], limit: 5 * MINUTE },
-  {
-    name: 'generated',
-    command: [process.execPath, 'dist/scripts/generate.js', '--check'],
-    limit: 2 * MINUTE,
-  },
-  { name: 'dead-code', command: ['knip'], limit: 3 * MINUTE },
-  { name: 'unit', command: vitest('unit', 'vitest.config.ts'), limit: 20 * MINUTE, tests: true },
-  {
-    name: 'integration',
-    command: [
-      ...vitest('integration', 'vitest.integration.config.ts'),
-      ...(nightly ? [] : ['--tags-filter', '!nightly']),
-    ],
-    limit: 70 * MINUTE,
-    tests: true,
-    env: { DROVER_TEST_STACKS: STACKS },
-    again: (files) => [
-      ...vitest('integration-again', 'vitest.integration.config.ts'),
-      ...files.map((file) => relative(process.cwd(), file)),
-    ],
-  },
-  {
-    name: 'smoke',
-    command: [...vitest('smoke', 'vitest.integration.config.ts'), ...SMOKE],
-    limit: 20 * MINUTE,
-    tests: true,
-    env: { DROVER_TEST_STACKS: STACKS },
-    onlyByName: true,
-  },
-  {
-    name: 'faults-build',
-    command: ['tsc', '-p', 'tsconfig.faults.json', '--noCheck'],
-    limit: 5 * MINUTE,
-  },
-  {
-    name: 'faults',
-    command: [
-      process.execPath,
-      'dist/test/faults/main.js',
-      ...['--seed', '1', '--faults', '40', '--journeys', '5', '--seconds', '120', '--pause', '10'],
-      ...['--report', join(results, 'faults.json')],
-    ],
-    limit: 20 * MINUTE,
-    tests: true,
-  },
-];
-
-/**
- * What runs when: one phase after the other, the lanes of a phase side by side, the steps of a lane in their order. Most
- * checks use one processor; the integration tests use all there are.
- */
-const PHASES = [
-  [['types'], ['build', 'generated', 'faults-build']],
-  [['lint', 'dead-code', 'format', 'unit'], ['faults']],
-  [['integration']],
-  [['smoke']],
-];
-
-/** The inner loop: what a change of some files can have broken, without servers; its lanes. */
-function stepsForChanges(commit) {
-  const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n');
-  const files = [
-    ...new Set([...git('diff', '--name-only', commit), ...git('ls-files', '--others', '--exclude-standard')]),
-  ].filter((file) => file !== '' && existsSync(file));
-  const code = files.filter((file) => /\.[jt]s$/.test(file));
-  const stepOf = (wanted) => STEPS.find(({ name }) => name === wanted);
-  const format = {
-    name: 'format',
-    command: ['oxfmt', '--check', '--no-error-on-unmatched-pattern', ...files],
-    limit: MINUTE,
-    mend: FORMAT,
-  };
-  const unit = {
-    ...stepOf('unit'),
-    command: [...vitest('unit', 'vitest.config.ts'), '--changed', commit, '--passWithNoTests'],
-  };
-  const lint = { name: 'lint', command: ['oxlint', ...code], limit: 5 * MINUTE };
-  return [
-    [...(files.length > 0 ? [format] : []), stepOf('types')],
-    ...(code.length > 0 ? [[lint]] : []),
-    [unit],
-  ];
-}
 
 /**
  * Runs one command; resolves to whether it ended well in time.
@@ -234,7 +108,7 @@ async function verify(step, { live, strict }) {
     return {
       passed: ok ? 1 : 0,
       failed: ok ? 0 : 1,
-      lines: ok || step.mend === undefined ? [] : [`${step.name}: ${step.mend}`],
+      lines: ok || step.advice === undefined ? [] : [`${step.name}: ${step.advice}`],
     };
   const first = outcome(step.name);
   // A runner that fails although every test passed (an unhandled error, say) is a failure.
@@ -250,14 +124,14 @@ async function verify(step, { live, strict }) {
   const second = outcome(name);
   if (!againOk && second.failed === 0) second.failed = 1;
   const still = new Set(second.failures.map(({ test }) => test));
-  const unsteady = first.failures.filter(({ test }) => !still.has(test));
-  const failed = second.failed + (strict ? unsteady.length : 0);
+  const flaky = first.failures.filter(({ test }) => !still.has(test));
+  const failed = second.failed + (strict ? flaky.length : 0);
   return {
     passed: first.passed + (failed === 0 ? first.failed : 0),
     failed,
     lines: [
       ...second.failures.map((failure) => `FAIL ${told(failure)}`),
-      ...unsteady.map((failure) => `unsteady: passed at the second try: ${told(failure)}`),
+      ...flaky.map((failure) => `flaky: passed at the second try: ${told(failure)}`),
     ],
   };
 }
@@ -273,7 +147,8 @@ if (unknown.length > 0) {
 }
 
 const isWanted = ({ name, onlyByName }) => (words.length === 0 ? onlyByName !== true : words.includes(name));
-const wholePlan = PHASES.map((lanes) =>
+// Steps that are named may be of either suite.
+const wholePlan = (full || words.length > 0 ? FULL : QUICK).map((lanes) =>
   lanes
     .map((names) => names.map((name) => STEPS.find((step) => step.name === name)).filter(isWanted))
     .filter((lane) => lane.length > 0),
@@ -284,8 +159,9 @@ const phases = serial ? plan.flat(2).map((step) => [[step]]) : plan;
 const total = { passed: 0, failed: 0 };
 const lines = [];
 const findings = [];
-async function runLane(lane, live) {
+async function runLane(lane, isAlone) {
   for (const step of lane) {
+    const live = isAlone || step.live === true;
     const begun = Date.now();
     if (live) console.log(`\n── ${step.name}`);
     const env = { ...step.env, ...(serial && { DROVER_TEST_STACKS: '1' }) };

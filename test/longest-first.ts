@@ -4,6 +4,15 @@ import type { TestSpecification } from 'vitest/node';
 
 /** Files that take longest, so that none of them is what everybody waits for in the end. */
 const LONGEST = [
+  'test/systems/placement.test.ts',
+  'test/systems/migration.test.ts',
+  'test/full/package.test.ts',
+  'test/full/image.test.ts',
+  'test/full/upgrade-from-release.test.ts',
+  'test/faults/placement/sample.test.ts',
+  'test/faults/migration/sample.test.ts',
+  'test/faults/task-flow/sample.test.ts',
+  'test/faults/terraform/sample.test.ts',
   'test/house/house.test.ts',
   'test/placement/life.test.ts',
   'test/migration/native.test.ts',

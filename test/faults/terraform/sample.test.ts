@@ -3,7 +3,7 @@ import { strikeTerraform } from './main.js';
 
 it(
   'half a minute of kills loses no state and creates nothing twice [T18.2]',
-  { timeout: 600_000 },
+  { tags: ['faults'], timeout: 600_000 },
   async () => {
     expect(await strikeTerraform('--seconds 30 --journeys 2 --store files'.split(' '))).toBe(0);
   },

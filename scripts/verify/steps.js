@@ -1,0 +1,147 @@
+/** The steps of `verify.js`, and the order in which each suite runs them. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync } from 'node:fs';
+import { availableParallelism, tmpdir, totalmem } from 'node:os';
+import { join, relative } from 'node:path';
+
+export const MINUTE = 60_000;
+/** Memory of a stack with the tests that run on it, in bytes. */
+const STACK_BYTES = 3 * 1024 ** 3;
+/** One for each processor: with one more, a load of ten made runs stand for a minute that take seconds alone. */
+const STACKS =
+  process.env.DROVER_TEST_STACKS ??
+  String(Math.max(1, Math.min(availableParallelism(), Math.floor(totalmem() / STACK_BYTES))));
+/** Where the steps of this run write their reports. */
+export const results = mkdtempSync(join(tmpdir(), 'drover-verify-'));
+export const hookFailuresOf = (name) => join(results, `${name}.hook-failures.jsonl`);
+const vitest = (name, config) => [
+  'vitest',
+  'run',
+  '--config',
+  config,
+  '--reporter=default',
+  '--reporter=json',
+  '--reporter=./scripts/verify/hook-failures.js',
+  `--outputFile=${join(results, `${name}.json`)}`,
+];
+
+/** One whole run and one crash for each of the five systems. */
+const SYSTEMS = 'test/systems/';
+
+/** What may differ from one version of Node to the next: processes, TLS, HTTP, watches, cryptography. */
+const SMOKE = [
+  'test/actions/job.test.ts',
+  'test/admission/approval.test.ts',
+  'test/bridge/informer.test.ts',
+  'test/e2e/cancel.test.ts',
+  'test/e2e/cli.test.ts',
+  'test/e2e/run.test.ts',
+  'test/field/http.test.ts',
+  'test/security/encryption.test.ts',
+];
+
+/** What to do about a file that is not formatted. */
+const FORMAT = 'run "npm run format"';
+
+/** A step of integration tests, whose failed files get a second try. */
+const integration = (name, args, limit) => ({
+  name,
+  command: [...vitest(name, 'vitest.integration.config.ts'), ...args.filters, ...args.files],
+  limit,
+  tests: true,
+  env: { DROVER_TEST_STACKS: STACKS },
+  again: (files) => [
+    ...vitest(`${name}-again`, 'vitest.integration.config.ts'),
+    ...args.filters,
+    ...files.map((file) => relative(process.cwd(), file)),
+  ],
+});
+
+/** Every step. @param {{ nightly?: boolean }} options whether tests with the tag "nightly" run */
+export const allSteps = ({ nightly = false } = {}) => [
+  { name: 'format', command: ['oxfmt', '--check'], limit: MINUTE, advice: FORMAT },
+  {
+    name: 'types',
+    command: ['tsc', '-p', 'tsconfig.json', '--noEmit'],
+    limit: 5 * MINUTE,
+  },
+  { name: 'lint', command: ['oxlint'], limit: 10 * MINUTE },
+  // The step "types" checks.
+  { name: 'build', command: ['npm', 'run', '--silent', 'build:unchecked'], limit: 5 * MINUTE },
+  {
+    name: 'generated',
+    command: [process.execPath, 'dist/scripts/generate.js', '--check'],
+    limit: 2 * MINUTE,
+  },
+  { name: 'dead-code', command: ['knip'], limit: 3 * MINUTE },
+  { name: 'unit', command: vitest('unit', 'vitest.config.ts'), limit: 20 * MINUTE, tests: true },
+  {
+    name: 'programs',
+    command: [process.execPath, 'dist/scripts/test-programs.js'],
+    limit: 45 * MINUTE,
+    // It prints nothing when all are installed, and progress during the minutes of a first run.
+    live: true,
+  },
+  integration('systems', { files: [SYSTEMS], filters: [] }, 20 * MINUTE),
+  integration(
+    'integration',
+    { files: [], filters: ['--exclude', `${SYSTEMS}**`, ...(nightly ? [] : ['--tags-filter', '!nightly'])] },
+    120 * MINUTE,
+  ),
+  { ...integration('smoke', { files: SMOKE, filters: [] }, 20 * MINUTE), onlyByName: true },
+  {
+    name: 'faults-build',
+    command: ['tsc', '-p', 'tsconfig.faults.json', '--noCheck'],
+    limit: 5 * MINUTE,
+  },
+  {
+    name: 'faults',
+    command: [
+      process.execPath,
+      'dist/test/faults/main.js',
+      ...['--seed', '1', '--faults', '40', '--journeys', '5', '--seconds', '120', '--pause', '10'],
+      ...['--report', join(results, 'faults.json')],
+    ],
+    limit: 20 * MINUTE,
+    tests: true,
+  },
+];
+
+/**
+ * `npm test`. Phases run one after the other, the lanes of a phase side by side, and the steps of a lane in order. Most
+ * checks use one processor; tests with servers use all of them.
+ */
+export const QUICK = [
+  [['types'], ['build', 'generated']],
+  [['programs', 'lint', 'dead-code', 'format'], ['unit']],
+  [['systems']],
+];
+
+/** `npm run test:full`. */
+export const FULL = [...QUICK, [['faults-build', 'faults']], [['integration']], [['smoke']]];
+
+/** The inner loop: what a change of some files can have broken, without servers; its lanes. */
+export function stepsForChanges(commit) {
+  const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n');
+  const files = [
+    ...new Set([...git('diff', '--name-only', commit), ...git('ls-files', '--others', '--exclude-standard')]),
+  ].filter((file) => file !== '' && existsSync(file));
+  const code = files.filter((file) => /\.[jt]s$/.test(file));
+  const stepOf = (wanted) => allSteps().find(({ name }) => name === wanted);
+  const format = {
+    name: 'format',
+    command: ['oxfmt', '--check', '--no-error-on-unmatched-pattern', ...files],
+    limit: MINUTE,
+    advice: FORMAT,
+  };
+  const unit = {
+    ...stepOf('unit'),
+    command: [...vitest('unit', 'vitest.config.ts'), '--changed', commit, '--passWithNoTests'],
+  };
+  const lint = { name: 'lint', command: ['oxlint', ...code], limit: 5 * MINUTE };
+  return [
+    [...(files.length > 0 ? [format] : []), stepOf('types')],
+    ...(code.length > 0 ? [[lint]] : []),
+    [unit],
+  ];
+}
