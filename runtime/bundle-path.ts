@@ -12,3 +12,10 @@ export const bundlePath = ({
   encrypted: boolean;
   of?: 'workflow' | 'flow';
 }): string => join(packageRoot(), 'dist', `${of}-bundle${encrypted ? '.encrypted' : ''}.js`);
+
+/**
+ * The bundle that Temporal's SDK starts as its workflow thread.
+ *
+ * @public called by the bundled SDK (`scripts/bundle/temporal-worker.ts`)
+ */
+export const workflowThreadPath = (): string => join(packageRoot(), 'dist', 'programs', 'workflow-thread.js');

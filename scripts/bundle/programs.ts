@@ -5,12 +5,14 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { rolldown, type OutputChunk, type Plugin } from 'rolldown';
-import { type InstalledPackage, packageOf, packageOfFile } from '../layout/packages.js';
+import { type InstalledPackage, packageOf, packageOfFile, requireDependencies } from '../layout/packages.js';
+import { temporalWorkerPaths, UNUSED_WORKER_MODULES, WORKFLOW_THREAD_ENTRY } from './temporal-worker.js';
 
 /** Programs by the name of their file in `dist/programs/`, and the compiled module that each begins with. */
 export const PROGRAMS = {
   'crd-bridge': 'crd-bridge/main.js',
   worker: 'worker/main.js',
+  'workflow-thread': WORKFLOW_THREAD_ENTRY,
   runner: 'runner/main.js',
   'drover-server': 'server/main.js',
   'hub-agent': 'hub-agent/main.js',
@@ -25,6 +27,11 @@ export const PROGRAMS = {
   'traffic-manager': 'examples/traffic-manager/server.js',
 } as const;
 
+/** The package's exports by the name of their file in `dist/lib/`, and the compiled module of each. */
+export const LIBRARIES = {
+  operator: 'operator/index.js',
+} as const;
+
 /**
  * Modules that packages load when they are loaded, that nobody here calls, and that take long: they are empty in a bundle.
  * The cookies of undici look at Node's own `Headers`, and with that alone Node loads an undici of its own.
@@ -33,13 +40,16 @@ const NEVER_CALLED = [
   /node_modules[/]undici[/]lib[/]web[/]cookies[/]index\.js$/,
   /node_modules[/]undici[/]lib[/](mock|cache|web[/]websocket|web[/]eventsource)[/]/,
   /node_modules[/]undici[/]lib[/]interceptor[/](cache|dns|deduplicate|decompress)\.js$/,
+  UNUSED_WORKER_MODULES,
 ];
 
 /**
- * What stays in `node_modules`: the SDK of Temporal loads its native part, its threads and the failure converter by path,
- * and each of its packages must be there only once. The client of Kafka reads its WebAssembly by path.
+ * What stays in `node_modules`, and so is in `dependencies`. Temporal's SDK loads its native part and the failure converter by
+ * path, `source-map` its WebAssembly, and each of the SDK's packages must be loaded only once.
  */
-const EXTERNAL = [/^@temporalio\//, /^@grpc\//, /^protobufjs/, /^@platformatic\/kafka/];
+const EXTERNAL = /^(@temporalio\/(?!worker|envconfig)|@grpc\/|protobufjs|nexus-rpc|source-map$)/;
+/** It needs a few helpers from its own, older copy of `@temporalio/common`, which are bundled with it. */
+const ENVCONFIG = /node_modules[/]@temporalio[/]envconfig[/]/;
 
 /** Reads modules. Stack traces name the lines of our own sources; the maps of dependencies would only take memory. */
 const sources: Plugin = {
@@ -66,50 +76,74 @@ export interface ProgramPackages {
 export const PROGRAM_PACKAGES = join('programs', 'packages.json');
 
 /**
- * Bundles all programs from what the compiler has left in `dist`.
+ * Bundles all programs and libraries from what the compiler has left in `dist`.
  *
- * @returns the size of the first file of each, in bytes; what a program loads on demand stands beside it
+ * @returns the size of the first file of each, in bytes; what it loads on demand stands beside it
  */
 export async function bundlePrograms(dist: string): Promise<{ name: string; bytes: number }[]> {
-  const target = join(dist, 'programs');
-  await rm(target, { recursive: true, force: true });
-  const packages: Record<string, ProgramPackages> = {};
-  const sizes = await Promise.all(
-    Object.entries(PROGRAMS).map(async ([name, entry]) => {
-      const bundle = await rolldown({
-        input: { [name]: join(dist, entry) },
-        platform: 'node',
-        external: EXTERNAL,
-        treeshake: { moduleSideEffects: [{ test: /@kubernetes[/]client-node/, sideEffects: false }] },
-        // All modules are read at once: how long one takes says nothing.
-        checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
-        plugins: [sources],
-      });
-      const { output } = await bundle.write({
-        dir: target,
-        format: 'esm',
-        sourcemap: true,
-        chunkFileNames: `${name}-parts/[name]-[hash].js`,
-      });
-      await bundle.close();
-      packages[name] = packagesOf(
-        dirname(dist),
-        output.filter((part) => part.type === 'chunk'),
-      );
-      return { name, bytes: Buffer.byteLength(output[0].code) };
-    }),
-  );
+  const targets = [
+    ...Object.entries(PROGRAMS).map(([name, entry]) => ({ name, entry, folder: 'programs' as const })),
+    ...Object.entries(LIBRARIES).map(([name, entry]) => ({ name, entry, folder: 'lib' as const })),
+  ];
+  for (const folder of ['programs', 'lib']) await rm(join(dist, folder), { recursive: true, force: true });
+  const bundles = await Promise.all(targets.map((target) => bundleOne(dist, target)));
+  const packages = Object.fromEntries(bundles.map((bundle) => [bundle.name, bundle.packages]));
   await writeFile(join(dist, PROGRAM_PACKAGES), `${JSON.stringify(packages, null, 2)}\n`);
-  return sizes;
+  return bundles;
 }
 
-function packagesOf(root: string, chunks: readonly OutputChunk[]): ProgramPackages {
+async function bundleOne(
+  dist: string,
+  { name, entry, folder }: { name: string; entry: string; folder: 'programs' | 'lib' },
+): Promise<{ name: string; bytes: number; packages: ProgramPackages }> {
+  const outside = new Set<string>();
+  const external = (id: string, importer = ''): boolean => {
+    // A library's schemas must be those of the zod whose types its users see.
+    const stays = (EXTERNAL.test(id) && !ENVCONFIG.test(importer)) || (folder === 'lib' && id === 'zod');
+    if (stays) outside.add(packageOf(id));
+    return stays;
+  };
+  const bundle = await rolldown({
+    input: { [name]: join(dist, entry) },
+    platform: 'node',
+    external,
+    resolve: {
+      alias: {
+        ...Object.fromEntries(
+          Object.entries(LIBRARIES).map(([id, file]) => [`drover/${id}`, join(dist, file)]),
+        ),
+        // The Kafka client's WebAssembly, inlined instead of read by path.
+        '@platformatic/wasm-utils$': '@platformatic/wasm-utils/bundled',
+      },
+    },
+    // `paths` in tsconfig.json lead to the sources.
+    tsconfig: false,
+    treeshake: {
+      moduleSideEffects: [
+        { test: /@kubernetes[/]client-node|@platformatic[/]kafka[/]dist[/]registries/, sideEffects: false },
+      ],
+    },
+    // All modules are read at once: how long one takes says nothing.
+    checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
+    plugins: [sources, temporalWorkerPaths(dist)],
+  });
+  const { output } = await bundle.write({
+    dir: join(dist, folder),
+    format: 'esm',
+    sourcemap: true,
+    sourcemapExcludeSources: true,
+    comments: { legal: true, annotation: false, jsdoc: false },
+    chunkFileNames: `${name}-parts/[name]-[hash].js`,
+  });
+  await bundle.close();
+  requireDependencies(dirname(dist), [...outside], name);
+  const chunks = output.filter((part) => part.type === 'chunk');
+  const packages = { inside: packagesIn(dirname(dist), chunks), outside: [...outside].sort() };
+  return { name, bytes: Buffer.byteLength(output[0].code), packages };
+}
+
+function packagesIn(root: string, chunks: readonly OutputChunk[]): InstalledPackage[] {
   const files = chunks.flatMap(({ moduleIds }) => moduleIds).filter((id) => id.includes('node_modules'));
   const inside = new Map(files.map((file) => packageOfFile(root, file)).map((found) => [found.path, found]));
-  const imported = chunks.flatMap(({ imports, dynamicImports }) => [...imports, ...dynamicImports]);
-  const outside = imported.filter((name) => EXTERNAL.some((pattern) => pattern.test(name))).map(packageOf);
-  return {
-    inside: [...inside.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
-    outside: [...new Set(outside)].sort(),
-  };
+  return [...inside.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
 }

@@ -2,9 +2,10 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { InstalledPackage } from './packages.js';
+import { shippedPackages } from './shipped.js';
 
 interface Bill {
-  components: { 'bom-ref': string; name: string; version: string }[];
+  components: { 'bom-ref': string; name: string; version: string; properties?: { name: string }[] }[];
   dependencies: { ref: string; dependsOn?: string[] }[];
   metadata: { component?: { 'bom-ref': string } };
 }
@@ -13,24 +14,28 @@ interface Bill {
  * What npm says of the packages of a tree: those that are bundled are in no folder where a scanner of images would find
  * them.
  *
- * @param packages - those that are passed on; `all`: whatever is not for development
+ * @param packages - those that are passed on; `all`: those of every program and library
  */
 export async function billOfMaterials(
   root: string,
   packages: readonly InstalledPackage[] | 'all',
 ): Promise<string> {
-  const omit = packages === 'all' ? ['--omit', 'dev'] : [];
-  const { stdout } = await promisify(execFile)('npm', ['sbom', '--sbom-format', 'cyclonedx', ...omit], {
+  const { stdout } = await promisify(execFile)('npm', ['sbom', '--sbom-format', 'cyclonedx'], {
     cwd: root,
     maxBuffer: 64 * 1024 * 1024,
   });
-  if (packages === 'all') return stdout;
   const bill = JSON.parse(stdout) as Bill;
-  const kept = new Set(packages.map(({ name, version }) => `${name}@${version}`));
+  const shipped = packages === 'all' ? shippedPackages(root).all : packages;
+  const kept = new Set(shipped.map(({ name, version }) => `${name}@${version}`));
   // A name that npm gives to a package of another name is its own here.
-  const components = bill.components.filter(({ 'bom-ref': ref, name, version }) =>
-    [ref, `${name}@${version}`].some((id) => kept.has(id)),
-  );
+  const components = bill.components
+    .filter(({ 'bom-ref': ref, name, version }) => [ref, `${name}@${version}`].some((id) => kept.has(id)))
+    // npm marks the bundled packages as optional and for development, which scanners would skip.
+    .map(({ properties, ...component }) => ({
+      ...component,
+      scope: 'required',
+      properties: properties?.filter(({ name }) => name !== 'cdx:npm:package:development'),
+    }));
   const refs = new Set([
     ...components.map((one) => one['bom-ref']),
     ...(bill.metadata.component === undefined ? [] : [bill.metadata.component['bom-ref']]),

@@ -1,6 +1,6 @@
 /** Packages of `node_modules` that programs need beside them: which they are, and copies of what of them is run. */
 import { existsSync, readFileSync } from 'node:fs';
-import { cp, mkdir, writeFile } from 'node:fs/promises';
+import { cp } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 
 /** A package as it is installed. */
@@ -17,28 +17,11 @@ export interface Platform {
   arch: 'x64' | 'arm64';
 }
 
-/**
- * What the SDK of Temporal bundles workflow code with. The build has done that, so programs get none of it: a fifth of all
- * packages by size, and most of their number.
- */
-const BUNDLER: ReadonlySet<string> = new Set([
-  '@swc/core',
-  'memfs',
-  'source-map-loader',
-  'swc-loader',
-  'unionfs',
-  'webpack',
-]);
-
-/** Those of them that the SDK loads when it starts, and uses only to bundle. */
-const LOADED_AT_START = ['memfs', 'unionfs', 'webpack'];
-
 /** Files that nothing runs: types, source maps, prose but for licences, what the native part of the SDK is built from. */
 const NEVER_RUN = [
   /\.(d\.[cm]?ts|ts|map|markdown|md|flow)$/,
   /(^|[/\\])@temporalio[/\\][a-z-]+[/\\](src|ts)$/,
   /(^|[/\\])core-bridge[/\\](bridge-macros|scripts|sdk-core|Cargo\.(toml|lock))$/,
-  /(^|[/\\])rxjs[/\\](src|dist[/\\](types|esm5?|bundles))$/,
 ];
 const LICENCE = /^(licen[cs]e|notice|copying)/i;
 
@@ -50,17 +33,14 @@ export const packageOf = (specifier: string): string =>
     .join('/');
 
 /**
- * Packages with all that they depend on, each where Node finds it from the one that needs it. What workflow code is bundled
- * with is left out, as is what is optional and not installed.
+ * Packages with all that they depend on, each where Node finds it from the one that needs it. What is optional and not
+ * installed is left out.
  *
  * @throws Error when one is not installed
  */
 export function withDependencies(root: string, names: readonly string[]): InstalledPackage[] {
   const found = new Map<string, InstalledPackage>();
   const add = (name: string, from: string, isOptional: boolean): void => {
-    if (BUNDLER.has(name)) return;
-    // Built for this machine alone. The client of Kafka computes its checksums without it.
-    if (name === '@node-rs/crc32') return;
     const folder = folderOf(name, from, root);
     if (folder === undefined) {
       if (isOptional) return;
@@ -77,6 +57,16 @@ export function withDependencies(root: string, names: readonly string[]): Instal
   };
   for (const name of names) add(name, root, false);
   return [...found.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** @throws Error when something that the package ships imports a package that is not installed with it */
+export function requireDependencies(root: string, specifiers: readonly string[], importer: string): void {
+  const { dependencies = {} } = readPackage(root);
+  const missing = specifiers.map(packageOf).filter((name) => !(name in dependencies));
+  if (missing.length > 0)
+    throw new Error(
+      `${importer}: imports ${missing.join(', ')}, which package.json does not list in "dependencies"`,
+    );
 }
 
 /** The package that a file of `node_modules` is of. */
@@ -125,22 +115,8 @@ export async function copyPackages(
       },
     });
   }
-  await Promise.all(LOADED_AT_START.map((name) => writeStandIn(join(to, 'node_modules', name), name)));
 }
 
 /** As the native part of the SDK calls a platform. */
 const nativeTarget = ({ os, arch }: Platform): string =>
   `${arch === 'x64' ? 'x86_64' : 'aarch64'}-${os === 'linux' ? 'unknown-linux-gnu' : 'apple-darwin'}`;
-
-/** An empty module in the place of a package, so that the SDK loads. */
-async function writeStandIn(folder: string, name: string): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  const manifest = {
-    name,
-    version: '0.0.0',
-    description: 'Stands for a package that bundles workflow code, which the build has done.',
-    main: 'index.js',
-  };
-  await writeFile(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  await writeFile(join(folder, 'index.js'), 'module.exports = {};\n');
-}

@@ -2,10 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { cp, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { PROGRAM_PACKAGES, type ProgramPackages, type PROGRAMS } from '../bundle/programs.js';
+import type { PROGRAMS } from '../bundle/programs.js';
 import { billOfMaterials } from './materials.js';
 import { noticesOf } from './notices.js';
-import { copyPackages, type InstalledPackage, type Platform, withDependencies } from './packages.js';
+import { copyPackages, type InstalledPackage, type Platform } from './packages.js';
+import { shippedPackages } from './shipped.js';
 
 /** Name of a program: of its file in `dist/programs/`. */
 export type ProgramName = keyof typeof PROGRAMS;
@@ -28,21 +29,15 @@ export async function layOut(options: {
   programs: readonly ProgramName[];
   also?: readonly string[];
 }): Promise<InstalledPackage[]> {
-  const { root, to, platform, programs, also = [] } = options;
-  const known = JSON.parse(readFileSync(join(root, 'dist', PROGRAM_PACKAGES), 'utf8')) as Record<
-    string,
-    ProgramPackages
-  >;
-  const used = programs.map((name) => known[name] ?? { inside: [], outside: [] });
-  const beside = withDependencies(root, [...new Set(used.flatMap(({ outside }) => outside))]);
+  const { root, to, platform, also = [] } = options;
+  const programs = [...options.programs, 'workflow-thread' as const];
+  const { beside, all } = shippedPackages(root, programs);
   const files = [...BESIDE, ...(programs.includes('worker') ? OF_WORKER : []), ...also];
   for (const file of [...files, ...(await filesOf(root, programs))]) {
     await mkdir(dirname(join(to, file)), { recursive: true });
     await cp(join(root, file), join(to, file), { recursive: true });
   }
   await copyPackages(beside, { root, to, platform });
-  const inside = used.flatMap((program) => program.inside);
-  const all = [...new Map([...beside, ...inside].map((one) => [`${one.name}@${one.version}`, one])).values()];
   await writeFile(join(to, 'package.json'), manifestOf(root));
   await writeFile(join(to, 'THIRD-PARTY-NOTICES.txt'), noticesOf(root, all));
   await writeFile(join(to, 'sbom.cdx.json'), await billOfMaterials(root, all));

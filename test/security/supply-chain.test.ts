@@ -118,7 +118,8 @@ describe('workflows', () => {
     const { scripts } = JSON.parse(await readFile('package.json', 'utf8')) as {
       scripts: Record<string, string>;
     };
-    expect(scripts.audit).toMatch(/^npm audit --omit dev --audit-level (low|moderate|high)$/);
+    // Development dependencies count too: most of them are bundled into the programs.
+    expect(scripts.audit).toMatch(/^npm audit --audit-level (low|moderate|high)$/);
   });
 
   it('release an image with its bill of materials and where it comes from, signed without a key [SEC14]', async () => {
