@@ -49,7 +49,11 @@ export async function findPrograms<Name extends ProgramName>(
     // Another process may have installed them while this one waited for the lock.
     const missing = await withKubectl(missingIn(await lookup(names, env, atLeast)), env);
     const downloader = createDownloader(env);
-    await installPrograms(missing, { downloader, progress, env, atLeast }).finally(() => downloader.close());
+    try {
+      await installPrograms(missing, { downloader, progress, env, atLeast });
+    } finally {
+      await downloader.close();
+    }
     const last = await lookup(names, env, atLeast);
     const lost = missingIn(last);
     if (lost.length > 0) throw new Error(`installed but not found in ${cacheDir(env)}: ${lost.join(', ')}`);
