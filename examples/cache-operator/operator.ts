@@ -1,5 +1,4 @@
 /** A cache cluster: Pods, and a ConfigMap that tells clients which of them are members. */
-import { randomBytes } from 'node:crypto';
 import { builders, defineKind, defineOperator, defineRescue, defineResource, z } from 'drover/operator';
 import { ConfigMap, failed, isGoing, isPodReady, pending, Pod, refOf } from 'drover/operator';
 import type { Look, Ref } from 'drover/operator';
@@ -30,7 +29,7 @@ const podOf = ({ spec }: Context, name: string) => ({
 async function planSize(c: Context) {
   const pods = await members(c);
   const length = c.spec.replicas - pods.length;
-  const joining = Array.from({ length }, () => `${c.name}-${randomBytes(3).toString('hex')}`);
+  const joining = Array.from({ length }, () => `${c.name}-${crypto.randomUUID().slice(0, 6)}`);
   return { joining, leaving: pods.slice(c.spec.replicas).map(refOf) };
 }
 async function planStale(c: Context) {

@@ -2,7 +2,8 @@
  * Puts each program into one file: a program that loads its two thousand modules one by one spends more than half of its
  * start on finding and compiling what it never calls.
  */
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { rolldown, type OutputChunk, type Plugin } from 'rolldown';
 import { type InstalledPackage, packageOf, packageOfFile, requireDependencies } from '../layout/packages.js';
@@ -30,6 +31,7 @@ export const PROGRAMS = {
 /** The package's exports by the name of their file in `dist/lib/`, and the compiled module of each. */
 export const LIBRARIES = {
   operator: 'operator/index.js',
+  client: 'client/api/index.js',
 } as const;
 
 /**
@@ -54,13 +56,14 @@ const ENVCONFIG = /node_modules[/]@temporalio[/]envconfig[/]/;
 /** Reads modules. Stack traces name the lines of our own sources; the maps of dependencies would only take memory. */
 const sources: Plugin = {
   name: 'sources',
-  async load(id) {
+  // Synchronous, because thousands of concurrent reads exceed a container's limit of open files.
+  load(id) {
     if (!id.endsWith('.js') || id.startsWith('\0')) return null;
     if (NEVER_CALLED.some((pattern) => pattern.test(id)))
       return { code: 'module.exports = {};', map: { mappings: '' } };
-    const code = await readFile(id, 'utf8');
+    const code = readFileSync(id, 'utf8');
     if (id.includes('node_modules')) return { code, map: { mappings: '' } };
-    return { code, map: await readFile(`${id}.map`, 'utf8') };
+    return { code, map: readFileSync(`${id}.map`, 'utf8') };
   },
 };
 
