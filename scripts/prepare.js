@@ -1,14 +1,63 @@
-/**
- * npm's `prepare` script: builds what the package ships. npm runs it after `npm ci` in a checkout, before `npm pack`, and in
- * its temporary clone when it installs from a git URL.
- */
+/** Builds what the package ships. Plain JavaScript, because nothing is built or even installed yet. */
 import { execFileSync } from 'node:child_process';
-import { requireSupportedNode } from '../bin/node-version.js';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, join } from 'node:path';
+import { ensureBuilt, hasBuildTools } from './ensure-built.js';
 
-requireSupportedNode();
-const { ensureBuilt, hasBuildTools } = await import('./ensure-built.js');
-const run = (program, ...args) => execFileSync(program, args, { stdio: ['ignore', 2, 2] });
+const root = process.cwd();
+const { name, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const run = (cwd, program, ...args) => execFileSync(program, args, { cwd, stdio: ['ignore', 2, 2] });
+const npm = (cwd, ...args) =>
+  run(
+    cwd,
+    'npm',
+    ...args,
+    '--global=false',
+    '--location=project',
+    '--ignore-scripts',
+    '--no-audit',
+    '--no-fund',
+  );
 
-if (!hasBuildTools()) run('npm', 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund');
+const isGitInstall = basename(root).startsWith('git-clone');
+// `npm ci --omit=dev` in a checkout: the user has asked not to have the build tools.
+if (!isGitInstall && !hasBuildTools() && ['ci', 'install'].includes(process.env.npm_command)) process.exit(0);
+
+const globalFolder = reclaimGlobalFolder();
+if (!hasBuildTools()) npm(root, 'ci', '--include=dev');
 ensureBuilt('build:unchecked');
-run(process.execPath, 'dist/scripts/declarations.js');
+run(root, process.execPath, 'dist/scripts/declarations.js');
+if (globalFolder !== undefined) installDependencies(globalFolder);
+
+/**
+ * Works around a fault of `npm install -g GIT_URL`. To get the build tools, npm runs `npm install` in its temporary clone, and
+ * that command inherits `-g`. So it installs no build tools, and replaces the package's global folder, with the dependencies
+ * that are in it already, by a link to the clone. npm then deletes the clone and reports success.
+ *
+ * @returns the global folder, made an empty directory again; undefined for every other kind of installation
+ */
+function reclaimGlobalFolder() {
+  const prefix = process.env.npm_config_global_prefix;
+  if (prefix === undefined || !isGitInstall) return undefined;
+  const folder = join(prefix, 'lib', 'node_modules', name);
+  if (!existsSync(folder) || realpathSync(folder) !== realpathSync(root)) return undefined;
+  unlinkSync(folder);
+  mkdirSync(folder, { recursive: true });
+  return folder;
+}
+
+/** npm unpacks the package itself into the folder afterwards. */
+function installDependencies(folder) {
+  // npm may have gone on unpacking into it, so some packages there are incomplete.
+  rmSync(join(folder, 'node_modules'), { recursive: true, force: true });
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies }));
+  npm(folder, 'install', '--no-package-lock');
+}
