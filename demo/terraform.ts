@@ -4,10 +4,10 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { printProgress } from '../client/cli/core/local-progress.js';
 import type { Terminal } from '../client/cli/core/terminal.js';
 import type { KubeObject } from '../kube/object.js';
-import { withBuiltEngine } from '../local/engines.js';
-import { findEngines } from '../runtime/engines.js';
+import { ensureEngine } from '../local/engines.js';
 import { applyFolder, killApply, killWorker } from './terraform-crash.js';
 import { NAMESPACE, readRun, readWorkspace, setVariables } from './terraform-objects.js';
 import { startDemoServices, type DemoService } from './terraform-services.js';
@@ -17,11 +17,9 @@ import { applyExample, check, until, type DemoTools } from './tools.js';
 const PAUSE = 12;
 const FILES = ['00-setup.yaml', '10-workspaces.yaml', '20-around.yaml'];
 
-/** @throws Error if this machine has no engine */
-export async function prepareEngine(_terminal: Terminal): Promise<void> {
-  const { engines } = await findEngines(await withBuiltEngine(process.env));
-  if (engines.length === 0)
-    throw new Error('this demo needs terraform or tofu; install one, or run "drover engines build"');
+/** Installs OpenTofu into the cache if this machine has no engine. `drover up` finds it there. */
+export async function prepareEngine(terminal: Terminal): Promise<void> {
+  await ensureEngine({ progress: printProgress(terminal) });
 }
 
 /** Runs the demo in the local environment. */
