@@ -47,9 +47,11 @@ function isOutdated() {
   if (!existsSync(main)) return true;
   const built = statSync(main).mtimeMs;
   const folders = JSON.parse(readFileSync(config, 'utf8')).include;
-  return [config, ...folders.flatMap((folder) => sourcesIn(join(root, folder)))].some(
-    (file) => statSync(file).mtimeMs > built,
-  );
+  return [
+    config,
+    join(root, 'package.json'),
+    ...folders.flatMap((folder) => sourcesIn(join(root, folder))),
+  ].some((file) => statSync(file).mtimeMs > built);
 }
 
 function sourcesIn(folder) {

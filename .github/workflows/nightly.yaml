@@ -10,7 +10,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -74,4 +74,4 @@ jobs:
             echo "$(curl -fsSL "$url.sha256")  $name" | sha256sum --check
             sudo chmod +x "$name"
           done
-      - run: npm ci && npm test -- build integration
+      - run: npm ci && npm test -- build programs systems integration

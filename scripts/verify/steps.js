@@ -62,12 +62,12 @@ export const allSteps = ({ nightly = false } = {}) => [
   { name: 'format', command: ['oxfmt', '--check'], limit: MINUTE, advice: FORMAT },
   {
     name: 'types',
-    command: ['tsc', '-p', 'tsconfig.json', '--noEmit'],
+    command: ['tsc', '-p', 'tsconfig.check.json'],
     limit: 5 * MINUTE,
   },
   { name: 'lint', command: ['oxlint'], limit: 10 * MINUTE },
-  // The step "types" checks.
-  { name: 'build', command: ['npm', 'run', '--silent', 'build:unchecked'], limit: 5 * MINUTE },
+  // Builds only what is outdated, and without a type check, which is the step "types".
+  { name: 'build', command: ['npm', 'run', '--silent', 'prepare'], limit: 5 * MINUTE },
   {
     name: 'generated',
     command: [process.execPath, 'dist/scripts/generate.js', '--check'],

@@ -66,6 +66,11 @@ const firstHour = (page: string): Walk => ({
 
 const example = (name: string, ...steps: Step[]): Walk => ({ page: `examples/${name}/README.md`, steps });
 const UP: Step = { begins: 'drover up' };
+/** How the README begins, in both languages. */
+const FIRST_RUN: Step[] = [
+  { begins: 'drover demo', shows: [/Demo succeeded/] },
+  { ...UP, shows: [/hello-1 created/, /Succeeded/] },
+];
 
 export const WALKS: readonly Walk[] = [
   example(
@@ -90,20 +95,13 @@ export const WALKS: readonly Walk[] = [
   },
   {
     page: 'README.md',
-    files: { 'my-plan.yaml': 0 },
+    files: { 'hello.yaml': 0 },
     steps: [
-      { begins: 'npm ci && npm run demo', shows: [/Demo succeeded/] },
+      ...FIRST_RUN,
       {
-        begins: 'npx drover up',
-        with: { 'hello-x7k2p': '$(kubectl get drpx -o jsonpath="{.items[0].metadata.name}")' },
-        shows: [/Succeeded/],
-      },
-      { begins: 'npx drover up --use-current-cluster', ownCluster: true },
-      { begins: 'kubectl apply -f deploy/crds', before: 'kubectl create namespace shop', ownCluster: true },
-      {
-        begins: 'WORKFLOW_ID=',
-        before: `drover down\ndrover up\n${waiting(STUBBORN)}drover run waiting -n shop --name move\n${whenItRuns('move')}`,
-        with: { 'NAME -n NAMESPACE': 'move -n shop' },
+        begins: 'export TEMPORAL_ADDRESS=',
+        before: `${waiting(STUBBORN)}drover run waiting -n shop --name move\n${whenItRuns('move')}`,
+        with: { 'drpx NAME': 'drpx move -n shop' },
         shows: [/Signal workflow succeeded/i],
       },
     ],
@@ -302,9 +300,10 @@ drover watch shop-install -n shop-modes
   },
   {
     page: 'docs/zh/README.md',
+    files: { 'hello.yaml': 0 },
     steps: [
-      { begins: 'npm ci && npm run demo', shows: [/Demo succeeded/] },
-      { begins: 'npx drover import', before: 'kubectl apply -f deploy/crds', ownCluster: true },
+      ...FIRST_RUN,
+      { begins: 'drover import', before: 'kubectl apply -f deploy/crds', ownCluster: true },
     ],
   },
   firstHour('docs/zh/first-hour.md'),
