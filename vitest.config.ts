@@ -7,6 +7,7 @@ export default defineConfig({
     include: [
       '{api,runtime,runner,operator,operators,store,server,workflows,activities,worker,hub-agent,gateway,client,crd-bridge,kube,local,demo,scripts,examples,bench}/**/*.test.ts',
       'test/fuzz/**/*.test.ts',
+      'test/compat/**/*.test.ts',
     ],
     exclude: ['**/node_modules/**', 'dist/**'],
     // Unit tests share no state, so they can share what they import: half of their time.

@@ -13,7 +13,7 @@ export default defineConfig({
   resolve: { alias: { 'drover/operator': '/operator/index.ts' } },
   test: {
     include: ['test/**/*.test.ts'],
-    exclude: ['**/node_modules/**', 'dist/**', 'test/fuzz/**', 'test/big/**'],
+    exclude: ['**/node_modules/**', 'dist/**', 'test/fuzz/**', 'test/big/**', 'test/compat/**'],
     globalSetup: ['test/setup.ts'],
     setupFiles: ['test/support/whole-stack.ts'],
     // What a file imports takes two seconds of a processor: the files of a worker share it.

@@ -47,7 +47,7 @@ describe('a tree', () => {
     ],
     ['an empty changelog', { changelog: '' }, 'newest section is of no release'],
     ['no date', { changelog: '## 1.2.3 (not released)\n' }, 'has no date but "not released"'],
-    ['no histories', { histories: ['1.2.2'] }, 'test/replay/histories/1.2.3: not recorded'],
+    ['no histories', { histories: ['1.2.2'] }, 'test/compat/releases/1.2.3: not recorded'],
     ['uncommitted files', { uncommitted: ['a.ts'] }, 'not committed: a.ts'],
   ])('with %s is not', (_, change, problem) => {
     expect(problemsOf({ ...ready, ...change }).join('\n')).toContain(problem);

@@ -8,7 +8,7 @@ export interface TreeState {
   /** Other places that state the version, each with what it says. */
   stated: Readonly<Record<string, string | undefined>>;
   changelog: string;
-  /** Releases of which histories are kept (`test/replay/histories`). */
+  /** Releases that are recorded in `test/compat/releases`. */
   histories: readonly string[];
   /** Files that are not committed. */
   uncommitted: readonly string[];
@@ -34,7 +34,9 @@ export function problemsOf(state: TreeState): string[] {
   problems.push(...problemsOfChangelog(state));
   const [release = ''] = version.split('-');
   if (!histories.includes(release))
-    problems.push(`test/replay/histories/${release}: not recorded; docs/contributing.md says how`);
+    problems.push(
+      `test/compat/releases/${release}: not recorded; run "npm run compat:record" (docs/compatibility.md)`,
+    );
   if (uncommitted.length > 0) problems.push(`not committed: ${uncommitted.join(', ')}`);
   return problems;
 }

@@ -37,7 +37,7 @@ export async function readTree(root: string, tag: string | undefined): Promise<T
       ...Object.fromEntries(images),
     },
     changelog: await read('CHANGELOG.md'),
-    histories: await readdir(join(root, 'test', 'replay', 'histories')),
+    histories: await readdir(join(root, 'test', 'compat', 'releases')),
     uncommitted: await uncommittedIn(root),
   };
 }

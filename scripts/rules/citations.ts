@@ -6,7 +6,7 @@ import { repositoryFiles } from './files.js';
 /** Kinds of files whose text may cite something. */
 const CITING = ['.ts', '.js', '.md', '.yaml', '.sh'];
 /** What is recorded or copied is not ours to word. */
-const NOT_OURS = [/^test\/replay\/histories\//, /^test\/samples\//, /^deploy\/crds\//];
+const NOT_OURS = [/^test\/compat\/releases\//, /^test\/samples\//, /^deploy\/crds\//];
 
 /** A page of Markdown as citations see it. */
 export interface Page {

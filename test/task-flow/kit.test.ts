@@ -1,8 +1,7 @@
 /** The kit on a real API server and Temporal, through the example operator and with its generated roles. */
 import { randomUUID } from 'node:crypto';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { historyToJSON } from '@temporalio/common/proto-utils';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
 import { ConfigMap, Pod, refOf } from 'drover/operator';
@@ -14,7 +13,7 @@ import cache, { Cache } from '../../examples/cache-operator/operator.js';
 import { createWorkflows } from '../../client/runs/workflows.js';
 import { createGuard } from '../../operator/guard.js';
 import { compressingConverter } from '../../runtime/compression.js';
-import { packageVersion } from '../../runtime/package-version.js';
+import { recordHistory } from '../compat/record/output.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
 import { Space } from '../../scripts/task-flow/space.js';
 import { cacheOperator, workflowIdOf } from '../../scripts/task-flow/stand.js';
@@ -256,9 +255,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'upgrading']);
   });
 
-  test('[F9.1] [F9.2] [F9.4] an entity continues as new, and its histories replay, as do those of earlier releases', async ({
-    expect,
-  }) => {
+  test('[F9.1] [F9.2] [F9.4] an entity continues as new, and its histories replay', async ({ expect }) => {
     const space = await running();
     const handle = await handleOf(space);
     const first = stand.temporal.workflow.getHandle(
@@ -273,21 +270,8 @@ describe.concurrent('the cache operator', PATIENT, () => {
     const histories = await Promise.all([first.fetchHistory(), handle.fetchHistory()]);
     expect(handle.workflowId).toMatch(/^fl\/\w{8}\/caches\.cache\.example\.com\/t-\w+\/c\/\w{8}\/1$/);
     expect(JSON.stringify(histories[0])).toContain('Cache: create members');
-    const folder = 'test/task-flow/histories';
-    if (process.env.DROVER_RECORD !== undefined) {
-      await mkdir(folder, { recursive: true });
-      for (const [index, history] of histories.entries())
-        await writeFile(
-          join(folder, `${packageVersion()}-${index}.json`),
-          JSON.stringify(JSON.parse(historyToJSON(history).replaceAll(/\d+@[\w.-]+/g, 'worker'))),
-        );
-    }
-    const recorded = await Promise.all(
-      (await readdir(folder)).map(
-        async (name) => JSON.parse(await readFile(join(folder, name), 'utf8')) as unknown,
-      ),
-    );
-    const all = [...histories, ...recorded].map((history, index) => ({ workflowId: String(index), history }));
+    for (const [index, history] of histories.entries()) await recordHistory(`task-flow-${index}`, history);
+    const all = histories.map((history, index) => ({ workflowId: String(index), history }));
     for await (const { error } of Worker.runReplayHistories(
       { workflowBundle: { codePath: 'dist/flow-bundle.js' }, dataConverter: compressingConverter() },
       all,

@@ -1,13 +1,9 @@
-import { mkdir, writeFile } from 'node:fs/promises';
 import type { Client } from '@temporalio/client';
-import { historyToJSON } from '@temporalio/common/proto-utils';
+import type { historyToJSON } from '@temporalio/common/proto-utils';
 import { compressingConverter } from '../../../runtime/compression.js';
-import { packageVersion } from '../../../runtime/package-version.js';
+import { isRecording, recordHistory } from '../../compat/record/output.js';
 
 type History = Parameters<typeof historyToJSON>[0];
-
-/** Where the histories of each release are kept for replay. */
-export const HISTORIES = 'test/migration/histories';
 
 /** The history of a run, and those of its batches, by workflow id. */
 export async function historiesOf(client: Client, workflowId: string): Promise<Map<string, History>> {
@@ -36,19 +32,9 @@ export async function textOf(value: unknown): Promise<string> {
   return Buffer.from(payload?.data ?? []).toString();
 }
 
-/** With DROVER_RECORD set, keeps the histories of a run. */
+/** While a release is being recorded, saves the histories of a run and its batches. */
 export async function record(client: Client, workflowId: string, name: string): Promise<void> {
-  if (process.env.DROVER_RECORD === undefined) return;
-  const histories = [...(await historiesOf(client, workflowId))].map(([id, history]) => ({
-    workflowId: id,
-    history: JSON.parse(historyToJSON(history), (key, value: unknown) =>
-      ['identity', 'stackTrace'].includes(key) ? '' : value,
-    ) as unknown,
-  }));
-  await mkdir(`${HISTORIES}/${packageVersion()}`, { recursive: true });
-  // Sticky queues are named after the machine.
-  await writeFile(
-    `${HISTORIES}/${packageVersion()}/${name}.json`,
-    `${JSON.stringify(histories).replaceAll(/"\d+@[^"]*"/g, '"worker"')}\n`,
-  );
+  if (!isRecording()) return;
+  for (const [index, history] of [...(await historiesOf(client, workflowId)).values()].entries())
+    await recordHistory(`migration-${name}-${index}`, history);
 }

@@ -40,7 +40,7 @@ export interface Stand {
   heal(): Promise<string[]>;
   /** The same, and all knobs are as at first. */
   reset(): Promise<void>;
-  /** With DROVER_RECORD set, keeps the history of a workflow for the test of replays. */
+  /** While a release is being recorded, saves the histories of a workflow. */
   record(name: string, workflowId: string): Promise<void>;
   close(): Promise<void>;
 }
@@ -113,7 +113,7 @@ export async function startStand(
       await start();
       await Promise.all([east, west].map((site) => site.knobs({ ...DEFAULT_KNOBS, ...knobs })));
     },
-    record: (name, workflowId) => recordRuns({ temporal, endpoints }, name, workflowId),
+    record: (name, workflowId) => recordRuns(temporal, name, workflowId),
     async close() {
       await history.close();
       await connection.close();

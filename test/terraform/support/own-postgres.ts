@@ -36,8 +36,8 @@ const isThere = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** The folder of its programs. @throws Error, one clear line, where there is none */
-async function programs(): Promise<string> {
+/** The folder of PostgreSQL's programs, or undefined if it is not installed. */
+export async function findPostgresPrograms(): Promise<string | undefined> {
   const folders = (process.env.PATH ?? '').split(delimiter);
   for (const root of INSTALLED) {
     folders.push(join(root, 'bin'));
@@ -52,14 +52,16 @@ async function programs(): Promise<string> {
   for (const folder of folders) {
     if ((await isThere(join(folder, 'initdb'))) && (await isThere(join(folder, 'postgres')))) return folder;
   }
-  throw new Error(
-    'no initdb and postgres on the PATH or where they are usually installed: install PostgreSQL 15 to run these tests',
-  );
+  return undefined;
 }
 
 /** Starts a server. */
 export async function startPostgres(): Promise<OwnPostgres> {
-  const bin = await programs();
+  const bin = await findPostgresPrograms();
+  if (bin === undefined)
+    throw new Error(
+      'no initdb and postgres on the PATH or where they are usually installed: install PostgreSQL 15 to run these tests',
+    );
   const isRoot = process.getuid?.() === 0;
   const who = isRoot ? { uid: NOBODY, gid: NOBODY } : {};
   // Not in the folder of the run, which nobody else may enter.

@@ -1,0 +1,48 @@
+/** `npm run compat:record`: records this build in test/compat/releases/<version>. See docs/compatibility.md. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { packageRoot } from '../runtime/package-root.js';
+import { packageVersion } from '../runtime/package-version.js';
+import { CHECKSUM_FILE, listChecksums } from './compat/checksums.js';
+
+const root = packageRoot();
+const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
+
+/** @returns why nothing was recorded, or undefined after success */
+async function recordRelease(version: string): Promise<string | undefined> {
+  const folder = join('test', 'compat', 'releases', version);
+  if (existsSync(join(root, folder)))
+    return `${folder} exists, and a released version is never recorded again; set a new version in package.json, or remove the folder if ${version} has not been released`;
+  if (git('status', '--porcelain') !== '')
+    return 'the working tree has uncommitted changes, and a recording must match its commit; commit them first';
+  const commit = git('rev-parse', 'HEAD');
+  // The draft is on the same file system, so the folder appears complete or not at all.
+  const draft = await mkdtemp(join(root, 'dist', 'recording-'));
+  try {
+    if (!runRecorders(draft)) return 'a recorder failed; fix the errors above and run the command again';
+    await writeFile(join(draft, 'release.json'), `${JSON.stringify({ version, commit }, undefined, 2)}\n`);
+    await writeFile(join(draft, CHECKSUM_FILE), await listChecksums(draft));
+    await rename(draft, join(root, folder));
+    console.log(`Recorded ${folder}. Commit it.`);
+    return undefined;
+  } finally {
+    await rm(draft, { recursive: true, force: true });
+  }
+}
+
+function runRecorders(draft: string): boolean {
+  const args = ['run', '--config', 'test/compat/record/vitest.config.ts', '--reporter', 'verbose'];
+  const env = { ...process.env, DROVER_RECORD_DIR: draft };
+  return (
+    spawnSync(join(root, 'node_modules/.bin/vitest'), args, { cwd: root, env, stdio: 'inherit' }).status === 0
+  );
+}
+
+// Release candidates share the recording of their release.
+const problem = await recordRelease(packageVersion().replace(/-.*/, ''));
+if (problem !== undefined) {
+  console.error(`error: nothing was recorded: ${problem}`);
+  process.exitCode = 1;
+}

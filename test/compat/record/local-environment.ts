@@ -1,0 +1,89 @@
+/** Records real runs of all five systems in local environments, while they wait and after they have finished. */
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { packageRoot } from '../../../runtime/package-root.js';
+import { poll } from '../../support/poll.js';
+import { startRecorder } from '../../support/recorder.js';
+import { readBackup } from '../samples/backup.js';
+import { openCli, type Cli } from '../systems/cli.js';
+import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT, type Environment } from '../systems/index.js';
+import { listWorkflows, withTemporal } from '../systems/temporal.js';
+import { outputPath, recordHistory, writeJson } from './output.js';
+
+export async function recordLocalEnvironments(): Promise<void> {
+  await recordEnvironment(MAIN_ENVIRONMENT, async (cli) => {
+    await recordBackup(cli);
+    await pingRunTask(cli);
+    await deleteLongLivedObjects(cli);
+  });
+  await recordEnvironment(MIGRATION_ENVIRONMENT, async (cli) => {
+    await cli.run('migration', 'preflight', 'cluster1', '--from', 'hub-b', '--to', 'hub-a');
+  });
+}
+
+/** @param afterRuns called when the runs have finished, before their histories are saved */
+async function recordEnvironment(
+  { upFlags, systems }: Environment,
+  afterRuns: (cli: Cli) => Promise<void>,
+): Promise<void> {
+  const cli = openCli(packageRoot(), await mkdtemp(join(tmpdir(), 'record-')));
+  try {
+    await cli.run('up', ...upFlags);
+    await Promise.all(systems.map((system) => system.start(cli)));
+    await recordLongestOfEachType(cli, 'RUNNING', 'live');
+    // Restarts what a scenario has killed.
+    await cli.run('up', ...upFlags);
+    await Promise.all(systems.map((system) => system.finish(cli)));
+    await afterRuns(cli);
+    await recordLongestOfEachType(cli, 'COMPLETED', 'finished');
+  } finally {
+    await cli.run('down');
+  }
+}
+
+async function recordBackup(cli: Cli): Promise<void> {
+  const file = outputPath('backup', 'drover.tar');
+  await mkdir(outputPath('backup'));
+  await cli.run('backup', file, '--with-secrets');
+  await writeJson(outputPath('backup', 'contents.json'), await readBackup(file));
+}
+
+async function pingRunTask(cli: Cli): Promise<void> {
+  const service = await startRecorder();
+  try {
+    await cli.apply({
+      apiVersion: 'iac.drover.dev/v1alpha1',
+      kind: 'RunTask',
+      metadata: { name: 'scan', namespace: 'iac' },
+      spec: { endpointUrl: `${service.url}/scan`, serviceAccountName: 'infra' },
+    });
+    await cli.run('tf', 'test', 'scan', '-n', 'iac');
+  } finally {
+    await service.close();
+  }
+}
+
+/** The workflow of a long-lived object finishes when the object is deleted. */
+async function deleteLongLivedObjects(cli: Cli): Promise<void> {
+  await cli.run('kubectl', 'delete', 'obcluster', '--all', '-n', 'default');
+  await cli.run('kubectl', 'delete', 'drplacementcontrol', '--all', '-n', 'retail');
+  await cli.run('kubectl', 'delete', 'drpolicy.ramendr.openshift.io', '--all');
+  await cli.run('kubectl', 'delete', 'drcluster', '--all');
+  await poll(
+    () => listWorkflows(cli.dataDir),
+    (workflows) => workflows.every(({ type, status }) => type !== 'drCluster' || status !== 'RUNNING'),
+  );
+}
+
+async function recordLongestOfEachType(cli: Cli, wantedStatus: string, suffix: string): Promise<void> {
+  const workflows = (await listWorkflows(cli.dataDir)).filter(({ status }) => status === wantedStatus);
+  const longest = new Map(workflows.sort((a, b) => a.events - b.events).map((each) => [each.type, each]));
+  await withTemporal(cli.dataDir, async (client) => {
+    for (const { type, workflowId, runId } of longest.values())
+      await recordHistory(
+        `${type}.${suffix}`,
+        await client.workflow.getHandle(workflowId, runId).fetchHistory(),
+      );
+  });
+}

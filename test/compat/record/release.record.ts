@@ -1,0 +1,37 @@
+/** Records this build as a release. Run it with `npm run compat:record`. */
+import { expect, it } from 'vitest';
+import { readWorkflowBundles } from '../bundles.js';
+import { readHistories } from '../histories.js';
+import { recordKeyrings } from '../samples/keyrings.js';
+import { listPublicSurface } from '../surface/index.js';
+import { recordLocalEnvironments } from './local-environment.js';
+import { addMissingLiveHistories } from './live-histories.js';
+import { outputPath, writeNewFile } from './output.js';
+import { recordScriptedRuns } from './scripted-runs.js';
+import { recordFileStore, recordPostgresStore } from './state-stores.js';
+
+it('records the public surface', async () => {
+  const items = await listPublicSurface();
+  expect(items).toContain('command drover run');
+  await writeNewFile(outputPath('surface.txt'), `${items.join('\n')}\n`);
+});
+
+it('records keyrings and state stores', async () => {
+  await expect(recordKeyrings(outputPath('keyrings'))).resolves.toBeUndefined();
+  await recordFileStore(outputPath('state-store', 'files'));
+  await recordPostgresStore(outputPath('state-store', 'postgres'));
+});
+
+it('records a backup, and a live and a finished history of every workflow type', async () => {
+  await recordScriptedRuns();
+  await recordLocalEnvironments();
+  await addMissingLiveHistories();
+  const recorded = readHistories(outputPath('histories')).map((each) => `${each.state} ${each.workflowType}`);
+  const wanted = readWorkflowBundles()
+    .flatMap(({ workflowTypes }) => workflowTypes)
+    .flatMap((type) => [`live ${type}`, `finished ${type}`]);
+  expect(
+    wanted.filter((each) => !recorded.includes(each)),
+    'no scenario produces these histories; see docs/compatibility.md#add-a-workflow-type',
+  ).toEqual([]);
+}, 1_200_000);

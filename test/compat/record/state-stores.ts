@@ -1,0 +1,51 @@
+import { execFile } from 'node:child_process';
+import { realpath } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Backend } from '../../../store/backend.js';
+import { openFileBackend } from '../../../store/files/file-backend.js';
+import { openPostgresBackend } from '../../../store/postgres/postgres-backend.js';
+import { findPostgresPrograms, startPostgres } from '../../terraform/support/own-postgres.js';
+import { rotateKey } from '../samples/keyrings.js';
+import {
+  openSampleStore,
+  readSampleStore,
+  writeFinishedRun,
+  writeUnfinishedWork,
+} from '../samples/state-store.js';
+import { writeJson, writeNewFile } from './output.js';
+
+export const recordFileStore = (sample: string): Promise<void> =>
+  writeSample(sample, () => openFileBackend({ folder: join(sample, 'store') }));
+
+export async function recordPostgresStore(sample: string): Promise<void> {
+  const server = await startPostgres();
+  try {
+    const url = await server.database();
+    await writeSample(sample, () => openPostgresBackend({ url, onTrouble: () => undefined }));
+    // pg_dump is beside the real server program, to which the PATH may only have a link.
+    const postgres = await realpath(join((await findPostgresPrograms()) ?? '', 'postgres'));
+    const pgDump = join(dirname(postgres), 'pg_dump');
+    const { stdout } = await promisify(execFile)(pgDump, ['--inserts', '--no-owner', '--no-privileges', url]);
+    // Only psql understands backslash commands, and comments name the machine's build of PostgreSQL.
+    await writeNewFile(join(sample, 'dump.sql'), stdout.replaceAll(/^(\\.*|--.*|)\n/gm, ''));
+  } finally {
+    await server.close();
+  }
+}
+
+/** Writes the sample under two keys, as a store is after a key rotation. */
+async function writeSample(sample: string, openBackend: () => Promise<Backend>): Promise<void> {
+  const keys = join(sample, 'keys');
+  await rotateKey(keys, 'old');
+  const before = await openSampleStore(await openBackend(), keys);
+  await writeFinishedRun(before).finally(() => before.close());
+  await rotateKey(keys, 'new');
+  const after = await openSampleStore(await openBackend(), keys);
+  try {
+    await writeUnfinishedWork(after);
+    await writeJson(join(sample, 'contents.json'), await readSampleStore(after));
+  } finally {
+    await after.close();
+  }
+}

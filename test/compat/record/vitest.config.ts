@@ -1,0 +1,17 @@
+import { defineConfig } from 'vitest/config';
+import integration from '../../../vitest.integration.config.js';
+
+/** What `npm run compat:record` runs: the recorder, and the integration tests that call `recordHistory`. */
+export default defineConfig({
+  ...integration,
+  test: {
+    ...integration.test,
+    include: [
+      'test/compat/record/release.record.ts',
+      'test/migration/{events,native}.test.ts',
+      'test/placement/life.test.ts',
+      'test/task-flow/kit.test.ts',
+    ],
+    exclude: [],
+  },
+});

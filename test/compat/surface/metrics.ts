@@ -1,0 +1,9 @@
+import { metricTable } from '../../../scripts/observability/metric-table.js';
+
+/** The metrics that the code registers, with their types and labels. */
+export const listMetrics = (): string[] =>
+  metricTable().own.flatMap(({ name, type, labels }) => [
+    `metric ${name}`,
+    `metric ${name} type ${type}`,
+    ...labels.map((label) => `metric ${name} label ${label}`),
+  ]);

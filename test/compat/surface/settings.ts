@@ -1,0 +1,30 @@
+import { BRIDGE } from '../../../crd-bridge/config.js';
+import { GATEWAY } from '../../../gateway/config.js';
+import { HUB_AGENT } from '../../../hub-agent/config.js';
+import { programOf } from '../../../operator/config.js';
+import oceanbase from '../../../operators/oceanbase/operator.js';
+import { variablesOf, type OptionTable } from '../../../runtime/options/option.js';
+import { SERVER } from '../../../server/config.js';
+import { WORKER } from '../../../worker/config.js';
+
+const COMPONENTS: Record<string, { options: OptionTable; prefix?: string }> = {
+  bridge: BRIDGE,
+  worker: WORKER,
+  server: SERVER,
+  gateway: GATEWAY,
+  'hub-agent': HUB_AGENT,
+  operator: programOf(oceanbase),
+};
+
+/** The flags and environment variables of every long-running component, hidden and deprecated ones included. */
+export function listSettings(): string[] {
+  return Object.entries(COMPONENTS).flatMap(([component, { options, prefix }]) =>
+    Object.entries(options).flatMap(([name, option]) => [
+      `setting ${component} --${name}`,
+      ...variablesOf(name, option, prefix).flatMap((variable) => [
+        `setting ${component} ${variable}`,
+        `variable ${variable}`,
+      ]),
+    ]),
+  );
+}

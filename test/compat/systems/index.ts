@@ -1,0 +1,24 @@
+import { migration } from './migration.js';
+import { placement } from './placement.js';
+import { plan } from './plan.js';
+import type { SystemScenario } from './system.js';
+import { taskFlow } from './task-flow.js';
+import { terraform } from './terraform.js';
+
+/** Systems that share one local environment. */
+export interface Environment {
+  name: string;
+  upFlags: string[];
+  systems: SystemScenario[];
+}
+
+const environmentOf = (...systems: SystemScenario[]): Environment => ({
+  name: systems.map(({ name }) => name).join(', '),
+  upFlags: systems.flatMap(({ upFlags }) => upFlags),
+  systems,
+});
+
+export const MAIN_ENVIRONMENT = environmentOf(plan, terraform, taskFlow, placement);
+
+/** Separate, because the simulator of `--placement` marks the hubs of `--hubs` as unavailable: they renew no lease. */
+export const MIGRATION_ENVIRONMENT = environmentOf(migration);

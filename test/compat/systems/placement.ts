@@ -1,0 +1,40 @@
+import { expect } from 'vitest';
+import { openSite } from '../../../local/placement/site-handle.js';
+import type { Cli } from './cli.js';
+import type { SystemScenario } from './system.js';
+
+const SHOP = ['drplacementcontrol/shop', '-n', 'retail'];
+const condition = (type: string): string => `.status.conditions[?(@.type=="${type}")].status`;
+
+/** Makes a minute of the simulated storage last three seconds. */
+async function speedUpStorage({ dataDir }: Cli): Promise<void> {
+  for (const name of ['east', 'west'] as const)
+    await (await openSite(dataDir, name)).knobs({ timeScale: 1 / 20 });
+}
+
+/** A failover that waits for its lost primary cluster, which it has to clean up. */
+export const placement: SystemScenario = {
+  name: 'placement',
+  upFlags: ['--placement'],
+  waitingWorkflows: ['drPlacement', 'drCluster'],
+
+  async start(cli) {
+    await speedUpStorage(cli);
+    await cli.applyExample('placement/00-policy.yaml');
+    await cli.applyExample('placement/10-shop.yaml');
+    await cli.waitFor(condition('Protected'), 'True', ...SHOP);
+    await (await openSite(cli.dataDir, 'east')).kill();
+    await cli.run('placement', 'failover', 'shop', 'west', '-n', 'retail', '--watch', '--yes');
+    expect(await cli.read(condition('PeerReady'), ...SHOP)).toBe('False');
+  },
+
+  async finish(cli) {
+    await speedUpStorage(cli);
+    await cli.run('placement', 'watch', 'shop', '-n', 'retail', '--until', 'Completed');
+    expect(await cli.read('.status.phase', ...SHOP)).toBe('FailedOver');
+    expect(await cli.read(condition('PeerReady'), ...SHOP)).toBe('True');
+    expect(
+      await cli.read('.status.decisions[*].clusterName', 'placementdecision/shop-decision-1', '-n', 'retail'),
+    ).toBe('west');
+  },
+};
