@@ -7,13 +7,21 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Guard, Mutation } from './mutations/mutation.js';
+import { OF_COMPATIBILITY } from './mutations/compatibility.js';
 import { OF_MIGRATION } from './mutations/migration.js';
 import { OF_PLACEMENT } from './mutations/placement.js';
 import { OF_PLAN } from './mutations/plan.js';
 import { OF_TASK_FLOW } from './mutations/task-flow.js';
 import { OF_TERRAFORM } from './mutations/terraform.js';
 
-const MUTATIONS = [...OF_PLAN, ...OF_TERRAFORM, ...OF_TASK_FLOW, ...OF_PLACEMENT, ...OF_MIGRATION];
+const MUTATIONS = [
+  ...OF_PLAN,
+  ...OF_TERRAFORM,
+  ...OF_TASK_FLOW,
+  ...OF_PLACEMENT,
+  ...OF_MIGRATION,
+  ...OF_COMPATIBILITY,
+];
 
 /** A copy of all that is versioned or about to be. */
 function copySource(): string {
@@ -75,6 +83,9 @@ async function notices(root: string, guard: Guard): Promise<boolean> {
   switch (guard.kind) {
     case 'tests':
       return (await run(root, bin('vitest'), ['run', '--bail', '1', ...guard.files])) !== 0;
+    case 'built':
+      await build(root);
+      return notices(root, { kind: 'tests', files: guard.files });
     case 'servers':
       await build(root);
       return (

@@ -17,6 +17,8 @@ export interface Edit {
 /** Fails when it notices. */
 export type Guard =
   | { kind: 'tests'; files: readonly string[] }
+  /** Tests without servers that read the build. */
+  | { kind: 'built'; files: readonly string[] }
   /** Tests on the real servers; `titled`: only those with this in their title. */
   | { kind: 'servers'; files: readonly string[]; titled?: string }
   /** The fault harness, with these arguments. */

@@ -1,0 +1,83 @@
+import type { Guard, Mutation } from './mutation.js';
+
+const SURFACE: readonly Guard[] = [{ kind: 'built', files: ['test/compat/surface.test.ts'] }];
+const REPLAY: readonly Guard[] = [{ kind: 'built', files: ['test/compat/histories.test.ts'] }];
+
+/** Changes that would break the programs or the live runs of a release. */
+export const OF_COMPATIBILITY: readonly Mutation[] = [
+  {
+    name: 'renamed-flag',
+    breaks: 'a released flag is renamed without an alias',
+    edits: [
+      { file: 'client/cli/core/commands/up.ts', from: ".option('--foreground'", to: ".option('--attach'" },
+    ],
+    guards: SURFACE,
+  },
+  {
+    name: 'order-plan',
+    breaks: 'an action runs before its prior state is captured',
+    edits: [
+      {
+        file: 'workflows/plan/action.ts',
+        from: "const captured = await recordPrior(series);\n    if ('ended' in captured) return captured.ended;\n    prior = captured.prior;",
+        to: 'const outcome = await carryOut({ ...series, input: { ...input, capture: false } });\n    await recordPrior(series);\n    return outcome;',
+      },
+    ],
+    guards: REPLAY,
+  },
+  {
+    name: 'order-terraform',
+    breaks: 'a run fires its triggers before it releases the state',
+    edits: [
+      { file: 'workflows/terraform/ending.ts', from: '  await fireTriggers(run, end);\n', to: '' },
+      {
+        file: 'workflows/terraform/ending.ts',
+        from: '  if (state.turn !== undefined) {\n',
+        to: '  await fireTriggers(run, end);\n  if (state.turn !== undefined) {\n',
+      },
+    ],
+    guards: REPLAY,
+  },
+  {
+    name: 'order-task-flow',
+    breaks: 'a flow schedules its observation before its task',
+    edits: [
+      {
+        file: 'workflows/task-flow/agenda.ts',
+        from: '...work(state, now), ...observation(state),',
+        to: '...observation(state), ...work(state, now),',
+      },
+    ],
+    guards: REPLAY,
+  },
+  {
+    name: 'order-placement',
+    breaks: 'a deleted placement releases its finalizer before it removes its objects',
+    edits: [
+      { file: 'workflows/placement/retire.ts', from: '  await effects.release();\n', to: '' },
+      {
+        file: 'workflows/placement/retire.ts',
+        from: '    await clearUp(life, [a, b]);\n',
+        to: '    await effects.release();\n    await clearUp(life, [a, b]);\n',
+      },
+    ],
+    guards: REPLAY,
+  },
+  {
+    name: 'order-migration',
+    breaks: 'a migration releases the copies before it removes the shared objects',
+    edits: [
+      {
+        file: 'workflows/migration/cleaning.ts',
+        from: '  const leftovers = await removeShared(run, deadline);\n',
+        to: '',
+      },
+      {
+        file: 'workflows/migration/cleaning.ts',
+        from: "  ledger.set(released.done, 'Migrated');\n",
+        to: "  const leftovers = await removeShared(run, deadline);\n  ledger.set(released.done, 'Migrated');\n",
+      },
+    ],
+    guards: REPLAY,
+  },
+];
