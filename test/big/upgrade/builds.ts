@@ -1,13 +1,17 @@
 /** Builds of Drover other than the one under test, each in a tree of its own, from real sources by the real build. */
 import { execFile } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { cacheDir } from '../../../local/paths.js';
+import { withLock } from '../../../runtime/file-lock.js';
 import { packageRoot } from '../../../runtime/package-root.js';
 
 const run = promisify(execFile);
 const MAX_BUFFER = 256 << 20;
+const BUILD_TIMEOUT_MS = 900_000;
 /** What a build does not read. */
 const LEFT_OUT = new Set(['node_modules', 'dist', '.git', '.drover', 'test']);
 
@@ -48,10 +52,36 @@ export async function buildAs(version: string): Promise<Build> {
 
 /** An older commit with the packages of its day, Temporal's SDK among them, under a version of its own. */
 export async function buildOlder(revision: string, version: string): Promise<Build> {
-  const root = await mkdtemp(join(tmpdir(), 'drover-older-'));
+  return buildRevision(await mkdtemp(join(tmpdir(), 'drover-older-')), revision, version);
+}
+
+/** A release, built from git history once and then kept in the cache directory under its commit. */
+export async function buildRelease({ commit, version }: { commit: string; version: string }): Promise<Build> {
+  await git('cat-file', '-e', `${commit}^{commit}`).catch((error: unknown) => {
+    throw new Error(
+      `commit ${commit} of release ${version} is not in this clone, which is probably shallow; run "git fetch --unshallow"`,
+      { cause: error },
+    );
+  });
+  const root = join(cacheDir(), 'releases', commit);
+  const complete = join(root, '.complete');
+  await withLock(`${root}.lock`, { timeoutMs: BUILD_TIMEOUT_MS }, async () => {
+    if (existsSync(complete)) return;
+    process.stderr.write(`building release ${version} (${commit.slice(0, 8)}) in ${root}\n`);
+    // A build contains its own path, so it cannot be made elsewhere and moved here.
+    await rm(root, { recursive: true, force: true });
+    await mkdir(root);
+    await buildRevision(root, commit, version);
+    await writeFile(complete, '');
+  });
+  return { called: commit.slice(0, 8), version, root };
+}
+
+async function buildRevision(root: string, revision: string, version: string): Promise<Build> {
   const archive = join(root, 'archive.tar');
   await git('archive', '--format=tar', '--output', archive, revision);
   await run('tar', ['-xf', archive, '-C', root]);
+  await rm(archive);
   await run('npm', ['ci', '--ignore-scripts', '--no-audit'], { cwd: root, maxBuffer: MAX_BUFFER });
   return build(root, { called: revision.slice(0, 8), version });
 }

@@ -1,0 +1,96 @@
+/** Builds each release from git history, leaves runs in a data directory with it, and continues them with this build. */
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ensureEngine } from '../../local/engines.js';
+import { packageRoot } from '../../runtime/package-root.js';
+import { packageVersion } from '../../runtime/package-version.js';
+import { buildRelease } from '../big/upgrade/builds.js';
+import { RELEASES, type Release } from '../compat/releases.js';
+import { openCli, type Cli } from '../compat/systems/cli.js';
+import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT } from '../compat/systems/index.js';
+import { listWorkflows, type WorkflowSummary } from '../compat/systems/temporal.js';
+
+const TIMEOUT_MS = 1_200_000;
+/** It has DR plans only, and this build cannot continue the runs that wait in it. */
+const FIRST_RELEASE = '0.1.0-078949f';
+
+/** The command lines of a release and of this build, for one new data directory. */
+async function openBuilds(release: Release): Promise<{ released: Cli; current: Cli }> {
+  const { root } = await buildRelease(release);
+  const dataDir = await mkdtemp(join(tmpdir(), 'upgrade-'));
+  const env = await ensureEngine({ progress: ({ message }) => void process.stderr.write(`${message}\n`) });
+  return { released: openCli(root, dataDir, env), current: openCli(packageRoot(), dataDir, env) };
+}
+
+const UPGRADES = RELEASES.filter(({ name }) => name !== FIRST_RELEASE).flatMap((release) =>
+  [MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT].map((environment) => ({ release, ...environment })),
+);
+
+describe.each(UPGRADES)(
+  'an upgrade from release $release.name with $name',
+  { timeout: TIMEOUT_MS },
+  ({ release, upFlags, systems }) => {
+    let current: Cli | undefined;
+    let check: unknown;
+    let waiting: WorkflowSummary[];
+    const upgraded = (): Cli => current ?? expect.unreachable('the release did not build');
+
+    beforeAll(async () => {
+      const builds = await openBuilds(release);
+      current = builds.current;
+      await builds.released.run('up', ...upFlags);
+      await Promise.all(systems.map((system) => system.start(builds.released)));
+      waiting = (await listWorkflows(current.dataDir)).filter(({ status }) => status === 'RUNNING');
+      check = JSON.parse(await current.run('upgrade', '--check', '-o', 'json'));
+      await builds.released.run('down');
+      await current.run('up', ...upFlags);
+    }, TIMEOUT_MS);
+    afterAll(() => current?.run('down'));
+
+    it('is reported as safe by upgrade --check, which tells the builds apart', () => {
+      expect(check).toMatchObject({
+        from: release.version,
+        target: { version: packageVersion() },
+        direction: release.version === packageVersion() ? 'same' : 'upgrade',
+        isSafe: true,
+      });
+    });
+
+    it.concurrent.for(systems)('finishes a waiting $name [S6.21]', async (system, { expect: expectHere }) => {
+      await system.finish(upgraded());
+      // The bridge replaces a failed workflow of a long-lived object, so a correct result alone proves too little.
+      const now = await listWorkflows(upgraded().dataDir);
+      for (const type of system.waitingWorkflows) {
+        const runIds = waiting.filter((each) => each.type === type).map(({ runId }) => runId);
+        expectHere(runIds, `${type} was waiting`).not.toEqual([]);
+        for (const runId of runIds)
+          expectHere(now.find((each) => each.runId === runId)?.status, type).toMatch(
+            /^(COMPLETED|RUNNING|CONTINUED_AS_NEW)$/,
+          );
+      }
+    });
+  },
+);
+
+describe.each(RELEASES.filter(({ name }) => name === FIRST_RELEASE))(
+  'an upgrade from release $name',
+  (release) => {
+    it('shows a finished run, and reverts it', { timeout: TIMEOUT_MS }, async ({ onTestFinished }) => {
+      const { released, current } = await openBuilds(release);
+      onTestFinished(async () => void (await current.run('down')));
+      await released.run('up');
+      await released.applyExample('minimal/plan.yaml');
+      await released.waitFor('.status.phase', 'Ready', 'drplan/hello');
+      await released.run('run', 'hello', '--name', 'first', '--watch', '--yes');
+      await released.run('down');
+
+      await current.run('up');
+      expect(await current.run('describe', 'first')).toMatch(/Succeeded[^]*say-hello/);
+      expect(await current.read('.data.by', 'configmap/hello')).toBe('hello');
+      await current.run('revert', 'first', '--watch', '--yes');
+      expect(await current.read('.data.by', 'configmap/hello', '--ignore-not-found')).toBe('');
+    });
+  },
+);
