@@ -30,7 +30,11 @@ describe.each(releasesWith('state-store'))('the state store of release $name', (
     const url = await server.database();
     const client = new pg.Client({ connectionString: url });
     await client.connect();
-    await client.query(await readFile(join(sample, 'dump.sql'), 'utf8')).finally(() => client.end());
+    try {
+      await client.query(await readFile(join(sample, 'dump.sql'), 'utf8'));
+    } finally {
+      await client.end();
+    }
     await verifySample(sample, await openPostgresBackend({ url, onTrouble: () => undefined }));
   });
 });

@@ -39,7 +39,11 @@ async function writeSample(sample: string, openBackend: () => Promise<Backend>):
   const keys = join(sample, 'keys');
   await rotateKey(keys, 'old');
   const before = await openSampleStore(await openBackend(), keys);
-  await writeFinishedRun(before).finally(() => before.close());
+  try {
+    await writeFinishedRun(before);
+  } finally {
+    await before.close();
+  }
   await rotateKey(keys, 'new');
   const after = await openSampleStore(await openBackend(), keys);
   try {

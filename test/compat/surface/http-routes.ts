@@ -63,7 +63,11 @@ async function probeHealthServer(): Promise<string[]> {
     notReady: () => [],
   });
   const paths = ['/healthz', '/readyz', '/metrics'];
-  return probe('health', server.ports[0] ?? 0, 'GET', paths).finally(() => server.close());
+  try {
+    return await probe('health', server.ports[0] ?? 0, 'GET', paths);
+  } finally {
+    await server.close();
+  }
 }
 
 async function probeCodecServer(): Promise<string[]> {
@@ -75,7 +79,11 @@ async function probeCodecServer(): Promise<string[]> {
   });
   await once(server.listen(0, HOST), 'listening');
   const { port } = server.address() as AddressInfo;
-  return probe('codec', port, 'POST', ['/encode', '/decode']).finally(() => server.close());
+  try {
+    return await probe('codec', port, 'POST', ['/encode', '/decode']);
+  } finally {
+    server.close();
+  }
 }
 
 async function probeProfileServer(): Promise<string[]> {
@@ -86,5 +94,9 @@ async function probeProfileServer(): Promise<string[]> {
     log: pino({ level: 'silent' }),
   });
   const paths = ['', '/cpu', '/heap', '/heapsnapshot'].map((name) => `/drover/profiles${name}`);
-  return probe('profiles', server.port, 'GET', paths).finally(() => server.close());
+  try {
+    return await probe('profiles', server.port, 'GET', paths);
+  } finally {
+    await server.close();
+  }
 }

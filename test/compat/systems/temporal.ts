@@ -21,7 +21,11 @@ export async function withTemporal<T>(dataDir: string, work: (client: Client) =>
     namespace: endpoints.temporalNamespace,
     dataConverter: compressingConverter(),
   };
-  return work(new Client(options)).finally(() => connection.close());
+  try {
+    return await work(new Client(options));
+  } finally {
+    await connection.close();
+  }
 }
 
 /** Describes each workflow separately, because the list lags behind and has no length for running ones. */
