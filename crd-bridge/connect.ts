@@ -1,5 +1,6 @@
 /** What the bridge stands on: the cluster, Temporal, the keys, and the claim that both belong together. */
 import type { Server } from 'node:http';
+import type { Client } from '@temporalio/client';
 import type { Logger } from 'pino';
 import { createSealer, parseSealKeys, sealKeyTime } from '../api/core/seal.js';
 import type { Sealer } from '../api/core/seal.js';
@@ -21,6 +22,7 @@ import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { serveCodec } from './codec.js';
 import type { BridgeConfig } from './config.js';
+import { checkTemporalVersion, createVersionSource } from './temporal-version.js';
 import { connectTemporal } from './temporal.js';
 import type { TemporalLink } from './temporal.js';
 
@@ -64,9 +66,12 @@ export async function connect(
     },
   });
   const codec = await serveCodec({ config, dataConverter, kube, log });
+  const pendingCluster = readClusterUid(kube).then(clusterId);
+  const verify = async (client: Client, address: string): Promise<void> =>
+    checkTemporalVersion(createVersionSource(client, address, await pendingCluster), log);
   const [cluster, temporal] = await Promise.all([
-    readClusterUid(kube).then(clusterId),
-    connectTemporal({ log, dataConverter, tracing }),
+    pendingCluster,
+    connectTemporal({ log, dataConverter, tracing, verify }),
   ]);
   const namespace = await ownNamespace(config.namespace);
   const claim = await holdClaim({

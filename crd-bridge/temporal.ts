@@ -45,9 +45,11 @@ export async function connectTemporal(options: {
   log: Log;
   dataConverter: DataConverter;
   tracing: Tracing;
+  /** Runs before anything is written to Temporal, and throws to refuse the server. */
+  verify?: (client: Client, address: string) => Promise<void>;
 }): Promise<TemporalLink> {
   const { log, dataConverter, tracing } = options;
-  const { connection, namespace } = await connectToTemporal();
+  const { connection, namespace, address } = await connectToTemporal();
   const read = (): ReturnType<typeof readTemporalIdentity> =>
     readTemporalIdentity(connection.workflowService, namespace);
   const client = new Client({
@@ -55,6 +57,10 @@ export async function connectTemporal(options: {
     namespace,
     dataConverter,
     ...(tracing.isOn && { interceptors: { workflow: [traceStarts(tracing, traceHeaders)] } }),
+  });
+  await options.verify?.(client, address).catch(async (error: unknown) => {
+    await connection.close();
+    throw error;
   });
   const link: TemporalLink = {
     connection,
