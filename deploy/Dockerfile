@@ -4,17 +4,29 @@
 #
 # What is built is JavaScript, so all of it runs on the machine that builds: nothing is emulated. What differs from one
 # architecture to the other comes ready made, and is only chosen.
-FROM --platform=$BUILDPLATFORM node:24-bookworm-slim@sha256:6f7b03f7c2c8e2e784dcf9295400527b9b1270fd37b7e9a7285cf83b6951452d AS build
+
+# Base images. BUILD_IMAGE needs Node.js, npm and Debian's apt. RUNTIME_IMAGE needs Node.js at /nodejs/bin/node and glibc.
+ARG BUILD_IMAGE=default-build-image
+ARG RUNTIME_IMAGE=default-runtime-image
+
+# The defaults are stages because Dependabot updates a digest in a FROM line, but not in an ARG. An unused one is not pulled.
+FROM --platform=$BUILDPLATFORM node:24-bookworm-slim@sha256:6f7b03f7c2c8e2e784dcf9295400527b9b1270fd37b7e9a7285cf83b6951452d AS default-build-image
+# Node.js, glibc for the native part of the Temporal SDK, and CA certificates. No shell and no package manager.
+FROM gcr.io/distroless/nodejs24-debian13:nonroot@sha256:bb6b03d81066993293a10feda7250e8e1cc034035fe9b61cfceededa7c8bf04d AS default-runtime-image
+
+FROM --platform=$BUILDPLATFORM ${BUILD_IMAGE} AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
-RUN npm ci --no-audit --no-fund
+# The prepare script would build before the sources are here.
+RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-RUN npm run build
+# Types are checked by npm test, not once more for each architecture.
+RUN npm run build:unchecked
 ARG TARGETARCH
 RUN node dist/scripts/layout.js --arch "$TARGETARCH" --to /image/app
 
 # The first process of a container: it passes signals on, and takes leave of processes whose parents have ended.
-FROM --platform=$BUILDPLATFORM node:24-bookworm-slim@sha256:6f7b03f7c2c8e2e784dcf9295400527b9b1270fd37b7e9a7285cf83b6951452d AS init
+FROM --platform=$BUILDPLATFORM ${BUILD_IMAGE} AS init
 ARG TARGETARCH
 WORKDIR /init
 # A new build takes the newest patch of the release; the program needs no library.
@@ -24,8 +36,7 @@ RUN dpkg --add-architecture "$TARGETARCH" \
   && dpkg-deb --extract tini_*.deb /init \
   && rm -rf tini_*.deb /var/lib/apt/lists/*
 
-# Node, glibc, which the native part of the Temporal SDK needs, and the authorities of TLS. No shell, no package manager.
-FROM gcr.io/distroless/nodejs24-debian13:nonroot@sha256:bb6b03d81066993293a10feda7250e8e1cc034035fe9b61cfceededa7c8bf04d
+FROM ${RUNTIME_IMAGE}
 ARG VERSION=unknown
 ARG REVISION=unknown
 ARG CREATED=unknown
@@ -34,8 +45,7 @@ LABEL org.opencontainers.image.title="drover" \
   org.opencontainers.image.licenses="Apache-2.0" \
   org.opencontainers.image.version="$VERSION" \
   org.opencontainers.image.revision="$REVISION" \
-  org.opencontainers.image.created="$CREATED" \
-  org.opencontainers.image.base.name="gcr.io/distroless/nodejs24-debian13:nonroot"
+  org.opencontainers.image.created="$CREATED"
 COPY --from=init /init/usr/bin/tini-static /usr/bin/tini
 WORKDIR /app
 COPY --from=build /image/app ./

@@ -80,10 +80,10 @@ test('the programs are where the build leaves them', () => {
   }
 });
 
-test('an image is built from every room that programs are compiled from', async () => {
+test('the build context of the image leaves out no folder that is compiled', async () => {
   const config = JSON.parse(await readFile(`${root}tsconfig.build.json`, 'utf8')) as { include: string[] };
-  const letIn = (await readFile(`${root}deploy/Dockerfile.dockerignore`, 'utf8')).split('\n');
-  // Measurements are for a tree alone.
-  const rooms = config.include.filter((room) => room !== 'bench');
-  expect(rooms.filter((room) => !letIn.includes(`!${room}`))).toEqual([]);
+  const ignored = (await readFile(`${root}deploy/Dockerfile.dockerignore`, 'utf8')).split('\n');
+  expect(ignored).not.toContain('*');
+  // Benchmarks run only in a checkout.
+  expect(config.include.filter((folder) => folder !== 'bench' && ignored.includes(folder))).toEqual([]);
 });

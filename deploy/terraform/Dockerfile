@@ -2,9 +2,11 @@
 # provisioners, for Jobs. The context is a folder with your engines, programs called terraform... or tofu...:
 #   docker build -f deploy/terraform/Dockerfile --build-arg DROVER=drover:0.2.0 -t drover-terraform:0.2.0 engines/
 ARG DROVER=drover:0.2.0
+# A Debian base image with apt, whose glibc is at least as new as the Node.js of DROVER needs.
+ARG BASE_IMAGE=debian:trixie-slim
 FROM ${DROVER} AS drover
 
-FROM debian:trixie-slim
+FROM ${BASE_IMAGE}
 RUN apt-get update \
   && apt-get install --yes --no-install-recommends ca-certificates git libatomic1 \
   && rm -rf /var/lib/apt/lists/*

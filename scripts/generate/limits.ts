@@ -182,8 +182,8 @@ const TEXT = `Input that is strange rather than large has [bounds of its own](ad
 
 | What | What was done instead |
 | --- | --- |
-| the container image, built and started | every step of its Dockerfile but the build: [Releases](releasing.md#what-is-not-proven) |
-| \`docker-compose.yml\`, started | its syntax, and its scripts on a real PostgreSQL and Temporal |
+| the container image on its real base images, in a container runtime | built with buildah on stand-in bases, and run in a chroot: [Releases](releasing.md#what-is-not-proven) |
+| \`docker-compose.yml\`, started | validated by Docker Compose, and its scripts on a real PostgreSQL and Temporal |
 | pods on real nodes | a real API server, scheduler and controllers; [kwok](https://kwok.sigs.k8s.io) moves the pods, so no container ran and no image was pulled |
 | a managed Kubernetes (TKE, EKS, GKE, …) | etcd and kube-apiserver as released, 1.36.3, parts of the tests on 1.30.14 |
 | Clusternet's own programs, on every commit | a simulator, [compared](clusternet.md#how-it-is-tested-here) once with v0.18.1; \`drover check clusternet\` looks at yours |

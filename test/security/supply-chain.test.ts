@@ -162,10 +162,17 @@ describe('the image', () => {
     const lines = (await readFile('deploy/Dockerfile', 'utf8')).split('\n');
     const from = lines.filter((line) => line.startsWith('FROM '));
     expect(from.length).toBeGreaterThan(1);
-    for (const line of from)
-      expect(line).toMatch(/^FROM (--platform=\$BUILDPLATFORM )?\S+:\S+@sha256:[0-9a-f]{64}( AS \w+)?$/);
-    // No shell and no package manager for whoever gets in.
-    expect(from.at(-1)).toMatch(/^FROM gcr\.io\/distroless\/nodejs\d+-debian\d+:nonroot@/);
+    const images = from.filter((line) => !/\$\{(BUILD|RUNTIME)_IMAGE\}/.test(line));
+    expect(images).toEqual([
+      expect.stringMatching(/ node:\S+@sha256:[0-9a-f]{64} AS default-build-image$/),
+      // No shell and no package manager for whoever gets in.
+      expect.stringMatching(
+        / gcr\.io\/distroless\/nodejs\d+-debian\d+:nonroot@sha256:[0-9a-f]{64} AS default-runtime-image$/,
+      ),
+    ]);
+    expect(lines).toContain('ARG BUILD_IMAGE=default-build-image');
+    expect(lines).toContain('ARG RUNTIME_IMAGE=default-runtime-image');
+    expect(from.at(-1)).toBe('FROM ${RUNTIME_IMAGE}');
     // An address may serve something else tomorrow.
     expect(lines.filter((line) => line.startsWith('ADD '))).toEqual([]);
     expect(lines.some((line) => line.startsWith('RUN npm ci '))).toBe(true);

@@ -6,11 +6,56 @@ import type { KubeObject } from '../../../kube/object.js';
 import { choosePorts } from '../../../local/ports.js';
 import { startDetached, stopProcess, waitReady } from '../../../local/processes.js';
 import type { ProcessSpec } from '../../../local/processes.js';
+import type { ProcessRecord } from '../../../local/state.js';
 import { recordServer } from '../../support/leftovers.js';
 import { servers } from '../../support/servers.js';
 import { mountVolumes, type PodSpec } from './volumes.js';
 
 type Deployment = KubeObject & { spec: { template: { spec: PodSpec } } };
+
+/** Builds the command that runs a container. Its volumes are below `folder`; `overrides` win over its variables. */
+export type Launch = (pod: {
+  folder: string;
+  container: PodSpec['containers'][number];
+  kubeconfig: string;
+  overrides: Record<string, string>;
+}) => Promise<Pick<ProcessSpec, 'command' | 'args' | 'env'>>;
+
+const launchFromCheckout: Launch = ({ folder, container, kubeconfig, overrides }) =>
+  Promise.resolve({
+    command: process.execPath,
+    args: ['--import', './dist/runtime/source-maps.js', ...container.args],
+    env: {
+      ...Object.fromEntries(
+        container.env.map(({ name, value }) => [
+          name,
+          value?.startsWith('/') === true ? join(folder, value) : value,
+        ]),
+      ),
+      // The root of a pod is read-only: there is a temporary folder only where one is mounted.
+      TMPDIR: join(folder, 'tmp'),
+      DROVER_KUBECONFIG: kubeconfig,
+      ...overrides,
+    },
+  });
+
+/** Reads the pod template of a Deployment, and its first container. */
+export async function readPod(
+  kube: KubeClient,
+  namespace: string,
+  name: string,
+): Promise<{ pod: PodSpec; container: PodSpec['containers'][number] }> {
+  const deployment = await kube.get<Deployment>({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    namespace,
+    name,
+  });
+  const pod = deployment?.spec.template.spec;
+  const [container] = pod?.containers ?? [];
+  if (pod === undefined || container === undefined) throw new Error(`no Deployment ${name}`);
+  return { pod, container };
+}
 
 /** Starts one and waits until it is ready. */
 export async function startProgram(
@@ -25,20 +70,14 @@ export async function startProgram(
     temporal?: string;
     /** More variables than the Deployment has. */
     env?: Record<string, string>;
+    /** Default: as a process of this checkout. */
+    launch?: Launch;
   },
-): Promise<{ stop(): Promise<void> }> {
+): Promise<{ record: ProcessRecord; healthPort: number; stop(): Promise<void> }> {
   const { kube, namespace } = options;
   const folder = join(options.folder, name);
   await mkdir(folder, { recursive: true });
-  const deployment = await kube.get<Deployment>({
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    namespace,
-    name: `drover-${name}`,
-  });
-  const pod = deployment?.spec.template.spec;
-  const [container] = pod?.containers ?? [];
-  if (pod === undefined || container === undefined) throw new Error(`no Deployment drover-${name}`);
+  const { pod, container } = await readPod(kube, namespace, `drover-${name}`);
   const kubeconfig = join(folder, `${name}.kubeconfig`);
   await writeFile(kubeconfig, await kubeconfigOf(options, pod.serviceAccountName), { mode: 0o600 });
   const { health, webhook } = await choosePorts({
@@ -47,32 +86,28 @@ export async function startProgram(
     keep: () => false,
   });
   await mountVolumes({ kube, namespace, pod }, folder);
-  const env = Object.fromEntries(
-    container.env.map(({ name: variable, value }) => [
-      variable,
-      value?.startsWith('/') === true ? join(folder, value) : value,
-    ]),
-  );
-  const spec: ProcessSpec = {
-    name,
-    command: process.execPath,
-    args: ['--import', './dist/runtime/source-maps.js', ...container.args],
-    env: {
-      ...env,
-      // The root of a pod is read-only: there is a temporary folder only where one is mounted.
-      TMPDIR: join(folder, 'tmp'),
-      // What is different outside of a pod and beside other programs.
+  const { command, args, env } = await (options.launch ?? launchFromCheckout)({
+    folder,
+    container,
+    kubeconfig,
+    // What is different outside of a pod and beside other programs.
+    overrides: {
       TEMPORAL_ADDRESS: options.temporal ?? servers.temporal,
-      DROVER_KUBECONFIG: kubeconfig,
       DROVER_NAMESPACE: namespace,
       DROVER_HEALTH_HOST: '127.0.0.1',
       DROVER_HEALTH_PORT: String(health),
-      ...(env.DROVER_WEBHOOK_PORT !== undefined && {
+      ...(container.env.some((variable) => variable.name === 'DROVER_WEBHOOK_PORT') && {
         DROVER_WEBHOOK_HOST: '127.0.0.1',
         DROVER_WEBHOOK_PORT: String(webhook),
       }),
       ...options.env,
     },
+  });
+  const spec: ProcessSpec = {
+    name,
+    command,
+    args,
+    env,
     log: join(folder, `${name}.log`),
     ready: async () => {
       const response = await fetch(`http://127.0.0.1:${health}/readyz`);
@@ -85,6 +120,8 @@ export async function startProgram(
   await recordServer(folder, name, record);
   await waitReady(spec, record);
   return {
+    record,
+    healthPort: health,
     async stop() {
       await stopProcess(record, 5000);
     },

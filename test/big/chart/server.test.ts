@@ -1,63 +1,28 @@
 /** Terraform runs on an installation by the chart: with its variables, volumes, accounts and rights alone. */
-import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
 import { expect, it, onTestFinished } from 'vitest';
-import { LABELS } from '../../../api/core/group.js';
 import { jobName } from '../../../api/terraform/operation-terms.js';
-import { CertificateAuthority } from '../../../local/certificates.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { freePort } from '../../../runtime/free-port.js';
-import { createAccount } from '../../support/accounts.js';
 import { startJobPlayer } from '../../terraform/support/job-player.js';
 import { workspacesOf } from '../../terraform/support/workspaces.js';
 import { startProgram } from './programs.js';
-import { openSite, type Site } from './site.js';
+import { createServerPrerequisites, SERVER_VALUES } from './server-setup.js';
+import { openSite } from './site.js';
 
 const SYSTEM = 'drover-system';
-const VALUES =
-  'server.enabled=true,server.replicas=1,server.store.claim=states,planNamespaces[0].name=iac,planNamespaces[0].serviceAccounts={infra}';
-
-/** What the operator brings. @returns the authority of the server's certificate */
-async function provide({ kube, release }: Site): Promise<string> {
-  const authority = await CertificateAuthority.open(join(release, 'pki'), 'ca');
-  const { cert, key } = await authority.issue({
-    name: 'server',
-    commonName: 'drover-server',
-    usage: ['server'],
-    hosts: ['127.0.0.1'],
-  });
-  const create = (kind: string, name: string, rest: object) =>
-    kube.create({ apiVersion: 'v1', kind, metadata: { namespace: SYSTEM, name }, ...rest });
-  await create('Secret', 'drover-server-keys', { stringData: { first: randomBytes(32).toString('base64') } });
-  await create('Secret', 'drover-server-tls', {
-    stringData: { 'tls.crt': cert, 'tls.key': key, 'ca.crt': authority.certificate },
-  });
-  await create('PersistentVolumeClaim', 'states', {
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-  });
-  await kube.create({
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name: 'iac', labels: { [LABELS.admission]: 'disabled' } },
-  });
-  await createAccount(kube, { namespace: 'iac', name: 'infra' }, [
-    { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create'] },
-    { apiGroups: [''], resources: ['pods'], verbs: ['list'] },
-  ]);
-  return authority.certificate;
-}
 
 it('a run is applied in Jobs, and bridge and worker are known by the tokens of their pods [T2.3] [T7.2]', async () => {
   const site = await openSite({ name: 'chart-server' });
   onTestFinished(() => site.stop());
   const { kube, release } = site;
-  const install = ['install', 'drover', 'deploy/chart', '-n', SYSTEM, '--set', VALUES];
+  const install = ['install', 'drover', 'deploy/chart', '-n', SYSTEM, '--set', SERVER_VALUES];
   const { stderr } = await site.helm.run(install);
   for (const value of ['keysSecret', 'tlsSecret', 'store.claim'])
     expect(stderr).toContain(`server.${value} is "`);
-  const authority = await provide(site);
+  const authority = await createServerPrerequisites(site);
   await site.helm.output(install);
   await site.shell(
     `kubectl -n ${SYSTEM} rollout status deployment/drover-bridge deployment/drover-worker`,

@@ -1,0 +1,162 @@
+/**
+ * Builds both Dockerfiles on stand-in base images, and runs the chart's pods from the results. docs/releasing.md lists what
+ * the stand-ins cannot show.
+ */
+import { copyFile, mkdir, mkdtemp, readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { ensureEngine } from '../../local/engines.js';
+import { parseKubeconfig } from '../../local/kubeconfig.js';
+import { findEngines } from '../../runtime/engines.js';
+import { freePort } from '../../runtime/free-port.js';
+import { packageVersion } from '../../runtime/package-version.js';
+import { MAX_OPEN_MS } from '../../scripts/chart/helm.js';
+import { startProgram } from '../big/chart/programs.js';
+import { createServerPrerequisites, SERVER_VALUES } from '../big/chart/server-setup.js';
+import { openSite } from '../big/chart/site.js';
+import type { Site } from '../big/chart/site.js';
+import { workspacesOf } from '../terraform/support/workspaces.js';
+import { openBuildah, terminatePod } from './image/buildah.js';
+import type { Buildah, Container } from './image/buildah.js';
+import {
+  buildStandIns,
+  DEBIAN_STAND_IN,
+  DISTROLESS_STAND_IN,
+  prepareRegistryMounts,
+} from './image/stand-ins.js';
+import { withProgress } from './image/tools.js';
+
+const SYSTEM = 'drover-system';
+const NODE = '/nodejs/bin/node';
+type Component = 'server' | 'bridge' | 'worker';
+
+const cleanups: (() => Promise<void>)[] = [];
+const running = new Map<Component, Awaited<ReturnType<typeof startProgram>>>();
+let drover: Container;
+let terraform: Container;
+let site: Site;
+let serverPort: number;
+
+async function copyEngine(folder: string): Promise<void> {
+  const [engine] = (await findEngines(await ensureEngine({ progress: () => undefined }))).engines;
+  if (engine === undefined)
+    throw new Error('no Terraform engine was found: put terraform or tofu on the PATH');
+  await mkdir(folder);
+  await copyFile(engine.path, join(folder, basename(engine.path)));
+}
+
+async function buildImages(buildah: Buildah, folder: string): Promise<void> {
+  await copyEngine(join(folder, 'engines'));
+  await withProgress('building the stand-in bases', () => buildStandIns(buildah, join(folder, 'stand-in')));
+  const mounts = await prepareRegistryMounts(folder);
+  const build = (file: string, args: Record<string, string>, rest: string[]): Promise<void> => {
+    const flags = Object.entries(args).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]);
+    return withProgress(`building ${file}`, () =>
+      buildah.build(['--file', file, ...mounts, ...flags, ...rest]),
+    );
+  };
+  await build(
+    'deploy/Dockerfile',
+    { BUILD_IMAGE: DEBIAN_STAND_IN, RUNTIME_IMAGE: DISTROLESS_STAND_IN, VERSION: packageVersion() },
+    ['--ignorefile', 'deploy/Dockerfile.dockerignore', '--tag', 'localhost/drover', '.'],
+  );
+  await build('deploy/terraform/Dockerfile', { DROVER: 'localhost/drover', BASE_IMAGE: DEBIAN_STAND_IN }, [
+    '--tag',
+    'localhost/drover-terraform',
+    join(folder, 'engines'),
+  ]);
+}
+
+async function installChart(): Promise<void> {
+  await createServerPrerequisites(site);
+  const values = `${SERVER_VALUES},webhook.enabled=false,planNamespaces[1].name=default,planNamespaces[1].serviceAccounts={drover-hello}`;
+  await site.helm.output(['install', 'drover', 'deploy/chart', '-n', SYSTEM, '--set', values]);
+  await site.shell(
+    `kubectl -n ${SYSTEM} rollout status deployment/drover-bridge deployment/drover-worker`,
+    site.release,
+  );
+}
+
+async function start(
+  name: Component,
+  { launch }: Container,
+  more: Record<string, string> = {},
+): Promise<void> {
+  const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
+  const addresses: Record<string, string> =
+    name === 'server'
+      ? { DROVER_HOST: '127.0.0.1', DROVER_PORT: String(serverPort) }
+      : { DROVER_IAC_SERVER_URL: `https://127.0.0.1:${serverPort}` };
+  const env = { ...addresses, ...more };
+  const program = await startProgram(name, {
+    kube: site.kube,
+    namespace: SYSTEM,
+    folder: site.release,
+    server,
+    ca,
+    env,
+    launch,
+  });
+  cleanups.push(() => terminatePod(program.record));
+  running.set(name, program);
+}
+
+beforeAll(async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'image-'));
+  const buildah = await openBuildah(join(folder, 'store'));
+  cleanups.push(() => buildah.close());
+  await buildImages(buildah, folder);
+  drover = await buildah.createContainer('localhost/drover');
+  terraform = await buildah.createContainer('localhost/drover-terraform');
+  site = await openSite({ name: 'image-cluster' });
+  cleanups.push(() => site.stop());
+  await installChart();
+  serverPort = await freePort();
+  for (const name of ['server', 'bridge', 'worker'] as const) await start(name, drover);
+}, MAX_OPEN_MS);
+afterAll(async () => {
+  for (const cleanup of cleanups.reverse()) await cleanup();
+});
+
+it('both images run as user 1000, who cannot change the application', async () => {
+  const script = `try { fs.accessSync('/app/dist', fs.constants.W_OK) } catch (e) { console.log(process.getuid(), process.getgid(), e.code) }`;
+  for (const container of [drover, terraform]) {
+    expect(container.config.User).toBe('1000:1000');
+    expect(await container.exec([NODE, '-e', script])).toBe('1000 1000 EACCES\n');
+  }
+  expect(drover.config.Labels).toMatchObject({ 'org.opencontainers.image.version': packageVersion() });
+});
+
+it('the state server, the bridge and the worker pass the health check of docker-compose.yml', async () => {
+  const check = (port: number) =>
+    drover.exec([NODE, '/app/deploy/healthcheck.js'], { DROVER_HEALTH_PORT: String(port) });
+  expect([...running.keys()]).toEqual(['server', 'bridge', 'worker']);
+  for (const { healthPort } of running.values()) await check(healthPort);
+  await expect(check(await freePort())).rejects.toThrow('exit status 1');
+});
+
+it('a plan runs', async () => {
+  const kubectl = (args: string): Promise<string> => site.shell(`kubectl ${args}`, site.release);
+  await kubectl('apply -f deploy/chart/quickstart/plan.yaml -f deploy/chart/quickstart/execution.yaml');
+  await kubectl("wait drplanexecution/hello-1 --for=jsonpath='{.status.phase}'=Succeeded --timeout 120s");
+  expect(await kubectl("get configmap hello -o jsonpath='{.data.by}'")).toBe('hello');
+});
+
+it('the worker receives SIGTERM through tini', async () => {
+  await terminatePod(running.get('worker')!.record);
+  expect(await readFile(join(site.release, 'worker', 'worker.log'), 'utf8')).toContain('"signal":"SIGTERM"');
+});
+
+it('a worker from the Terraform image has git and a shell, and applies a configuration', async () => {
+  expect(await terraform.exec(['git', '--version'])).toContain('git version');
+  await start('worker', terraform, { DROVER_IAC_LOCAL_EXECUTION: 'true', DROVER_IAC_WORK_DIR: '/tmp/work' });
+  const iac = workspacesOf({ kube: site.kube, namespace: 'iac' });
+  const configuration =
+    'resource "terraform_data" "user" {\n provisioner "local-exec" { command = "id -u > /tmp/uid" }\n}';
+  const run = await iac.start(
+    await iac.workspace(configuration, { serviceAccountName: 'infra', executionMode: 'local' }),
+  );
+  expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 1 });
+  expect(await readFile(join(site.release, 'worker', 'tmp', 'uid'), 'utf8')).toBe('1000\n');
+});
