@@ -3,7 +3,7 @@
  *
  *     npm run release:dry                            everything, signed with a key that nobody keeps
  *     npm run release:dry -- --to DIR --only linux-amd64
- *     npm run release -- --tag v1.2.3 --url https://…/download/v1.2.3 --homepage https://…
+ *     npm run release -- --tag v1.2.3 --url https://…/download/v1.2.3 --homepage https://… --image ghcr.io/OWNER/drover
  *
  * What has to be true of a tree that is released is looked at first: a dry run tells it and goes on, a release ends with 1.
  * DROVER_RELEASE_KEY holds the key that signs, as PEM.
@@ -12,6 +12,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { packageRoot } from '../runtime/package-root.js';
 import { buildRelease } from './release/build.js';
+import { validateRepository } from './release/chart.js';
 import { TARGETS } from './release/command-line.js';
 import { openSigningKey, throwawayKey } from './release/minisign.js';
 import { problemsOf } from './release/state.js';
@@ -27,6 +28,7 @@ const { values } = parseArgs({
     tag: { type: 'string' },
     url: { type: 'string' },
     homepage: { type: 'string' },
+    image: { type: 'string' },
     to: { type: 'string' },
     only: { type: 'string', multiple: true },
   },
@@ -41,8 +43,19 @@ function refuse(message: string, code: number): never {
 const unknown = (values.only ?? []).find((name) => TARGETS.every((target) => target.name !== name));
 if (unknown !== undefined)
   refuse(`--only ${unknown}: it is none of ${TARGETS.map(({ name }) => name).join(', ')}`, USAGE_ERROR);
-if (!dry && (tag === undefined || values.url === undefined || values.homepage === undefined))
-  refuse('a release needs --tag, --url and --homepage; "npm run release:dry" needs none', USAGE_ERROR);
+if (
+  !dry &&
+  (tag === undefined ||
+    values.url === undefined ||
+    values.homepage === undefined ||
+    values.image === undefined)
+)
+  refuse(
+    'a release needs --tag, --url, --homepage and --image; "npm run release:dry" needs none',
+    USAGE_ERROR,
+  );
+const imageProblem = values.image === undefined ? undefined : validateRepository(values.image);
+if (imageProblem !== undefined) refuse(`--image ${imageProblem}`, USAGE_ERROR);
 const pem = process.env.DROVER_RELEASE_KEY;
 if (!dry && !pem) refuse('a release needs the key that signs, in DROVER_RELEASE_KEY', USAGE_ERROR);
 
@@ -63,6 +76,7 @@ const files = await buildRelease(folder, {
   ...(await readCommit(root)),
   url: values.url ?? `${NOWHERE}/v${version}`,
   homepage: values.homepage ?? NOWHERE,
+  image: values.image ?? 'drover',
   key: pem ? openSigningKey(pem) : throwawayKey(),
   targets: TARGETS.filter(({ name }) => values.only?.includes(name) ?? true),
   say: (step) => {

@@ -14,8 +14,6 @@ jobs:
       packages: write
       id-token: write
       attestations: write
-    env:
-      IMAGE: ghcr.io/${{ github.repository }}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
@@ -23,11 +21,13 @@ jobs:
         with: { node-version: '24' }
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: { go-version: '1.26' }
+      # Image repositories must be lowercase; the name of a GitHub owner need not be.
+      - run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
       - run: npm ci
       - run: npm run audit
       # Refuses a tag that is not of this version, a changelog without its date, and histories that were not recorded.
       - run: |
-          npm run release -- --to release --tag "$GITHUB_REF_NAME" \
+          npm run release -- --to release --tag "$GITHUB_REF_NAME" --image "$IMAGE" \
             --homepage "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
             --url "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
         env:

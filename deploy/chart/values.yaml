@@ -26,8 +26,22 @@ rbac:
   userRoles: true
 
 temporal:
-  # HOST:PORT of Temporal's frontend, without a scheme.
-  address: temporal-frontend.temporal:7233
+  # NOT FOR PRODUCTION. Installs a single Temporal development server (SQLite on one volume, no authentication, no failover)
+  # and connects Drover to it. For production, use Temporal's own chart: https://github.com/temporalio/helm-charts
+  dev:
+    enabled: false
+    # An image whose entrypoint is the Temporal CLI.
+    image: temporalio/temporal:1.9.1
+    # The PersistentVolumeClaim, which is kept on uninstall. An empty className selects the default StorageClass.
+    storage: { size: 2Gi, className: '' }
+    resources:
+      requests: { cpu: 250m, memory: 256Mi }
+      limits: { memory: 1Gi }
+    nodeSelector: {}
+    tolerations: []
+  # HOST:PORT of Temporal's frontend, without a scheme. Empty: the development server if dev.enabled is true, otherwise
+  # temporal-frontend.temporal:7233.
+  address: ''
   namespace: default
   # HOST:PORT of Temporal's Web UI: no action reaches it. Empty: ports 8233 and 8080 of Temporal's host.
   ui: temporal-web.temporal:8080
@@ -215,7 +229,7 @@ networkPolicy:
   enabled: false
   # Ranges of the cluster's pods and Services. Actions do not get into them by address; into namespaces they do, see below.
   clusterRanges: []
-  # Where Temporal is.
+  # Where Temporal is. Not used with temporal.dev.enabled.
   temporal:
     - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: temporal } }
   # Namespaces that no action reaches, beside Drover's own.

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { BRIDGE } from '../../crd-bridge/config.js';
+import { versions } from '../../local/versions.js';
 import { advertised, variablesOf } from '../../runtime/options/option.js';
 import type { OptionTable } from '../../runtime/options/option.js';
 import { WORKER } from '../../worker/config.js';
@@ -37,8 +38,8 @@ const programs: Record<string, OptionTable> = { bridge: BRIDGE.options, worker: 
 const optionsOf = (program: string): [string, OptionTable[string]][] =>
   advertised(programs[program] ?? {}).filter(([name]) => !ELSEWHERE.test(name));
 
-/** What one may want to be absent: there are other ways to say it, or none is needed. */
-const REPLACEABLE = /^(maxUnavailable|requests|limits)$/;
+/** Values that may be absent: they have alternatives, are optional, or (`dev`) are missing in values reused from chart 0.1. */
+const REPLACEABLE = /^(maxUnavailable|requests|limits|dev)$/;
 
 describe.each(Object.keys(programs))('settings of the %s', (program) => {
   it('are its options, but for those that other values decide', () => {
@@ -131,6 +132,12 @@ describe('values', () => {
     };
     look(schema, values, '');
     expect(missing).toEqual([]);
+  });
+
+  it('name the Temporal version that the tests run as the development server', () => {
+    expect(parse(read('deploy/chart/values.yaml'))).toMatchObject({
+      temporal: { dev: { enabled: false, image: `temporalio/temporal:${versions.temporal}` } },
+    });
   });
 
   it('of the chart are of the release of the package', () => {

@@ -5,11 +5,10 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { openHelm } from '../chart/helm.js';
-import { CHART } from '../chart/renders.js';
 import { billOfMaterials } from '../layout/materials.js';
 import { buildSite } from '../site/build.js';
 import { pack } from './archive.js';
+import { packChart } from './chart.js';
 import { packCommandLine, TARGETS } from './command-line.js';
 import type { Target } from './command-line.js';
 import { krewManifest, type KrewArchive } from './krew.js';
@@ -28,6 +27,8 @@ export interface ReleaseParts {
   /** Where the files will be, without a slash at the end. */
   url: string;
   homepage: string;
+  /** Repository that the image is pushed to, without a tag. */
+  image: string;
   key: SigningKey;
   /** Default: all. */
   targets?: readonly Target[];
@@ -94,16 +95,6 @@ async function writeSource(folder: string, { root, version, commit }: ReleasePar
     ],
     { cwd: root },
   );
-}
-
-async function packChart(folder: string, { root }: ReleaseParts): Promise<void> {
-  const home = await mkdtemp(join(tmpdir(), 'drover-helm-'));
-  try {
-    const helm = await openHelm({ home, progress: () => undefined });
-    await helm.output(['package', join(root, CHART), '--destination', folder]);
-  } finally {
-    await rm(home, { recursive: true, force: true });
-  }
 }
 
 /** The manual as a site, which opens from the disk. */

@@ -17,6 +17,7 @@ import { TARGETS } from '../../scripts/release/command-line.js';
 import { servers } from '../support/servers.js';
 
 const run = promisify(execFile);
+const IMAGE = 'registry.example.com/team/drover';
 const MAX_BUFFER = 64 << 20;
 const ARCHITECTURES: Record<string, string> = { x64: 'amd64', arm64: 'arm64' };
 const here = `${process.platform}-${ARCHITECTURES[process.arch] ?? process.arch}`;
@@ -31,7 +32,7 @@ const archiveOf = (target: string): string => `drover-${version}-${target}`;
 beforeAll(async () => {
   scratch = await mkdtemp(join(tmpdir(), 'drover-release-test-'));
   release = join(scratch, 'release');
-  await run(process.execPath, ['dist/scripts/release.js', '--dry', '--to', release], {
+  await run(process.execPath, ['dist/scripts/release.js', '--dry', '--to', release, '--image', IMAGE], {
     maxBuffer: MAX_BUFFER,
   });
 }, MAX_OPEN_MS);
@@ -159,12 +160,12 @@ describe('the command line of an archive', () => {
 });
 
 describe('chart and definitions of a release', () => {
-  it('are those of the tree, and the API server takes the definitions', async () => {
+  it('are those of the tree with the released image, and the API server takes the definitions', async () => {
     const helm = await openHelm({ home: join(scratch, 'helm'), progress: () => undefined });
     const packed = file(`drover-${version}.tgz`);
     const args = ['--namespace', 'drover-system', '--set', 'crds.install=true'];
     expect(await helm.output(['template', 'drover', packed, ...args])).toBe(
-      await rendered(helm, '--set', 'crds.install=true'),
+      await rendered(helm, '--set', `crds.install=true,image.repository=${IMAGE}`),
     );
     expect(await helm.output(['show', 'chart', packed])).toBe(await helm.output(['show', 'chart', CHART]));
     const kube = createKubeClient(loadKubeConfig({ file: servers.kubeconfig }));

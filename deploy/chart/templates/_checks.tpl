@@ -2,6 +2,17 @@
 {{- define "drover.problems.values" -}}
 {{- $temporal := .Values.temporal }}
 {{- $tls := $temporal.tls }}
+{{- if include "drover.temporalDev.enabled" . }}
+{{- with $temporal.address }}
+temporal.address is "{{ . }}", but temporal.dev.enabled connects Drover to the development server: leave the address empty, or set temporal.dev.enabled to false
+{{- end }}
+{{- if not (has $temporal.ui (list "" "temporal-web.temporal:8080")) }}
+temporal.ui is "{{ $temporal.ui }}", but the development server of temporal.dev.enabled has its own Web UI: leave temporal.ui empty, or set temporal.dev.enabled to false
+{{- end }}
+{{- if $tls.enabled }}
+temporal.tls.enabled is true, but the development server of temporal.dev.enabled has no TLS: set one of them to false
+{{- end }}
+{{- end }}
 {{- if not $tls.enabled }}
 {{- range list "serverName" "caSecret" "clientSecret" }}
 {{- if index $tls . }}

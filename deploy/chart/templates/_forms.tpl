@@ -21,6 +21,9 @@ host:
 hours:
   pattern: '^[1-9][0-9]*h$'
   write: whole hours, such as 2160h
+image:
+  pattern: '^\S+$'
+  write: an image with its tag or digest, such as temporalio/temporal:1.9.1
 moment:
   pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]+)?)?(Z|[+-][0-9]{2}:[0-9]{2})$'
   write: a moment, such as 2027-01-31T12:00:00Z
@@ -48,6 +51,9 @@ secureOrigin:
 share:
   pattern: '^([0-9]|[1-9][0-9]|100)%$'
   write: a number, or a share such as 50%
+size:
+  pattern: '^[0-9]+(\.[0-9]+)?([KMGTP]i|[kMGTP])$'
+  write: a size with a unit, such as 2Gi
 someName:
   pattern: '^\S(.*\S)?$'
   write: a name
@@ -83,7 +89,7 @@ variable:
   (dict "at" "image.repository" "text" $v.image.repository "form" "repository")
   (dict "at" "image.tag" "text" $v.image.tag "form" "tag" "optional" true)
   (dict "at" "image.digest" "text" $v.image.digest "form" "digest" "optional" true)
-  (dict "at" "temporal.address" "text" $v.temporal.address "form" "address")
+  (dict "at" "temporal.address" "text" $v.temporal.address "form" "address" "optional" true)
   (dict "at" "temporal.namespace" "text" $v.temporal.namespace "form" "temporalNamespace")
   (dict "at" "temporal.ui" "text" $v.temporal.ui "form" "address" "optional" true)
   (dict "at" "temporal.apiKey.secret" "text" $v.temporal.apiKey.secret "form" "name" "optional" true)
@@ -116,6 +122,13 @@ variable:
   (dict "at" "networkPolicy.clusterRanges" "texts" $v.networkPolicy.clusterRanges "form" "range")
   (dict "at" "networkPolicy.closedNamespaces" "texts" $v.networkPolicy.closedNamespaces "form" "namespace")
 }}
+{{- with $v.temporal.dev }}
+{{- $texts = concat $texts (list
+  (dict "at" "temporal.dev.image" "text" .image "form" "image")
+  (dict "at" "temporal.dev.storage.size" "text" .storage.size "form" "size")
+  (dict "at" "temporal.dev.storage.className" "text" .storage.className "form" "name" "optional" true)
+) }}
+{{- end }}
 {{- range $i, $one := $v.imagePullSecrets }}
 {{- $texts = append $texts (dict "at" (printf "imagePullSecrets[%d].name" $i) "text" $one.name "form" "name") }}
 {{- end }}

@@ -68,3 +68,21 @@ app.kubernetes.io/component: {{ .component }}
 {{- define "drover.serverUrl" -}}
 https://drover-server.{{ .Release.Namespace }}.svc:8444
 {{- end }}
+
+{{/* "true" if the development server is installed. `helm upgrade --reuse-values` from chart 0.1 has no temporal.dev. */}}
+{{- define "drover.temporalDev.enabled" -}}
+{{- if dig "dev" "enabled" false .Values.temporal }}true{{ end -}}
+{{- end }}
+
+{{- define "drover.temporalDev.selector" -}}
+app.kubernetes.io/name: drover-temporal-dev
+{{- end }}
+
+{{/* HOST:PORT of the Temporal frontend that Drover connects to. */}}
+{{- define "drover.temporalAddress" -}}
+{{- if include "drover.temporalDev.enabled" . -}}
+drover-temporal-dev.{{ .Release.Namespace }}.svc:7233
+{{- else -}}
+{{ .Values.temporal.address | default "temporal-frontend.temporal:7233" }}
+{{- end -}}
+{{- end }}

@@ -160,7 +160,7 @@ spec:
 {{- $temporal := $root.Values.temporal }}
 {{- $tls := $temporal.tls }}
 {{- if ne .name "server" }}
-- { name: TEMPORAL_ADDRESS, value: {{ $temporal.address | quote }} }
+- { name: TEMPORAL_ADDRESS, value: {{ include "drover.temporalAddress" $root | quote }} }
 - { name: TEMPORAL_NAMESPACE, value: {{ $temporal.namespace | quote }} }
 {{- if $tls.enabled }}
 - { name: TEMPORAL_TLS, value: 'true' }

@@ -22,8 +22,14 @@ spec:
         - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
       ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     - to:
+        {{- if include "drover.temporalDev.enabled" $ }}
+        - podSelector:
+            matchLabels:
+              {{- include "drover.temporalDev.selector" $ | nindent 14 }}
+        {{- else }}
         {{- toYaml .temporal | nindent 8 }}
-      ports: [{ port: {{ include "drover.portOf" $.Values.temporal.address }} }]
+        {{- end }}
+      ports: [{ port: {{ include "drover.portOf" (include "drover.temporalAddress" $) }} }]
     {{- with $.Values.tracing.endpoint }}
     - ports: [{ port: {{ include "drover.portOfUrl" . }} }]
       {{- with $.Values.networkPolicy.collector }}

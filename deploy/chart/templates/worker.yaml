@@ -5,8 +5,8 @@
 {{- if .Values.webhook.enabled }}{{ $never = prepend $never (printf "drover-webhook.%s:443" .Release.Namespace) }}{{ end }}
 {{- if .Values.bridge.codec.enabled }}{{ $never = prepend $never (printf "drover-codec.%s:80" .Release.Namespace) }}{{ end }}
 - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: {{ include "drover.text" .Values.worker.shutdownGraceSeconds | quote }} }
-{{- with .Values.temporal.ui }}
-- { name: DROVER_TEMPORAL_UI, value: {{ . | quote }} }
+{{- if and .Values.temporal.ui (not (include "drover.temporalDev.enabled" .)) }}
+- { name: DROVER_TEMPORAL_UI, value: {{ .Values.temporal.ui | quote }} }
 {{- end }}
 {{- with $egress.allow }}
 - { name: DROVER_EGRESS_ALLOW, value: {{ join "," . | quote }} }

@@ -14,7 +14,12 @@ import type { KubeObject } from '../../../kube/object.js';
 import { findPrograms } from '../../../local/binaries.js';
 import { MAX_OPEN_MS, openHelm } from '../../../scripts/chart/helm.js';
 import type { Helm } from '../../../scripts/chart/helm.js';
-import { EVERYTHING_VALUES, OTHERWISE_VALUES, rendered } from '../../../scripts/chart/renders.js';
+import {
+  EVERYTHING_VALUES,
+  OTHERWISE_VALUES,
+  rendered,
+  TEMPORAL_DEV_VALUES,
+} from '../../../scripts/chart/renders.js';
 import { servers } from '../../support/servers.js';
 import { poll } from '../../support/stack.js';
 
@@ -85,6 +90,7 @@ afterAll(async () => {
 const renders: Record<string, () => Promise<string>> = {
   'with its defaults': () => rendered(helm),
   'with everything': () => rendered(helm, '--values', EVERYTHING_VALUES),
+  'with the Temporal development server': () => rendered(helm, '--values', TEMPORAL_DEV_VALUES),
   otherwise: () => rendered(helm, '--values', OTHERWISE_VALUES),
   'as the kustomize base': async () => {
     const { kubectl } = await findPrograms({ names: ['kubectl'], progress });

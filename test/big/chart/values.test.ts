@@ -3,9 +3,18 @@ import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import type { KubeObject } from '../../../kube/object.js';
 import { MAX_OPEN_MS, openHelm } from '../../../scripts/chart/helm.js';
 import type { Helm } from '../../../scripts/chart/helm.js';
-import { CHART, EVERYTHING_VALUES, OTHERWISE_VALUES, keptRenders } from '../../../scripts/chart/renders.js';
+import {
+  CHART,
+  EVERYTHING_VALUES,
+  OTHERWISE_VALUES,
+  TEMPORAL_DEV_VALUES,
+  keptRenders,
+  rendered,
+} from '../../../scripts/chart/renders.js';
 
 let home: string;
 let helm: Helm;
@@ -186,5 +195,61 @@ planNamespaces:
     ]) {
       expect(said).toContain(sentence);
     }
+  });
+});
+
+describe('the Temporal development server', () => {
+  it('is reached by the bridge and the worker, and by nothing else', async () => {
+    const objects = parseAllDocuments(await rendered(helm, '--values', TEMPORAL_DEV_VALUES)).map(
+      (document) => document.toJS({ maxAliasCount: -1 }) as (KubeObject & { spec: object }) | null,
+    );
+    const findSpec = (kind: string, name: string) =>
+      objects.find((object) => object?.kind === kind && object.metadata.name === name)?.spec;
+    const selectPods = (name: string, more = {}) => ({
+      podSelector: { matchLabels: { 'app.kubernetes.io/name': name, ...more } },
+    });
+    const ports = [{ port: 7233 }];
+    const from = ['bridge', 'worker'].map((name) =>
+      selectPods('drover', { 'app.kubernetes.io/component': name }),
+    );
+    expect(findSpec('NetworkPolicy', 'drover-temporal-dev')).toEqual({
+      ...selectPods('drover-temporal-dev'),
+      policyTypes: ['Ingress', 'Egress'],
+      ingress: [{ from, ports }],
+    });
+    expect(findSpec('NetworkPolicy', 'drover')).toMatchObject({
+      egress: expect.arrayContaining([{ to: [selectPods('drover-temporal-dev')], ports }]),
+    });
+    for (const name of ['drover-bridge', 'drover-worker'])
+      expect(findSpec('Deployment', name)).toHaveProperty(
+        'template.spec.containers.0.env',
+        expect.arrayContaining([
+          { name: 'TEMPORAL_ADDRESS', value: 'drover-temporal-dev.drover-system.svc:7233' },
+        ]),
+      );
+  });
+
+  it('is refused beside the values of another Temporal, and with malformed values', async () => {
+    const stderr = await refusal(`
+temporal:
+  dev: { enabled: true, image: '', storage: { size: lots, className: Fast } }
+  address: temporal-frontend.temporal:7233
+  ui: temporal.example.com:443
+  tls: { enabled: true }
+`);
+    for (const sentence of [
+      '- temporal.address is "temporal-frontend.temporal:7233", but temporal.dev.enabled connects Drover to the development server: leave the address empty',
+      '- temporal.ui is "temporal.example.com:443", but the development server',
+      '- temporal.tls.enabled is true, but the development server of temporal.dev.enabled has no TLS',
+      '- temporal.dev.image is "": write an image',
+      '- temporal.dev.storage.size is "lots": write a size with a unit',
+      '- temporal.dev.storage.className is "Fast": write a name of Kubernetes',
+    ]) {
+      expect(stderr).toContain(sentence);
+    }
+  });
+
+  it('may be missing from the values, as after an upgrade with --reuse-values', async () => {
+    expect(await rendered(helm, '--set', 'temporal.dev=null')).toBe(await rendered(helm));
   });
 });

@@ -183,6 +183,10 @@ drover cancel drill`,
     page: 'docs/install.md',
     files: { 'drover-values.yaml': 0 },
     steps: [
+      ...['tar -xzf', 'helm install drover ./drover', 'kubectl apply', 'kubectl create'].map((begins) => ({
+        begins,
+        by: 'test/full/quickstart.test.ts',
+      })),
       byChart('helm install drover'),
       byChart('helm upgrade --install'),
       byChart('drover backup drover.tar'),
