@@ -1,18 +1,23 @@
 import { expect } from 'vitest';
 import { openHubs } from '../../../local/hubs/control.js';
+import { poll } from '../../support/poll.js';
 import type { SystemScenario } from './system.js';
 
 const MIGRATION = ['managedclustermigration/move', '-n', 'multicluster-global-hub'];
+const ACCOUNTS = ['managedserviceaccounts', '-n', 'hub-b'];
 
-/** A migration that waits for its cluster to register with the target hub. */
+/**
+ * A migration that waits for its token on the target hub. It cannot wait any later: an upgrade restarts the simulator,
+ * which keeps its klusterlets in memory and loses one that has begun to move.
+ */
 export const migration: SystemScenario = {
   name: 'migration',
   upFlags: ['--hubs', 'hub-a,hub-b'],
-  waitingWorkflows: ['clusterMigration', 'migrationBatch'],
+  waitingWorkflows: ['clusterMigration'],
 
   async start(cli) {
     await cli.run('hubs', 'add', 'hub-a', 'cluster1');
-    await cli.run('hubs', 'set', 'cluster1', 'reconnect=never');
+    await cli.run('hubs', 'set', 'hub-b', 'token=never');
     const route = ['--from', 'hub-a', '--to', 'hub-b'];
     await cli.run(
       'migration',
@@ -25,11 +30,17 @@ export const migration: SystemScenario = {
       '20m',
       '--yes',
     );
-    await cli.waitFor('.status.phase', 'Registering', ...MIGRATION);
+    await cli.waitFor('.status.phase', 'Initializing', ...MIGRATION);
+    await poll(
+      () => cli.read('.items[*].metadata.name', ...ACCOUNTS),
+      (names) => names !== '',
+    );
   },
 
   async finish(cli) {
-    await cli.run('hubs', 'set', 'cluster1', 'reconnect=0s');
+    await cli.run('hubs', 'set', 'hub-b', 'token=0s');
+    // A restarted simulator reconciles an account only when it changes.
+    await cli.run('kubectl', 'annotate', ...ACCOUNTS, '--all', 'example.com/reconcile=now');
     await cli.run('migration', 'watch', 'move');
     expect(await cli.read('.status.phase', ...MIGRATION)).toBe('Completed');
     const { clusters, violations } = await (await openHubs(cli.dataDir)).oracle();
