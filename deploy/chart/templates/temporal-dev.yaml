@@ -95,6 +95,8 @@ spec:
           env:
             # The server stores its cluster ID in the home directory.
             - { name: HOME, value: /var/lib/temporal }
+            # The server does not start without a user name, and another image may have none for user 1000.
+            - { name: USER, value: temporal }
           ports:
             - { name: grpc, containerPort: 7233 }
           readinessProbe:
