@@ -6,7 +6,7 @@ export { up } from './up.js';
 export { down } from './down.js';
 export { status } from './status.js';
 export { doctor } from './doctor.js';
-export { describeEngine, ensureEngine, withBuiltEngine } from './engines.js';
+export { describeEngine, withBuiltEngine } from './engines.js';
 export { buildOpenTofu } from './binaries.js';
 export { offLimits } from './off-limits.js';
 export { supervise } from './supervise.js';

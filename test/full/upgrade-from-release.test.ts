@@ -1,8 +1,10 @@
 /** Builds each release from git history, leaves runs in a data directory with it, and continues them with this build. */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findPrograms } from '../../local/binaries.js';
+import { programNames } from '../../local/binaries-lookup.js';
 import { ensureEngine } from '../../local/engines.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { packageVersion } from '../../runtime/package-version.js';
@@ -20,7 +22,11 @@ const FIRST_RELEASE = '0.1.0-078949f';
 async function openBuilds(release: Release): Promise<{ released: Cli; current: Cli }> {
   const { root } = await buildRelease(release);
   const dataDir = await mkdtemp(join(tmpdir(), 'upgrade-'));
-  const env = await ensureEngine({ progress: ({ message }) => void process.stderr.write(`${message}\n`) });
+  const progress = ({ message }: { message: string }) => void process.stderr.write(`${message}\n`);
+  // A release does not know every source of programs, and would spend minutes building its own copies.
+  const programs = await findPrograms({ names: [...programNames, 'rclone'], progress });
+  const folders = Object.values(programs).map(({ path }) => dirname(path));
+  const env = { ...(await ensureEngine({ progress })), PATH: [process.env.PATH, ...folders].join(delimiter) };
   return { released: openCli(root, dataDir, env), current: openCli(packageRoot(), dataDir, env) };
 }
 
