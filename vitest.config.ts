@@ -12,6 +12,8 @@ export default defineConfig({
     exclude: ['**/node_modules/**', 'dist/**'],
     // Unit tests share no state, so they can share what they import: half of their time.
     isolate: false,
+    // The default leaves one processor idle, which is half of a small machine.
+    maxWorkers: '100%',
     // Hundreds of generated cases take seconds where the machine is busy.
     testTimeout: 120_000,
     // A test that expects nothing cannot fail.
