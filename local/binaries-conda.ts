@@ -7,6 +7,7 @@ import { fillFolder, withDraft } from './binaries-cache.js';
 import { condaFolder, onPath, type ProgramName, readVersion } from './binaries-lookup.js';
 import { cacheDir } from './paths.js';
 import { formatVersion } from './program-version.js';
+import { allOf } from './progress.js';
 import type { CondaPackage } from './versions.js';
 
 /** In order of speed. */
@@ -24,7 +25,7 @@ export async function findCondaClient(env: NodeJS.ProcessEnv): Promise<string | 
  * Installs packages into a temporary environment and copies their programs into the cache. The user's own environments and
  * package cache are not touched.
  *
- * @throws Error with the client's last error line, or naming the program that does not run
+ * @throws Error with the client's last error line, or naming a program that does not run; the other packages are kept
  */
 export function installFromConda(
   client: string,
@@ -50,10 +51,18 @@ export function installFromConda(
         '--no-deps',
         ...packages.map(({ name, version }) => `${name}==${version}`),
       ],
-      { ...env, CONDA_PKGS_DIRS: join(work, 'packages'), CONDA_REGISTER_ENVS: 'false' },
+      {
+        ...env,
+        CONDA_PKGS_DIRS: join(work, 'packages'),
+        CONDA_REGISTER_ENVS: 'false',
+        MAMBA_REGISTER_ENVS: 'false',
+      },
     );
-    for (const installed of packages)
-      await fillFolder(condaFolder(installed, env), (draft) => copyPrograms(installed, prefix, draft));
+    await allOf(
+      packages.map((each) =>
+        fillFolder(condaFolder(each, env), (draft) => copyPrograms(each, prefix, draft)),
+      ),
+    );
   });
 }
 

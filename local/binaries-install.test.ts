@@ -110,6 +110,12 @@ it('does not keep a program from conda that reports another version', async () =
   expect(notices.join()).toContain('does not run as version 1.34.3');
 });
 
+it('keeps the packages that work when another one does not', async () => {
+  await conda('micromamba', '1.34.3');
+  expect(await install([...CONTROL_PLANE, 'helm'])).toEqual(['1.34.3', '1.34.3', '1.34.3', '4.3.2']);
+  expect(await built()).toEqual(['helm.sh/helm/v4/cmd/helm']);
+});
+
 it('names every source that failed when nothing works', async () => {
   await script('conda', 'echo "CondaHTTPError: HTTP 000" >&2; exit 1');
   await rm(join(folder, 'bin', 'go'));

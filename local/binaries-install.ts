@@ -10,6 +10,7 @@ import {
   condaPackageOf,
   downloadFolder,
   isKubernetes,
+  lookup,
   meetsMinimum,
   type MinimumVersions,
   pinnedVersion,
@@ -113,7 +114,14 @@ async function tryConda(missing: Missing[], { progress, env, atLeast }: Installa
       subject: 'conda-forge',
       message: `${failure}, so slower sources are used; repair it or its access to conda-forge for a quicker start`,
     });
-    return missing.map((program) => (offered.includes(program) ? failedAgain(program, failure) : program));
+    const { found } = await lookup(
+      offered.map(({ name }) => name),
+      env,
+      atLeast,
+    );
+    return missing
+      .filter(({ name }) => found[name] === undefined)
+      .map((program) => (offered.includes(program) ? failedAgain(program, failure) : program));
   }
 }
 

@@ -23,7 +23,7 @@ it('sets no minimum for a new data directory', async () => {
 });
 
 it('keeps the version of a program that a later start does not use', async () => {
-  await recordDataVersions(paths, { 'kube-apiserver': found('1.34.3'), temporal: found('1.7.0') });
+  await recordDataVersions(paths, { 'kube-apiserver': found('1.34.3'), temporal: found('1.5.1') });
   await recordDataVersions(paths, { temporal: found('1.9.1'), kwok: found('0.7.0') });
   expect(await readDataVersions(paths)).toEqual({ 'kube-apiserver': '1.34.3', temporal: '1.9.1' });
 });

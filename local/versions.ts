@@ -53,7 +53,7 @@ export interface CondaPackage {
 
 /**
  * What conda-forge offers when an official release cannot be downloaded. Its versions are older than the pinned ones.
- * etcd is missing because conda-forge's is too old, and kwok because conda-forge has none.
+ * conda-forge has no kwok, its etcd is too old, and its Temporal reports version 0.0.0, so it cannot be verified.
  */
 export const condaPackages: readonly CondaPackage[] = [
   {
@@ -64,7 +64,6 @@ export const condaPackages: readonly CondaPackage[] = [
   { name: 'kubernetes-client', version: '1.34.3', programs: ['kubectl'] },
   { name: 'kubernetes-helm', version: '4.2.0', programs: ['helm'] },
   { name: 'opentofu', version: '1.11.5', programs: ['tofu'] },
-  { name: 'temporalio-cli', version: '1.7.0', programs: ['temporal'] },
   { name: 'rclone', version: '1.73.3', programs: ['rclone'] },
 ];
 
