@@ -55,7 +55,6 @@ export function installFromConda(
         ...env,
         CONDA_PKGS_DIRS: join(work, 'packages'),
         CONDA_REGISTER_ENVS: 'false',
-        MAMBA_REGISTER_ENVS: 'false',
       },
     );
     await allOf(

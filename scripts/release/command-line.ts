@@ -40,25 +40,14 @@ const PROGRAMS: readonly ProgramName[] = [
 ];
 /** What the command line and the embedded default read, and what hints tell people to apply. */
 const FILES = [
-  ...['bin/drover.js', 'deploy/crds', 'deploy/programs', 'deploy/rbac', 'deploy/webhook'],
-  ...[
-    'local/build',
-    'local/clusternet/crds',
-    'local/placement/crds',
-    'deploy/placement',
-    'deploy/migration',
-    'deploy/schemas',
-    'examples/init',
-    'examples/migration',
-    'examples/minimal',
-    'examples/placement',
-    'examples/switchover',
-    'examples/terraform',
-    'examples/oceanbase',
-    'deploy/operators',
-    'dist/flow-bundle.js',
-    'dist/flow-bundle.encrypted.js',
-  ],
+  ...['bin/drover.js', 'bin/node-version.js', 'dist/flow-bundle.js', 'dist/flow-bundle.encrypted.js'],
+  ...['crds', 'migration', 'operators', 'placement', 'programs', 'rbac', 'schemas', 'webhook'].map(
+    (folder) => `deploy/${folder}`,
+  ),
+  ...['init', 'migration', 'minimal', 'oceanbase', 'placement', 'switchover', 'terraform'].map(
+    (folder) => `examples/${folder}`,
+  ),
+  ...['local/build', 'local/clusternet/crds', 'local/placement/crds'],
 ];
 /** How it may be called: `kubectl dr` finds the second one. */
 const NAMES = ['drover', 'kubectl-dr'];

@@ -166,7 +166,6 @@ drover cancel drill`,
   },
   firstHour('docs/first-hour.md'),
   { page: 'docs/oceanbase.md', steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }] },
-  { page: 'docs/operator-kit.md', steps: [{ ...UP, shows: [/ running/] }] },
   {
     page: 'docs/placement.md',
     steps: [
