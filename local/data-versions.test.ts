@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { readDataVersions, recordDataVersions } from './data-versions.js';
+import { doctor } from './doctor.js';
 import { dataPaths, type DataPaths } from './paths.js';
 
 let paths: DataPaths;
@@ -40,6 +41,15 @@ it('reads the versions of a data directory without a record from its logs', asyn
 it('assumes the versions that release 0.1.0 installed when there is neither a record nor a log', async () => {
   await dataOfFirstRelease();
   expect(await readDataVersions(paths)).toEqual({ 'kube-apiserver': '1.36.3', temporal: '1.9.1' });
+});
+
+it('makes doctor report a data directory that is newer than every available program', async () => {
+  await recordDataVersions(paths, { 'kube-apiserver': found('1.99.1') });
+  const findings = await doctor({ dataDir: paths.root, env: { PATH: '', XDG_CACHE_HOME: paths.root } });
+  expect(findings.find(({ subject }) => subject === 'kube-apiserver')).toMatchObject({
+    level: 'problem',
+    advice: 'put kube-apiserver 1.99.1 or newer on the PATH, or use another --data-dir',
+  });
 });
 
 it('names the file and the value of a damaged record', async () => {

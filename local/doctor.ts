@@ -3,9 +3,18 @@ import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { findCondaClient } from './binaries-conda.js';
-import { lookup, oldestVersion, pinnedVersion, programNames, type ProgramName } from './binaries-lookup.js';
+import {
+  lookup,
+  meetsMinimum,
+  type MinimumVersions,
+  oldestVersion,
+  pinnedVersion,
+  programNames,
+  type ProgramName,
+} from './binaries-lookup.js';
 import { goTarget } from './binaries-release.js';
 import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
+import { readDataVersions } from './data-versions.js';
 import { engineFindings } from './engines.js';
 import type { Finding } from './finding.js';
 import { kafkaFinding } from './hubs/kafka.js';
@@ -30,11 +39,12 @@ const bytesForData = 1e9;
 /** Examines this machine and a data dir: what is missing or unreachable, and what to do. Changes nothing. */
 export async function doctor(options: DoctorOptions): Promise<Finding[]> {
   const env = options.env ?? process.env;
-  const programs = await lookup(programNames, env);
+  const atLeast = await readDataVersions(dataPaths(options.dataDir));
+  const programs = await lookup(programNames, env, atLeast);
   const missing = programNames.filter((name) => programs.found[name] === undefined);
   return [
     ...machine(),
-    ...programFindings(programs, missing),
+    ...programFindings(programs, missing, atLeast),
     ...(await engineFindings(env)),
     kafkaFinding(env),
     ...(await installers(missing, env)),
@@ -74,6 +84,7 @@ function machine(): Finding[] {
 function programFindings(
   programs: Awaited<ReturnType<typeof lookup>>,
   missing: readonly ProgramName[],
+  atLeast: MinimumVersions,
 ): Finding[] {
   const found = programNames.flatMap((name): Finding[] => {
     const program = programs.found[name];
@@ -87,13 +98,23 @@ function programFindings(
     message: `${path} is not used: ${reason}`,
     advice: `nothing needs doing: version ${pinnedVersion(name)} is used instead; one of ${oldestVersion(name)} or newer would be taken from the PATH`,
   }));
-  const absent = missing.map((name): Finding => ({
+  return [...found, ...rejected, ...missing.map((name) => missingFinding(name, atLeast))];
+}
+
+function missingFinding(name: ProgramName, atLeast: MinimumVersions): Finding {
+  if (meetsMinimum(name, pinnedVersion(name), atLeast))
+    return {
+      subject: name,
+      level: 'warning',
+      message: 'neither on the PATH nor in the cache',
+      advice: `"drover up" fetches or builds version ${pinnedVersion(name)}`,
+    };
+  return {
     subject: name,
-    level: 'warning',
-    message: 'neither on the PATH nor in the cache',
-    advice: `"drover up" fetches or builds version ${pinnedVersion(name)}`,
-  }));
-  return [...found, ...rejected, ...absent];
+    level: 'problem',
+    message: `the data directory was written by ${atLeast[name]}, and Drover can install only the older ${pinnedVersion(name)}`,
+    advice: `put ${name} ${atLeast[name]} or newer on the PATH, or use another --data-dir`,
+  };
 }
 
 /** Go, conda and Python matter only while something is missing that they would bring. */
