@@ -254,7 +254,7 @@ The report
   --compare FILE         show how each figure stands to an earlier --out
   --all                  show every figure, not only those that matter most
 
-A fleet (docs/sizing.md)
+A fleet (docs/operate/sizing.md)
   npm run bench -- model --from FILE      what many clusters need that fail over at once, from a measured throughput
   --shape NAME           1x1 or 3x3 (3x3)
   --clusters N --plans N --cluster-cores N --workers N --temporal-cores N --database-cores N

@@ -38,7 +38,7 @@ export interface KubeList<T> {
   bytes?: number;
 }
 
-/** Acts as somebody else (docs/authority.md#whom-actions-act-as). */
+/** Acts as somebody else (docs/plans/permissions.md#whom-actions-act-as). */
 export interface Impersonation {
   user: string;
   groups?: string[];

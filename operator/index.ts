@@ -1,4 +1,4 @@
-/** The task-flow kit, `drover/operator`: Kubernetes operators whose work survives them. See docs/operator-kit.md. */
+/** The task-flow kit, `drover/operator`: Kubernetes operators whose work survives them. See docs/operator-kit/guide.md. */
 export { z } from 'zod';
 
 export { defineKind, resourceType } from '../api/task-flow/kind.js';

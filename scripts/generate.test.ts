@@ -71,15 +71,15 @@ describe('generated files', () => {
       'deploy/crds/dr.bkbcs.tencent.com_drplanexecutions.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drpolicies.yaml',
       ...IAC.map((plural) => `deploy/crds/iac.drover.dev_${plural}.yaml`),
-      'docs/reference.md',
-      'docs/oceanbase-reference.md',
+      'docs/reference/fields.md',
+      'docs/reference/oceanbase-fields.md',
       'deploy/operators/oceanbase/crds.yaml',
       'deploy/operators/oceanbase/rbac.yaml',
-      'docs/settings.md',
-      'docs/limits.md',
-      'docs/placement-steps.md',
+      'docs/reference/settings.md',
+      'docs/reference/limits.md',
+      'docs/reference/placement-steps.md',
       'deploy/webhook/configurations.yaml',
-      'docs/metrics.md',
+      'docs/reference/metrics.md',
       'deploy/observability/prometheus-rule.yaml',
       'deploy/observability/dashboards/drover-overview.json',
       'deploy/observability/dashboards/drover-run.json',
@@ -101,7 +101,7 @@ describe('generated files', () => {
   });
 
   it('name every field of the original in the reference, with defaults', () => {
-    const text = files.get('docs/reference.md') ?? '';
+    const text = files.get('docs/reference/fields.md') ?? '';
     for (const field of [
       'revertExecutionRef',
       'successCodes',
@@ -116,7 +116,7 @@ describe('generated files', () => {
   });
 
   it('link only to headings that exist', () => {
-    const text = files.get('docs/reference.md') ?? '';
+    const text = files.get('docs/reference/fields.md') ?? '';
     const headings = new Set([...text.matchAll(/^#+ (.+)$/gm)].map((match) => match[1]?.toLowerCase()));
     for (const [, target] of text.matchAll(/\]\(#([^)]+)\)/g)) expect(headings).toContain(target);
   });

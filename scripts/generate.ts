@@ -1,7 +1,7 @@
 /**
- * Writes everything that is generated: `deploy/crds/*.yaml`, `deploy/schemas` and `docs/reference.md` from the schemas, `docs/settings.md`
- * from the options of the programs, `docs/limits.md` from the bounds in the code, `docs/placement-steps.md` from the steps of placements, the rules about our kinds in `deploy/rbac`, `deploy/webhook/configurations.yaml` from
- * what the bridge registers, the same for the chart, `docs/metrics.md` from what the programs count, dashboards and the
+ * Writes everything that is generated: `deploy/crds/*.yaml`, `deploy/schemas` and `docs/reference/fields.md` from the schemas, `docs/reference/settings.md`
+ * from the options of the programs, `docs/reference/limits.md` from the bounds in the code, `docs/reference/placement-steps.md` from the steps of placements, the rules about our kinds in `deploy/rbac`, `deploy/webhook/configurations.yaml` from
+ * what the bridge registers, the same for the chart, `docs/reference/metrics.md` from what the programs count, dashboards and the
  * object of alert rules in `deploy/observability`, and the tables of rules and field items with their tests from pages and
  * titles. With `--check` it writes nothing and fails when a file is not up to date.
  */
@@ -44,11 +44,11 @@ const INSTALLATION = {
 /** All files that are generated from code alone, by path. */
 export function generatedFiles(): Map<string, string> {
   const files = new Map(KINDS.map((kind) => definitionFile('deploy/crds', kind)));
-  files.set('docs/reference.md', reference(KINDS));
+  files.set('docs/reference/fields.md', reference(KINDS));
   const { 'reference.md': page, ...manifests } = operatorFiles(oceanbase, 'drover-system');
-  files.set('docs/oceanbase-reference.md', page);
+  files.set('docs/reference/oceanbase-fields.md', page);
   for (const [name, text] of Object.entries(manifests)) files.set(`deploy/operators/oceanbase/${name}`, text);
-  files.set('docs/settings.md', settings());
+  files.set('docs/reference/settings.md', settings());
   files.set(LIMITS_PAGE, limitsPage());
   files.set(STEPS_PAGE, stepsPage());
   files.set('deploy/webhook/configurations.yaml', webhooks(webhookConfigurations(INSTALLATION, KINDS)));
@@ -73,7 +73,7 @@ function systemFiles(system: string): [string, string][] {
   return [
     ...kinds.map((kind) => definitionFile(`deploy/crds/${system}`, kind)),
     ...managed.map((kind) => definitionFile(`deploy/crds/${system}/managed`, kind)),
-    [`docs/${system}-reference.md`, reference([...kinds, ...managed], `Reference of ${system} fields`)],
+    [`docs/reference/${system}-fields.md`, reference([...kinds, ...managed], `Reference of ${system} fields`)],
     [path, rights],
     systemRights(system, rights),
   ];

@@ -62,7 +62,7 @@ describe('the pages', () => {
   });
 
   it('name what is in the file that they say, for those who change the code', () => {
-    const page = 'docs/contributing.md';
+    const page = 'docs/dev/contributing.md';
     const named = [...prose(read(page)).matchAll(/`(\w+)`\s+(?:in|of)\s+`([\w./-]+\.[jt]s)`/g)];
     const wrong = named.filter(
       ([, name = '', path = '']) => !existsSync(path) || !new RegExp(`\\b${name}\\b`).test(read(path)),
@@ -75,7 +75,7 @@ describe('the pages', () => {
     const rooms = readdirSync('.', { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => name);
-    const paths = [...prose(read('docs/contributing.md')).matchAll(/`([\w.-]+\/[\w./-]*)`/g)]
+    const paths = [...prose(read('docs/dev/contributing.md')).matchAll(/`([\w.-]+\/[\w./-]*)`/g)]
       .map(([, path = '']) => path)
       .filter((path) => rooms.includes(path.split('/')[0] ?? ''));
     expect(paths.length).toBeGreaterThan(30);

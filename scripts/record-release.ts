@@ -1,4 +1,4 @@
-/** `npm run compat:record`: records this build in test/compat/releases/<version>. See docs/compatibility.md. */
+/** `npm run compat:record`: records this build in test/compat/releases/<version>. See docs/operate/compatibility.md. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';

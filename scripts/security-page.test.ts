@@ -6,7 +6,7 @@ import { threatsOf } from './rules/rules.js';
 import { testTitles } from './rules/titles.js';
 
 it('each row of the table of threats leads to the files of its tests', { timeout: 60_000 }, () => {
-  const page = readFileSync('docs/security.md', 'utf8');
+  const page = readFileSync('docs/operate/security.md', 'utf8');
   const tests = testsByRule(testTitles('.'));
   const ids = threatsOf(page).map(({ id }) => id);
   expect(ids).toEqual(ids.map((_, index) => `SEC${index + 1}`));

@@ -28,7 +28,7 @@ export async function buildBundle(options: Parameters<typeof bundlePath>[0]): Pr
 
 /**
  * Reads a bundle and bounds the stack traces inside its sandbox. The SDK takes one for every promise there, which is a
- * quarter of what a worker does (docs/performance.md); a replay of the run's history gives them back where one is
+ * quarter of what a worker does (docs/operate/performance.md); a replay of the run's history gives them back where one is
  * needed.
  *
  * @param options.stackFrames most frames of a trace, of workflow failures and of the query `__stack_trace` too

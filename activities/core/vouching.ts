@@ -1,5 +1,5 @@
 /**
- * What a worker does only where bridge or worker vouch for it, and what it vouches for itself (docs/security.md#seals).
+ * What a worker does only where bridge or worker vouch for it, and what it vouches for itself (docs/operate/security.md#seals).
  */
 import { activityInfo } from '@temporalio/activity';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';

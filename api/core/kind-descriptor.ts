@@ -37,7 +37,7 @@ export type AccessRole =
 /** What a role may do with objects of a kind. */
 export interface Access {
   role: AccessRole;
-  /** Verbs of the API, or of Drover (see docs/authority.md). */
+  /** Verbs of the API, or of Drover (see docs/plans/permissions.md). */
   verbs: readonly string[];
   /** Absent: the object itself. */
   part?: 'status' | 'finalizers' | 'log' | 'state';

@@ -60,7 +60,7 @@ temporal:
     clientSecret: ''
 
 encryption:
-  # Secret with the ring of keys that payloads in Temporal are encrypted with (docs/encryption.md). Empty: in the clear.
+  # Secret with the ring of keys that payloads in Temporal are encrypted with (docs/operate/encryption.md). Empty: in the clear.
   secret: ''
 
 # Moment, RFC 3339, at most 24 hours ahead, until which runs go on that a release without seals has begun.
@@ -68,7 +68,7 @@ acceptUnsealedUntil: ''
 
 logLevel: info
 
-# Traces of runs, sent to a collector by OTLP over HTTP (docs/observability.md#traces).
+# Traces of runs, sent to a collector by OTLP over HTTP (docs/operate/observability.md#traces).
 tracing:
   # URL of the collector, such as http://collector.observability:4318. Empty: there are no traces.
   endpoint: ''
@@ -81,7 +81,7 @@ tracing:
 
 profiles:
   # Lets those who may take profiles of bridge and worker, at port 6060 of the loopback interface of each pod
-  # (docs/observability.md#profiles).
+  # (docs/operate/observability.md#profiles).
   enabled: false
 
 # Which hosts actions may reach over HTTP and mail: names, *.domain, addresses or CIDRs.
@@ -124,7 +124,7 @@ priorityClassName: ''
 
 bridge:
   replicas: 2
-  # Flags of the bridge without the dashes, such as { plan-wait: 1m }: docs/settings.md lists them.
+  # Flags of the bridge without the dashes, such as { plan-wait: 1m }: docs/reference/settings.md lists them.
   settings: {}
   # Lets people with the verb `decode` see in Temporal's Web UI what is encrypted.
   codec:
@@ -154,7 +154,7 @@ worker:
   replicas: 2
   # How long actions that run may go on when a worker is told to stop; its pod is given 15 s more.
   shutdownGraceSeconds: 30
-  # Variables of the worker as { max-activities: 400 } for DROVER_MAX_ACTIVITIES: docs/settings.md lists them.
+  # Variables of the worker as { max-activities: 400 } for DROVER_MAX_ACTIVITIES: docs/reference/settings.md lists them.
   settings: {}
   resources:
     requests: { cpu: 250m, memory: 512Mi }
@@ -173,7 +173,7 @@ worker:
   extraVolumes: []
   extraVolumeMounts: []
 
-# drover-server, which keeps the states of Terraform runs (docs/server.md). Without it such runs wait, and say NoServer.
+# drover-server, which keeps the states of Terraform runs (docs/terraform/server.md). Without it such runs wait, and say NoServer.
 server:
   enabled: false
   replicas: 2

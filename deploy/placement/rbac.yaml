@@ -1,4 +1,4 @@
-# Rights for placements: see docs/placement.md. The worker acts on the hub as this account.
+# Rights for placements: see docs/placement/overview.md. The worker acts on the hub as this account.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,4 @@
-# Only where profiles of the programs can be taken (DROVER_PROFILE_PORT, docs/observability.md#profiles): lets bridge and
+# Only where profiles of the programs can be taken (DROVER_PROFILE_PORT, docs/operate/observability.md#profiles): lets bridge and
 # worker ask the API server whose token a caller has sent, and whether he may.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -1,4 +1,4 @@
-# drover-server on a database: where states, plans and records of Terraform runs are (docs/server.md). It needs three Secrets
+# drover-server on a database: where states, plans and records of Terraform runs are (docs/terraform/server.md). It needs three Secrets
 # in drover-system: drover-server-keys (the ring: one entry for each key, and "active"), drover-server-store (url, of
 # PostgreSQL 15 or newer) and drover-server-tls (tls.crt, tls.key, ca.crt, for the name below).
 apiVersion: v1

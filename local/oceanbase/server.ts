@@ -1,4 +1,4 @@
-/** The simulator over HTTP. docs/oceanbase.md lists the routes. */
+/** The simulator over HTTP. docs/operator-kit/oceanbase.md lists the routes. */
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server } from 'node:http';
 import { json } from 'node:stream/consumers';

@@ -1,4 +1,4 @@
-/** `docs/limits.md`: what fits, what is not promised, and what nobody has tried. Figures come from the code that keeps them. */
+/** `docs/reference/limits.md`: what fits, what is not promised, and what nobody has tried. Figures come from the code that keeps them. */
 import { STOP_WAIT_MS } from '../../activities/actions/job/job-pods.js';
 import { MAX_BODY_BYTES } from '../../activities/core/http-body.js';
 import { KEPT_CHARACTERS, MAX_REDIRECTS } from '../../activities/actions/http/http.js';
@@ -25,7 +25,7 @@ import { HEARTBEAT_TIMEOUT_MS } from '../../workflows/plan/options.js';
 import { WORKER } from '../../worker/config.js';
 
 /** Where the page is kept. */
-export const LIMITS_PAGE = 'docs/limits.md';
+export const LIMITS_PAGE = 'docs/reference/limits.md';
 
 /** What, how much, and what happens beyond. */
 type Row = readonly [what: string, bound: string, beyond: string];

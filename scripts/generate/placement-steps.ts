@@ -1,4 +1,4 @@
-/** `docs/placement-steps.md`: the steps of every action, and what is done when a wait lasts too long, from the tables that the code runs. */
+/** `docs/reference/placement-steps.md`: the steps of every action, and what is done when a wait lasts too long, from the tables that the code runs. */
 import { ADOPTION } from '../../workflows/placement/adoption.js';
 import { gateOf, proofOf } from '../../workflows/placement/checks.js';
 import { CONFLICTS } from '../../workflows/placement/conflicts.js';
@@ -10,7 +10,7 @@ import type { SequenceName } from '../../workflows/placement/terms.js';
 import { STUCK } from '../../workflows/placement/waits.js';
 
 /** Where the page is kept. */
-export const STEPS_PAGE = 'docs/placement-steps.md';
+export const STEPS_PAGE = 'docs/reference/placement-steps.md';
 
 const TITLES: Record<SequenceName, string> = {
   deploy: 'Deploy',

@@ -125,7 +125,7 @@ describe('dashboards', () => {
 });
 
 describe('alerts', () => {
-  const runbooks = read('docs/runbooks.md');
+  const runbooks = read('docs/operate/runbooks.md');
 
   it.each(alerts.map((rule) => [rule.alert, rule] as const))(
     '%s says how bad it is, what it means and what to do',
@@ -134,7 +134,7 @@ describe('alerts', () => {
       expect(['critical', 'warning']).toContain(labels.severity);
       expect(annotations.summary).toMatch(/^\S.{10,}/);
       expect(annotations.description).toMatch(/^\S.{20,}\.$/);
-      expect(annotations.runbook_url).toBe(`docs/runbooks.md#${alert.toLowerCase()}`);
+      expect(annotations.runbook_url).toBe(`docs/operate/runbooks.md#${alert.toLowerCase()}`);
       expect(anchorsOf(runbooks)).toContain(alert.toLowerCase());
     },
   );

@@ -29,9 +29,9 @@ it('the workflow gives the chart the repository that it pushes to, and tags the 
 });
 
 it.each([
-  'docs/install.md',
-  'docs/operating.md',
-  'docs/releasing.md',
+  'docs/operate/install.md',
+  'docs/operate/operating.md',
+  'docs/dev/releasing.md',
   'deploy/docker-bake.hcl',
   'deploy/terraform/Dockerfile',
 ])('%s names images and release files by the version of the package', (path) => {

@@ -35,7 +35,7 @@ export function problemsOf(state: TreeState): string[] {
   const [release = ''] = version.split('-');
   if (!histories.includes(release))
     problems.push(
-      `test/compat/releases/${release}: not recorded; run "npm run compat:record" (docs/compatibility.md)`,
+      `test/compat/releases/${release}: not recorded; run "npm run compat:record" (docs/operate/compatibility.md)`,
     );
   if (uncommitted.length > 0) problems.push(`not committed: ${uncommitted.join(', ')}`);
   return problems;

@@ -24,7 +24,7 @@ export function citingFiles(root: string): Page[] {
 
 /**
  * What files cite that is not there, as `<file>: <citation>`: a rule `S3.4`, `T9.2` or `SEC5`; in code also a page such as
- * `docs/security.md#seals`. A section sign is a citation of something that is not in the repository.
+ * `docs/operate/security.md#seals`. A section sign is a citation of something that is not in the repository.
  *
  * @param ids of all rules
  */

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 
 /** Where the rules are written, relative to the repository. */
 export const RULE_PAGES = {
-  semantics: 'docs/semantics.md',
-  security: 'docs/security.md',
-  taskFlow: 'docs/task-flow-rules.md',
-  terraform: 'docs/terraform-rules.md',
-  placement: 'docs/placement-rules.md',
-  migration: 'docs/migration-rules.md',
+  semantics: 'docs/dev/contracts/plans.md',
+  security: 'docs/operate/security.md',
+  taskFlow: 'docs/dev/contracts/task-flow.md',
+  terraform: 'docs/dev/contracts/terraform.md',
+  placement: 'docs/dev/contracts/placement.md',
+  migration: 'docs/dev/contracts/hub-migration.md',
 } as const;
 
 /** A rule of the contract. */

@@ -89,7 +89,7 @@ function fileText(path: string, text: string): string {
   return `# ${posix.basename(path)}\n\n\`${path}\`\n\n${fence}\n${text.trimEnd()}\n${fence}\n`;
 }
 
-/** `docs/concepts.md` is at `docs/concepts.html`; a README is what its folder shows. */
+/** `docs/plans/concepts.md` is at `docs/concepts.html`; a README is what its folder shows. */
 const outputOf = (source: string): string =>
   source.replace(/(^|\/)README\.md$/, '$1index.md').replace(/\.md$/, '.html');
 

@@ -34,11 +34,11 @@ describe('places of the site', () => {
 
   it('has pages, what they lead to, and folders with their files', () => {
     expect(places.get('README.md')).toMatchObject({ kind: 'page', output: 'index.html' });
-    expect(places.get('docs/cli.md')).toMatchObject({ kind: 'page', output: 'docs/cli.html' });
+    expect(places.get('docs/start/cli.md')).toMatchObject({ kind: 'page', output: 'docs/cli.html' });
     expect(places.get('deploy/rbac/users.yaml')).toMatchObject({ output: 'deploy/rbac/users.yaml.html' });
     expect(places.get('examples/minimal')).toMatchObject({ output: 'examples/minimal/index.html' });
     expect(places.get('examples/minimal/plan.yaml')).toMatchObject({ kind: 'listing' });
-    const text = JSON.stringify(places.get('docs/adr'));
+    const text = JSON.stringify(places.get('docs/dev/adr'));
     expect(text).toContain('0001-child-workflow-per-stage.md');
     expect(titleOf('<!-- a -->\n\n# What `drover` [does](x.md)\n')).toBe('What drover does');
   });

@@ -1,5 +1,5 @@
 /**
- * The life of an installation in one go, by the commands of the manual (docs/install.md, docs/backup.md): rendered, applied,
+ * The life of an installation in one go, by the commands of the manual (docs/operate/install.md, docs/operate/backup.md): rendered, applied,
  * ready, a run, an upgrade under load, a backup, the loss of cluster and Temporal, a restore, the revert of the old run, and
  * the end: `npm run verify:deploy`. Prints what each step took.
  */
@@ -47,8 +47,8 @@ const times: [step: string, seconds: number][] = [];
 
 beforeAll(async () => {
   recorder = await startRecorder();
-  commands = await blocksOf('docs/install.md', 'sh');
-  [values = ''] = (await blocksOf('docs/install.md', 'yaml'))('Install');
+  commands = await blocksOf('docs/operate/install.md', 'sh');
+  [values = ''] = (await blocksOf('docs/operate/install.md', 'yaml'))('Install');
   archive = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
 });
 afterAll(async () => {

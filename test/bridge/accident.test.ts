@@ -1,4 +1,4 @@
-/** A failover never starts by accident, late or twice (docs/semantics.md#start), on the real servers. */
+/** A failover never starts by accident, late or twice (docs/dev/contracts/plans.md#start), on the real servers. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';

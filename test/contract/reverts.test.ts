@@ -1,4 +1,4 @@
-/** Reverts on the real servers: what is undone, in which order, and what is left (docs/semantics.md#revert). */
+/** Reverts on the real servers: what is undone, in which order, and what is left (docs/dev/contracts/plans.md#revert). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';

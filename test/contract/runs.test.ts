@@ -1,4 +1,4 @@
-/** The life of executions and what it leaves on their plan (docs/semantics.md#5-executions). */
+/** The life of executions and what it leaves on their plan (docs/dev/contracts/plans.md#5-executions). */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';

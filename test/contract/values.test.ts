@@ -1,6 +1,6 @@
 /**
  * Parameters and templates as they arrive at a server and in the cluster
- * (docs/semantics.md#2-parameters-and-templates).
+ * (docs/dev/contracts/plans.md#2-parameters-and-templates).
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';

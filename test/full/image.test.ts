@@ -1,5 +1,5 @@
 /**
- * Builds both Dockerfiles on stand-in base images, and runs the chart's pods from the results. docs/releasing.md lists what
+ * Builds both Dockerfiles on stand-in base images, and runs the chart's pods from the results. docs/dev/releasing.md lists what
  * the stand-ins cannot show.
  */
 import { copyFile, mkdir, mkdtemp, readFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** The four steps at the top of docs/install.md, with the chart of a release and its Temporal development server. */
+/** The four steps at the top of docs/operate/install.md, with the chart of a release and its Temporal development server. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -13,7 +13,7 @@ import { readPod, startProgram } from '../big/chart/programs.js';
 import { openSite } from '../big/chart/site.js';
 import { bindClaim, startTemporalDev } from '../big/chart/temporal-dev.js';
 
-const PAGE = 'docs/install.md';
+const PAGE = 'docs/operate/install.md';
 const SYSTEM = 'drover-system';
 const IMAGE = 'registry.example.com/team/drover';
 

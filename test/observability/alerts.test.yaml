@@ -91,7 +91,7 @@ tests:
             exp_annotations:
               summary: No bridge of Drover is ready
               description: Nothing is started, cancelled or shown in status. Runs that go on are not disturbed.
-              runbook_url: docs/runbooks.md#drovernobridge
+              runbook_url: docs/operate/runbooks.md#drovernobridge
       - alertname: DroverNoWorker
         eval_time: 3m
         exp_alerts:
@@ -99,7 +99,7 @@ tests:
             exp_annotations:
               summary: No worker of Drover is ready
               description: All runs stand still, and go on where they were when a worker is back.
-              runbook_url: docs/runbooks.md#drovernoworker
+              runbook_url: docs/operate/runbooks.md#drovernoworker
 
   - name: the parts are away
     interval: 1m
@@ -126,7 +126,7 @@ tests:
             exp_annotations:
               summary: No bridge of Drover is ready
               description: Nothing is started, cancelled or shown in status. Runs that go on are not disturbed.
-              runbook_url: docs/runbooks.md#drovernobridge
+              runbook_url: docs/operate/runbooks.md#drovernobridge
       - alertname: DroverNotReady
         eval_time: 20m
         exp_alerts:
@@ -134,7 +134,7 @@ tests:
             exp_annotations:
               summary: A bridge of Drover is not ready
               description: b1 runs and says on /readyz what it lacks. The others do its work.
-              runbook_url: docs/runbooks.md#drovernotready
+              runbook_url: docs/operate/runbooks.md#drovernotready
       - alertname: DroverTemporalUnreachable
         eval_time: 20m
         exp_alerts:
@@ -142,7 +142,7 @@ tests:
             exp_annotations:
               summary: No bridge of Drover reaches Temporal
               description: Nothing starts, and cancels do not arrive. Runs go on once Temporal answers again.
-              runbook_url: docs/runbooks.md#drovertemporalunreachable
+              runbook_url: docs/operate/runbooks.md#drovertemporalunreachable
       - alertname: DroverPollsFail
         eval_time: 20m
         exp_alerts:
@@ -150,7 +150,7 @@ tests:
             exp_annotations:
               summary: Workers of Drover cannot fetch their tasks
               description: 90% of their polls of Temporal fail.
-              runbook_url: docs/runbooks.md#droverpollsfail
+              runbook_url: docs/operate/runbooks.md#droverpollsfail
       - alertname: DroverSealKeysMissing
         eval_time: 20m
         exp_alerts:
@@ -158,7 +158,7 @@ tests:
             exp_annotations:
               summary: A worker of Drover has no keys of seals
               description: w1 cannot tell genuine tasks from forged ones, and does nothing.
-              runbook_url: docs/runbooks.md#droversealkeysmissing
+              runbook_url: docs/operate/runbooks.md#droversealkeysmissing
       - alertname: DroverSealKeysUnread
         eval_time: 20m
         exp_alerts:
@@ -166,7 +166,7 @@ tests:
             exp_annotations:
               summary: A bridge of Drover cannot read the keys of seals again
               description: b1 goes on with those of 20m 0s ago; a new key will be unknown to it.
-              runbook_url: docs/runbooks.md#droversealkeysunread
+              runbook_url: docs/operate/runbooks.md#droversealkeysunread
       - alertname: DroverCacheStale
         eval_time: 20m
         exp_alerts:
@@ -174,7 +174,7 @@ tests:
             exp_annotations:
               summary: A bridge of Drover hears nothing of DRPlan
               description: b1 has got no event for 20m 0s, though a quiet API server sends one a minute. What it decides may be out of date.
-              runbook_url: docs/runbooks.md#drovercachestale
+              runbook_url: docs/operate/runbooks.md#drovercachestale
 
   - name: runs stand still
     interval: 1m
@@ -197,7 +197,7 @@ tests:
             exp_annotations:
               summary: No worker takes the tasks of 2 runs of Drover
               description: Workers may be ready and still be of another build than a pinned run, or in another Temporal namespace.
-              runbook_url: docs/runbooks.md#droverrunswithoutworker
+              runbook_url: docs/operate/runbooks.md#droverrunswithoutworker
       - alertname: DroverRunsStalled
         eval_time: 20m
         exp_alerts:
@@ -205,7 +205,7 @@ tests:
             exp_annotations:
               summary: '1 executions of Drover cannot go on: SealKeyUnknown'
               description: They do not wait for a person. Condition Progressing of each says what is wrong.
-              runbook_url: docs/runbooks.md#droverrunsstalled
+              runbook_url: docs/operate/runbooks.md#droverrunsstalled
       - alertname: DroverWorkflowCodeFails
         eval_time: 20m
         exp_alerts:
@@ -213,7 +213,7 @@ tests:
             exp_annotations:
               summary: Code of drStage fails in the workers of Drover
               description: 'NonDeterminismError: the code does not fit runs that have begun, or has a fault. These runs stand still.'
-              runbook_url: docs/runbooks.md#droverworkflowcodefails
+              runbook_url: docs/operate/runbooks.md#droverworkflowcodefails
       - alertname: DroverPlanHeldByNobody
         eval_time: 20m
         exp_alerts:
@@ -221,7 +221,7 @@ tests:
             exp_annotations:
               summary: 1 plans are held by executions that are over
               description: No execution of these plans can start. The bridge usually frees them within seconds.
-              runbook_url: docs/runbooks.md#droverplanheldbynobody
+              runbook_url: docs/operate/runbooks.md#droverplanheldbynobody
 
   - name: more than can be done
     interval: 1m
@@ -262,7 +262,7 @@ tests:
             exp_annotations:
               summary: Status shows what runs of Drover do with 1m 39s delay
               description: What is shown is true and old. Runs wait with their end until it is written.
-              runbook_url: docs/runbooks.md#droverstatuslate
+              runbook_url: docs/operate/runbooks.md#droverstatuslate
       - alertname: DroverStartsWait
         eval_time: 80m
         exp_alerts:
@@ -270,7 +270,7 @@ tests:
             exp_annotations:
               summary: 40 executions of Drover wait for their turn
               description: More is begun than workers take up. Each starts by itself, or ends with StartDeadlineExceeded.
-              runbook_url: docs/runbooks.md#droverstartswait
+              runbook_url: docs/operate/runbooks.md#droverstartswait
       - alertname: DroverQueueFull
         eval_time: 80m
         exp_alerts:
@@ -278,7 +278,7 @@ tests:
             exp_annotations:
               summary: A bridge of Drover does not keep up with DRPlan
               description: 500 objects at least have waited for ten minutes to be looked at.
-              runbook_url: docs/runbooks.md#droverqueuefull
+              runbook_url: docs/operate/runbooks.md#droverqueuefull
       - alertname: DroverWorkersFull
         eval_time: 80m
         exp_alerts:
@@ -286,7 +286,7 @@ tests:
             exp_annotations:
               summary: All slots of the workers of Drover are taken
               description: Actions of queue q wait until others have ended.
-              runbook_url: docs/runbooks.md#droverworkersfull
+              runbook_url: docs/operate/runbooks.md#droverworkersfull
       - alertname: DroverLockHeldLong
         eval_time: 80m
         exp_alerts:
@@ -294,7 +294,7 @@ tests:
             exp_annotations:
               summary: A bridge of Drover is stuck with an object
               description: b1 is busy with one object for 10m 0s, and what concerns it waits.
-              runbook_url: docs/runbooks.md#droverlockheldlong
+              runbook_url: docs/operate/runbooks.md#droverlockheldlong
       - alertname: DroverApiThrottled
         eval_time: 80m
         exp_alerts:
@@ -302,7 +302,7 @@ tests:
             exp_annotations:
               summary: The API server slows the worker of Drover down
               description: It answers 1 requests a second with 429; they are made again later.
-              runbook_url: docs/runbooks.md#droverapithrottled
+              runbook_url: docs/operate/runbooks.md#droverapithrottled
       - alertname: DroverApiFails
         eval_time: 80m
         exp_alerts:
@@ -310,7 +310,7 @@ tests:
             exp_annotations:
               summary: The API server fails the worker of Drover
               description: 50% of its requests get an error or no answer.
-              runbook_url: docs/runbooks.md#droverapifails
+              runbook_url: docs/operate/runbooks.md#droverapifails
       - alertname: DroverRetentionBehind
         eval_time: 80m
         exp_alerts:
@@ -318,7 +318,7 @@ tests:
             exp_annotations:
               summary: Drover does not keep up with removing ended executions
               description: More end than are removed, or removing fails. They take memory of the bridge and of the API server.
-              runbook_url: docs/runbooks.md#droverretentionbehind
+              runbook_url: docs/operate/runbooks.md#droverretentionbehind
       - alertname: DroverMemoryNearLimit
         eval_time: 80m
         exp_alerts:
@@ -326,7 +326,7 @@ tests:
             exp_annotations:
               summary: A worker of Drover is about to run out of memory
               description: w1 uses 95% of its limit. It is killed beyond it and started again; nothing is lost.
-              runbook_url: docs/runbooks.md#drovermemorynearlimit
+              runbook_url: docs/operate/runbooks.md#drovermemorynearlimit
 
   - name: no pass of the retention is complete
     interval: 1m
@@ -342,7 +342,7 @@ tests:
             exp_annotations:
               summary: Drover does not keep up with removing ended executions
               description: More end than are removed, or removing fails. They take memory of the bridge and of the API server.
-              runbook_url: docs/runbooks.md#droverretentionbehind
+              runbook_url: docs/operate/runbooks.md#droverretentionbehind
 
   - name: admission is in trouble
     interval: 1m
@@ -367,7 +367,7 @@ tests:
             exp_annotations:
               summary: 'Admission of Drover gives no response: late'
               description: The API server refuses what was asked, a new execution too.
-              runbook_url: docs/runbooks.md#droveradmissionfails
+              runbook_url: docs/operate/runbooks.md#droveradmissionfails
       - alertname: DroverAdmissionSlow
         eval_time: 20m
         exp_alerts:
@@ -375,7 +375,7 @@ tests:
             exp_annotations:
               summary: Admission reviews of Drover take 2.98s
               description: The API server gives up after five seconds, and refuses.
-              runbook_url: docs/runbooks.md#droveradmissionslow
+              runbook_url: docs/operate/runbooks.md#droveradmissionslow
       - alertname: DroverCertificateExpires
         eval_time: 20m
         exp_alerts:
@@ -383,4 +383,4 @@ tests:
             exp_annotations:
               summary: The certificate of Drover's admission runs out and is not renewed
               description: b1 serves a certificate with 10% of its life left. When it is over, the API server refuses every change of plans and executions.
-              runbook_url: docs/runbooks.md#drovercertificateexpires
+              runbook_url: docs/operate/runbooks.md#drovercertificateexpires

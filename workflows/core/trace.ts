@@ -5,7 +5,7 @@
  * that was begun with traces is carried on by a worker without them, and the other way round, and is replayed by either.
  * So nothing here waits, makes a random number or puts anything between a promise and whoever awaits it: each method
  * returns the very promise that it was given, and the id of a workflow's span follows from its run id. Temporal's own
- * interceptors wrap each promise, and draw ids from the numbers of the workflow (docs/adr/0007-traces.md).
+ * interceptors wrap each promise, and draw ids from the numbers of the workflow (docs/dev/adr/0007-traces.md).
  */
 import { ContinueAsNew, proxySinks, workflowInfo } from '@temporalio/workflow';
 import type {

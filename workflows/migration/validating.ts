@@ -40,7 +40,7 @@ export async function preflight(run: Run): Promise<boolean> {
   if (input.voucher.value.events === undefined) return validate(run);
   ledger.show('Validating', 'checking the hubs');
   const message =
-    'these hubs use CloudEvents: a rollback leaves clusters without a hub for a while, and the token travels in an event; see docs/migration-events.md';
+    'these hubs use CloudEvents: a rollback leaves clusters without a hub for a while, and the token travels in an event; see docs/hub-migration/cloudevents.md';
   ledger.warn([{ reason: 'FewerGuarantees', message }]);
   const failure = await checkHubs(run, startDeadline(ports, ports.times.stageMs));
   if (failure === undefined) ledger.pass('both hubs are fit; agents and clusters were not checked');

@@ -1,5 +1,5 @@
 /**
- * What bridge, client, worker, activities and workflows of placements agree on (docs/placement-rules.md). What passes Temporal
+ * What bridge, client, worker, activities and workflows of placements agree on (docs/dev/contracts/placement.md). What passes Temporal
  * is names, tokens and small facts: never a manifest, a Secret, or the content of a store. Nobody is believed because he can
  * reach Temporal: what begins something carries the bridge's seal, and every activity checks it (P16).
  *

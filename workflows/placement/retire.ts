@@ -5,7 +5,7 @@ import { clearWait, learn, EpochOver, show, tell, waitFor, write } from './life.
 import type { Life } from './life.js';
 import { heed } from './words.js';
 
-/** Steps of a deletion, in order; docs/placement-steps.md is made from this. */
+/** Steps of a deletion, in order; docs/reference/placement-steps.md is made from this. */
 export const DELETE_STEPS = {
   X1: {
     title: 'end the copy',

@@ -1,5 +1,5 @@
 /**
- * The steps of every action, as one table (P5 to P8): the code runs it, docs/placement-steps.md is made from it, and tests walk
+ * The steps of every action, as one table (P5 to P8): the code runs it, docs/reference/placement-steps.md is made from it, and tests walk
  * it. Steps run one after another: gate, writes, proof, what follows (P4.2).
  */
 import type { GateName, ProofName } from './checks.js';

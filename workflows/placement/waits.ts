@@ -76,7 +76,7 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   },
   DataNotProtected: {
     means: 'the last writes of the old home have not reached its peer',
-    todo: 'look at the storage replication between the clusters; if the peer is lost for good see "By hand" in docs/placement.md',
+    todo: 'look at the storage replication between the clusters; if the peer is lost for good see "By hand" in docs/placement/overview.md',
   },
   RestorePending: {
     means: 'the target has not restored the objects or the volumes yet',
@@ -97,7 +97,7 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   },
   TwoPrimaries: {
     means: 'both clusters say primary',
-    todo: 'decide by hand which copy counts: see "Two primaries" in docs/placement.md',
+    todo: 'decide by hand which copy counts: see "Two primaries" in docs/placement/overview.md',
   },
 };
 

@@ -100,7 +100,7 @@ export interface RunIdentity {
   inputDigest?: string;
   /** A failure is rolled back: only then does an Execute undo anything. */
   rollsBack?: true;
-  /** The bridge's seal of all of the above (docs/security.md#seals). */
+  /** The bridge's seal of all of the above (docs/operate/security.md#seals). */
   seal?: string;
 }
 

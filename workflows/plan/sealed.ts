@@ -1,5 +1,5 @@
 /**
- * What the seals of a run cover, and how a genuine task is told from a forged one (docs/security.md#seals): the same
+ * What the seals of a run cover, and how a genuine task is told from a forged one (docs/operate/security.md#seals): the same
  * for whoever seals and whoever verifies. This file knows no keys, and it is no part of workflow code.
  */
 import { canonicalJson } from '../../api/core/json.js';

@@ -9,7 +9,7 @@ import { helperActivities } from './options.js';
 import type { SeriesSetup } from './series.js';
 
 /**
- * Carries out an action that is a condition of the workflow itself (docs/semantics.md#other-types): nothing waits in a
+ * Carries out an action that is a condition of the workflow itself (docs/dev/contracts/plans.md#other-types): nothing waits in a
  * worker meanwhile, so it may take days. Always ends with an outcome; a cancel ends it at once.
  */
 export async function carryOutStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {

@@ -58,7 +58,7 @@ async function undoStages(
   return { left: [] };
 }
 
-/** A Revert: undoes what its target did (docs/semantics.md#revert). */
+/** A Revert: undoes what its target did (docs/dev/contracts/plans.md#revert). */
 export async function revert(context: RunContext): Promise<Verdict> {
   const { input, stages } = context;
   const { failed, left } = await undoStages(

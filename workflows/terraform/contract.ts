@@ -1,5 +1,5 @@
 /**
- * What bridge, client, worker, activities and workflows of Terraform runs agree on (docs/terraform-rules.md). What passes
+ * What bridge, client, worker, activities and workflows of Terraform runs agree on (docs/dev/contracts/terraform.md). What passes
  * Temporal is names, references, digests and small facts: never a variable, a plan, a state, a token, or a line of a log
  * (T17.2). Nobody is believed because he can reach Temporal: what counts stands in the server's store, and only the bridge
  * puts it there (T2.6).

@@ -17,7 +17,7 @@ import { awaitServed } from './served.js';
 
 /**
  * KubernetesResource actions: one or several objects of any kind (in the original: KubernetesResourceAction;
- * docs/semantics.md#kubernetesresource).
+ * docs/dev/contracts/plans.md#kubernetesresource).
  */
 export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOptions> = {}): ObjectHandler {
   const bounds = { finalizerWaitMs: options.finalizerWaitMs ?? FINALIZER_WAIT_MS };

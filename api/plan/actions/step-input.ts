@@ -1,5 +1,5 @@
 /**
- * What workflow code carries out itself, without an activity that waits (docs/semantics.md#other-types). `ms` is there
+ * What workflow code carries out itself, without an activity that waits (docs/dev/contracts/plans.md#other-types). `ms` is there
  * when nothing is left to find out before the wait.
  */
 export type StepInput =

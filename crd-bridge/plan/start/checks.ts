@@ -1,5 +1,5 @@
 /**
- * What keeps an execution from starting by accident, late or twice (docs/semantics.md#start): decided from the object
+ * What keeps an execution from starting by accident, late or twice (docs/dev/contracts/plans.md#start): decided from the object
  * and its plan's history alone.
  */
 import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';

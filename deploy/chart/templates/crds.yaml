@@ -1,4 +1,4 @@
-{{- /* The kinds: files/crds is deploy/crds, by `npm run generate`. Why they are templates says docs/adr/0006-what-helm-keeps.md. */}}
+{{- /* The kinds: files/crds is deploy/crds, by `npm run generate`. Why they are templates says docs/dev/adr/0006-what-helm-keeps.md. */}}
 {{- if .Values.crds.install }}
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{- $definition := $.Files.Get $path | fromYaml }}

@@ -197,7 +197,7 @@ rules:
     verbs: [get]
 ---
 # What people may do with plans. The first two add to the ClusterRoles view, edit and admin of Kubernetes, so that whoever
-# has those in a namespace has these too. Verbs beside those of the API are explained in docs/authority.md.
+# has those in a namespace has these too. Verbs beside those of the API are explained in docs/plans/permissions.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

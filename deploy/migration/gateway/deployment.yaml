@@ -1,4 +1,4 @@
-# The gateway, on the global hub; only for agents that take CloudEvents (docs/migration-events.md). It needs ConfigMap
+# The gateway, on the global hub; only for agents that take CloudEvents (docs/hub-migration/cloudevents.md). It needs ConfigMap
 # drover-global as an agent does, and Secret drover-gateway with kafka.json and the files that this names.
 apiVersion: apps/v1
 kind: Deployment

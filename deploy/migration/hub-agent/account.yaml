@@ -1,4 +1,4 @@
-# The agent's account on a hub, and its rights. docs/security.md says what they would let an intruder do.
+# The agent's account on a hub, and its rights. docs/operate/security.md says what they would let an intruder do.
 apiVersion: v1
 kind: Namespace
 metadata:

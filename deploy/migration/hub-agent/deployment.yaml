@@ -1,4 +1,4 @@
-# The agent of one hub. It only dials out. ConfigMap drover-global is made as docs/migration.md#installing says.
+# The agent of one hub. It only dials out. ConfigMap drover-global is made as docs/hub-migration/overview.md#installing says.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

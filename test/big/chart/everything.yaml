@@ -419,7 +419,7 @@ rules:
 
 ---
 # Source: drover/templates/generated/rbac-profiles.yaml
-# Only where profiles of the programs can be taken (DROVER_PROFILE_PORT, docs/observability.md#profiles): lets bridge and
+# Only where profiles of the programs can be taken (DROVER_PROFILE_PORT, docs/operate/observability.md#profiles): lets bridge and
 # worker ask the API server whose token a caller has sent, and whether he may.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -463,7 +463,7 @@ rules:
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # What people may do with plans. The first two add to the ClusterRoles view, edit and admin of Kubernetes, so that whoever
-# has those in a namespace has these too. Verbs beside those of the API are explained in docs/authority.md.
+# has those in a namespace has these too. Verbs beside those of the API are explained in docs/plans/permissions.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -700,7 +700,7 @@ rules:
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 # How Clusternet's proxy is called, to see in member clusters what waitReady waits for. Leave these two out where
-# Clusternet is not installed: see docs/clusternet.md.
+# Clusternet is not installed: see docs/plans/clusternet.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -2445,7 +2445,7 @@ spec:
       annotations:
         description: Nothing is started, cancelled or shown in status. Runs that go
           on are not disturbed.
-        runbook_url: docs/runbooks.md#drovernobridge
+        runbook_url: docs/operate/runbooks.md#drovernobridge
         summary: No bridge of Drover is ready
       expr: absent(drover_ready{program="bridge"} == 1)
       for: 2m
@@ -2455,7 +2455,7 @@ spec:
       annotations:
         description: All runs stand still, and go on where they were when a worker is
           back.
-        runbook_url: docs/runbooks.md#drovernoworker
+        runbook_url: docs/operate/runbooks.md#drovernoworker
         summary: No worker of Drover is ready
       expr: absent(drover_ready{program="worker"} == 1)
       for: 2m
@@ -2465,7 +2465,7 @@ spec:
       annotations:
         description: '{{ $labels.instance }} runs and says on /readyz what it lacks.
           The others do its work.'
-        runbook_url: docs/runbooks.md#drovernotready
+        runbook_url: docs/operate/runbooks.md#drovernotready
         summary: A {{ $labels.program }} of Drover is not ready
       expr: drover_ready == 0
       for: 10m
@@ -2475,7 +2475,7 @@ spec:
       annotations:
         description: Nothing starts, and cancels do not arrive. Runs go on once Temporal
           answers again.
-        runbook_url: docs/runbooks.md#drovertemporalunreachable
+        runbook_url: docs/operate/runbooks.md#drovertemporalunreachable
         summary: No bridge of Drover reaches Temporal
       expr: max(drover_bridge_temporal_reachable) == 0
       for: 2m
@@ -2484,7 +2484,7 @@ spec:
     - alert: DroverPollsFail
       annotations:
         description: '{{ $value | humanizePercentage }} of their polls of Temporal fail.'
-        runbook_url: docs/runbooks.md#droverpollsfail
+        runbook_url: docs/operate/runbooks.md#droverpollsfail
         summary: Workers of Drover cannot fetch their tasks
       expr: |-
         sum(rate(temporal_long_request_failure_total[5m]))
@@ -2496,7 +2496,7 @@ spec:
       annotations:
         description: Workers may be ready and still be of another build than a pinned
           run, or in another Temporal namespace.
-        runbook_url: docs/runbooks.md#droverrunswithoutworker
+        runbook_url: docs/operate/runbooks.md#droverrunswithoutworker
         summary: No worker takes the tasks of {{ $value }} runs of Drover
       expr: max(drover_bridge_runs_stalled{reason="NoWorker"}) > 0
       for: 2m
@@ -2506,7 +2506,7 @@ spec:
       annotations:
         description: They do not wait for a person. Condition Progressing of each says
           what is wrong.
-        runbook_url: docs/runbooks.md#droverrunsstalled
+        runbook_url: docs/operate/runbooks.md#droverrunsstalled
         summary: '{{ $value }} executions of Drover cannot go on: {{ $labels.reason
           }}'
       expr: |-
@@ -2520,7 +2520,7 @@ spec:
       annotations:
         description: '{{ $labels.failure_reason }}: the code does not fit runs that
           have begun, or has a fault. These runs stand still.'
-        runbook_url: docs/runbooks.md#droverworkflowcodefails
+        runbook_url: docs/operate/runbooks.md#droverworkflowcodefails
         summary: Code of {{ $labels.workflow_type }} fails in the workers of Drover
       expr: sum by (workflow_type, failure_reason) (increase(temporal_workflow_task_execution_failed_total[10m]))
         > 2
@@ -2531,7 +2531,7 @@ spec:
       annotations:
         description: What is shown is true and old. Runs wait with their end until it
           is written.
-        runbook_url: docs/runbooks.md#droverstatuslate
+        runbook_url: docs/operate/runbooks.md#droverstatuslate
         summary: Status shows what runs of Drover do with {{ $value | humanizeDuration
           }} delay
       expr: histogram_quantile(0.99, sum by (le) (rate(drover_bridge_mirror_lag_seconds_bucket[10m])))
@@ -2543,7 +2543,7 @@ spec:
       annotations:
         description: More is begun than workers take up. Each starts by itself, or ends
           with StartDeadlineExceeded.
-        runbook_url: docs/runbooks.md#droverstartswait
+        runbook_url: docs/operate/runbooks.md#droverstartswait
         summary: '{{ $value }} executions of Drover wait for their turn'
       expr: max(drover_bridge_starts_waiting) > 0
       for: 15m
@@ -2553,7 +2553,7 @@ spec:
       annotations:
         description: '{{ $value }} objects at least have waited for ten minutes to be
           looked at.'
-        runbook_url: docs/runbooks.md#droverqueuefull
+        runbook_url: docs/operate/runbooks.md#droverqueuefull
         summary: A bridge of Drover does not keep up with {{ $labels.kind }}
       expr: max by (kind) (min_over_time(drover_bridge_queue_depth[10m])) > 100
       for: 5m
@@ -2563,7 +2563,7 @@ spec:
       annotations:
         description: Actions of queue {{ $labels.task_queue }} wait until others have
           ended.
-        runbook_url: docs/runbooks.md#droverworkersfull
+        runbook_url: docs/operate/runbooks.md#droverworkersfull
         summary: All slots of the workers of Drover are taken
       expr: sum by (task_queue) (temporal_worker_task_slots_available{worker_type="ActivityWorker"})
         == 0
@@ -2574,7 +2574,7 @@ spec:
       annotations:
         description: '{{ $labels.instance }} is busy with one object for {{ $value |
           humanizeDuration }}, and what concerns it waits.'
-        runbook_url: docs/runbooks.md#droverlockheldlong
+        runbook_url: docs/operate/runbooks.md#droverlockheldlong
         summary: A bridge of Drover is stuck with an object
       expr: max by (instance) (drover_bridge_lock_longest_held_seconds) > 120
       for: 5m
@@ -2584,7 +2584,7 @@ spec:
       annotations:
         description: No execution of these plans can start. The bridge usually frees
           them within seconds.
-        runbook_url: docs/runbooks.md#droverplanheldbynobody
+        runbook_url: docs/operate/runbooks.md#droverplanheldbynobody
         summary: '{{ $value }} plans are held by executions that are over'
       expr: max(drover_bridge_plans_held{by="nobody"}) > 0
       for: 15m
@@ -2593,7 +2593,7 @@ spec:
     - alert: DroverAdmissionFails
       annotations:
         description: The API server refuses what was asked, a new execution too.
-        runbook_url: docs/runbooks.md#droveradmissionfails
+        runbook_url: docs/operate/runbooks.md#droveradmissionfails
         summary: 'Admission of Drover gives no response: {{ $labels.reason }}'
       expr: sum by (reason) (rate(drover_bridge_admission_failures_total{reason!="invalid"}[5m]))
         > 0
@@ -2603,7 +2603,7 @@ spec:
     - alert: DroverAdmissionSlow
       annotations:
         description: The API server gives up after five seconds, and refuses.
-        runbook_url: docs/runbooks.md#droveradmissionslow
+        runbook_url: docs/operate/runbooks.md#droveradmissionslow
         summary: Admission reviews of Drover take {{ $value | humanizeDuration }}
       expr: histogram_quantile(0.99, sum by (le) (rate(drover_bridge_admission_seconds_bucket[5m])))
         > 2
@@ -2615,7 +2615,7 @@ spec:
         description: '{{ $labels.instance }} serves a certificate with {{ $value | humanizePercentage
           }} of its life left. When it is over, the API server refuses every change
           of plans and executions.'
-        runbook_url: docs/runbooks.md#drovercertificateexpires
+        runbook_url: docs/operate/runbooks.md#drovercertificateexpires
         summary: The certificate of Drover's admission runs out and is not renewed
       expr: |-
         min by (instance) (
@@ -2629,7 +2629,7 @@ spec:
       annotations:
         description: '{{ $labels.instance }} cannot tell genuine tasks from forged ones,
           and does nothing.'
-        runbook_url: docs/runbooks.md#droversealkeysmissing
+        runbook_url: docs/operate/runbooks.md#droversealkeysmissing
         summary: A {{ $labels.program }} of Drover has no keys of seals
       expr: min by (program, instance) (drover_seal_keys) == 0
       for: 2m
@@ -2639,7 +2639,7 @@ spec:
       annotations:
         description: '{{ $labels.instance }} goes on with those of {{ $value | humanizeDuration
           }} ago; a new key will be unknown to it.'
-        runbook_url: docs/runbooks.md#droversealkeysunread
+        runbook_url: docs/operate/runbooks.md#droversealkeysunread
         summary: A {{ $labels.program }} of Drover cannot read the keys of seals again
       expr: time() - min by (program, instance) (drover_seal_last_read_timestamp_seconds)
         > 300
@@ -2650,7 +2650,7 @@ spec:
       annotations:
         description: It answers {{ $value | humanize }} requests a second with 429;
           they are made again later.
-        runbook_url: docs/runbooks.md#droverapithrottled
+        runbook_url: docs/operate/runbooks.md#droverapithrottled
         summary: The API server slows the {{ $labels.program }} of Drover down
       expr: sum by (program) (rate(drover_api_requests_total{code="429"}[5m])) > 0.1
       for: 10m
@@ -2660,7 +2660,7 @@ spec:
       annotations:
         description: '{{ $value | humanizePercentage }} of its requests get an error
           or no answer.'
-        runbook_url: docs/runbooks.md#droverapifails
+        runbook_url: docs/operate/runbooks.md#droverapifails
         summary: The API server fails the {{ $labels.program }} of Drover
       expr: |-
         sum by (program) (rate(drover_api_requests_total{code=~"5..|unreachable"}[5m]))
@@ -2673,7 +2673,7 @@ spec:
         description: '{{ $labels.instance }} has got no event for {{ $value | humanizeDuration
           }}, though a quiet API server sends one a minute. What it decides may be out
           of date.'
-        runbook_url: docs/runbooks.md#drovercachestale
+        runbook_url: docs/operate/runbooks.md#drovercachestale
         summary: A bridge of Drover hears nothing of {{ $labels.kind }}
       expr: time() - min by (kind, instance) (drover_bridge_cache_last_event_timestamp_seconds)
         > 600
@@ -2684,7 +2684,7 @@ spec:
       annotations:
         description: More end than are removed, or removing fails. They take memory
           of the bridge and of the API server.
-        runbook_url: docs/runbooks.md#droverretentionbehind
+        runbook_url: docs/operate/runbooks.md#droverretentionbehind
         summary: Drover does not keep up with removing ended executions
       expr: |-
         max(drover_bridge_retention_due) > 1000
@@ -2696,7 +2696,7 @@ spec:
       annotations:
         description: '{{ $labels.instance }} uses {{ $value | humanizePercentage }}
           of its limit. It is killed beyond it and started again; nothing is lost.'
-        runbook_url: docs/runbooks.md#drovermemorynearlimit
+        runbook_url: docs/operate/runbooks.md#drovermemorynearlimit
         summary: A {{ $labels.program }} of Drover is about to run out of memory
       expr: process_resident_memory_bytes / on (job, instance) group_right () drover_memory_limit_bytes
         > 0.9

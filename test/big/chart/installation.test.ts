@@ -1,4 +1,4 @@
-/** An installation by Helm from beginning to end, by the commands of the manual (docs/install.md). */
+/** An installation by Helm from beginning to end, by the commands of the manual (docs/operate/install.md). */
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -33,14 +33,14 @@ beforeAll(async () => {
     { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
     { kind: 'merge' },
   );
-  commands = await blocksOf('docs/install.md', 'sh');
+  commands = await blocksOf('docs/operate/install.md', 'sh');
   before = await site.otherRelease('0.0.9', async (chart) => {
     const file = join(chart, `files/crds/dr.bkbcs.tencent.com_drpolicies.yaml`);
     const definition = parse(await readFile(file, 'utf8')) as Definition;
     delete fieldsOf(definition)[NEW_FIELD];
     await writeFile(file, stringify(definition));
   });
-  const [values = ''] = (await blocksOf('docs/install.md', 'yaml'))('Install');
+  const [values = ''] = (await blocksOf('docs/operate/install.md', 'yaml'))('Install');
   for (const folder of [before, site.release]) await writeFile(join(folder, 'drover-values.yaml'), values);
 });
 afterAll(async () => {

@@ -82,7 +82,7 @@ export const WALKS: readonly Walk[] = [
     { begins: 'kubectl -n' },
   ),
   {
-    page: 'docs/migration.md',
+    page: 'docs/hub-migration/overview.md',
     steps: [
       { begins: 'drover demo migration', shows: [/Demo succeeded/] },
       { ...UP, shows: [/ready: 2 clusters/, /Migrated: +cluster1, cluster2/] },
@@ -107,7 +107,7 @@ export const WALKS: readonly Walk[] = [
     ],
   },
   {
-    page: 'docs/actions.md',
+    page: 'docs/plans/actions.md',
     steps: [
       {
         begins: 'drover approve EXECUTION',
@@ -125,7 +125,7 @@ done
     ],
   },
   {
-    page: 'docs/admission.md',
+    page: 'docs/plans/admission.md',
     steps: [
       {
         begins: 'kubectl label namespace NAME',
@@ -137,7 +137,7 @@ done
     ],
   },
   {
-    page: 'docs/cli.md',
+    page: 'docs/start/cli.md',
     steps: [
       { begins: 'drover demo', shows: [/Demo succeeded/] },
       { begins: 'drover init', shows: [/Succeeded/] },
@@ -157,17 +157,17 @@ drover cancel drill`,
     ],
   },
   {
-    page: 'docs/clusternet.md',
+    page: 'docs/plans/clusternet.md',
     steps: [{ begins: 'drover check clusternet', before: 'drover up', with: { '--context parent ': '' } }],
   },
   {
-    page: 'docs/encryption.md',
+    page: 'docs/operate/encryption.md',
     steps: [{ begins: 'kubectl create secret generic drover-encryption', before: 'drover up' }],
   },
-  firstHour('docs/first-hour.md'),
-  { page: 'docs/oceanbase.md', steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }] },
+  firstHour('docs/start/first-hour.md'),
+  { page: 'docs/operator-kit/oceanbase.md', steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }] },
   {
-    page: 'docs/placement.md',
+    page: 'docs/placement/overview.md',
     steps: [
       { begins: 'drover up --ephemeral --placement', shows: [/shop runs on west: Relocated, Completed/] },
       { begins: 'kubectl -n retail patch drpc shop', shows: [/FailedOver/] },
@@ -175,11 +175,11 @@ drover cancel drill`,
     ],
   },
   {
-    page: 'docs/placement-local.md',
+    page: 'docs/placement/simulator.md',
     steps: [{ begins: 'drover up --ephemeral --placement', shows: [/shop +Active/] }],
   },
   {
-    page: 'docs/install.md',
+    page: 'docs/operate/install.md',
     files: { 'drover-values.yaml': 0 },
     steps: [
       ...['tar -xzf', 'helm install drover ./drover', 'kubectl apply', 'kubectl create'].map((begins) => ({
@@ -212,7 +212,7 @@ cp client.crt ca.crt
     ],
   },
   {
-    page: 'docs/migrating.md',
+    page: 'docs/plans/from-bcs-drplan-controller.md',
     steps: [
       {
         begins: 'drover import --cluster',
@@ -250,7 +250,7 @@ done
     ],
   },
   {
-    page: 'docs/modes.md',
+    page: 'docs/plans/modes.md',
     steps: [
       {
         begins: 'drover run shop --mode Upgrade',
@@ -265,7 +265,7 @@ drover watch shop-install -n shop-modes
     ],
   },
   {
-    page: 'docs/observability.md',
+    page: 'docs/operate/observability.md',
     steps: [
       {
         begins: 'kubectl create serviceaccount',
@@ -274,7 +274,7 @@ drover watch shop-install -n shop-modes
     ],
   },
   {
-    page: 'docs/operating.md',
+    page: 'docs/operate/operating.md',
     steps: [
       { begins: 'kubectl apply -f deploy/crds', ownCluster: true },
       {
@@ -293,7 +293,7 @@ drover watch shop-install -n shop-modes
     ],
   },
   {
-    page: 'docs/upgrading.md',
+    page: 'docs/operate/upgrading.md',
     steps: [
       {
         begins: 'drover cancel switchover-x7k2p',

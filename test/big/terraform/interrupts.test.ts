@@ -1,4 +1,4 @@
-/** What each engine loses when an apply is ended in each way. It writes the table that docs/terraform.md links to. */
+/** What each engine loses when an apply is ended in each way. It writes the table that docs/terraform/runs.md links to. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
 import { startCounter, thing, type Counter } from '../../iac/counter.js';

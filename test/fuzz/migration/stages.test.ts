@@ -1,4 +1,4 @@
-/** Chosen schedules, with the default deadlines. "Restart fault n" is a row of the table in docs/migration-rules.md. */
+/** Chosen schedules, with the default deadlines. "Restart fault n" is a row of the table in docs/dev/contracts/hub-migration.md. */
 import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';

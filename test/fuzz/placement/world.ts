@@ -1,6 +1,6 @@
 /**
  * Two managed clusters and their hub in memory, for tests of decisions: agents take up manifests, demote and promote volumes, and
- * lose data where the real ones would (docs/placement-rules.md, P4.4). Nothing of this is what the product does: it is the
+ * lose data where the real ones would (docs/dev/contracts/placement.md, P4.4). Nothing of this is what the product does: it is the
  * oracle that the decisions are held against.
  */
 import { compareTokens } from '../../../api/placement/token.js';

@@ -67,7 +67,7 @@ test('the example operator has at most 150 lines, and the manual quotes it as it
   const code = ['operator.ts', 'main.ts']
     .map((name) => readFileSync(`examples/cache-operator/${name}`, 'utf8'))
     .join('');
-  const quoted = [...readFileSync('docs/operator-kit.md', 'utf8').matchAll(/```ts\n([^]*?)```/g)].map(
+  const quoted = [...readFileSync('docs/operator-kit/guide.md', 'utf8').matchAll(/```ts\n([^]*?)```/g)].map(
     ([, block = '']) => block,
   );
   expect(code.split('\n').length).toBeLessThanOrEqual(150);

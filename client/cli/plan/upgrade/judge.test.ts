@@ -112,7 +112,7 @@ describe('the way back', () => {
   });
 
   it('has every step in the changelog of its release, and in the manual', () => {
-    const manual = readFileSync('docs/upgrading.md', 'utf8');
+    const manual = readFileSync('docs/operate/upgrading.md', 'utf8');
     const sections = readFileSync('CHANGELOG.md', 'utf8').split(/^## /m);
     for (const { id, since } of STEPS) {
       expect(

@@ -41,7 +41,7 @@ subjects:
 {{- if .Values.clusternet.enabled }}
 ---
 # How Clusternet's proxy is called, to see in member clusters what waitReady waits for. Leave these two out where
-# Clusternet is not installed: see docs/clusternet.md.
+# Clusternet is not installed: see docs/plans/clusternet.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
