@@ -2,7 +2,7 @@ import { defineConfig } from 'vitest/config';
 
 /** More than a machine can do at once: minutes each, on a real control plane and a real Temporal server. Every night. */
 export default defineConfig({
-  resolve: { alias: { 'drover/operator': '/operator/index.ts' } },
+  resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
     include: ['test/big/**/*.test.ts'],
     globalSetup: ['test/setup.ts'],

@@ -2,10 +2,10 @@ import { defineConfig } from 'vitest/config';
 
 /** Unit tests: beside their files, fast, no servers. */
 export default defineConfig({
-  resolve: { alias: { 'drover/operator': '/operator/index.ts' } },
+  resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
     include: [
-      '{api,runtime,runner,operator,operators,store,server,workflows,activities,worker,hub-agent,gateway,client,crd-bridge,kube,local,demo,scripts,examples,bench}/**/*.test.ts',
+      '{api,runtime,components,workflows,activities,worker,client,crd-bridge,kube,local,demo,scripts,examples,bench}/**/*.test.ts',
       'test/fuzz/**/*.test.ts',
       'test/compat/**/*.test.ts',
     ],

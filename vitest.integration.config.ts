@@ -10,7 +10,7 @@ const stacks =
 
 /** Integration tests: a real control plane and a real Temporal server. */
 export default defineConfig({
-  resolve: { alias: { 'drover/operator': '/operator/index.ts' } },
+  resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
     include: ['test/**/*.test.ts'],
     exclude: ['**/node_modules/**', 'dist/**', 'test/fuzz/**', 'test/big/**', 'test/compat/**'],

@@ -1,8 +1,8 @@
 /** The activities of a worker: one line a system. */
 import type { PlacementActivities } from '../workflows/placement/contract-activities.js';
 import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
-import { createActionActivities } from './actions/activities.js';
-import type { ActivityDeps } from './core/deps.js';
+import { createActionActivities } from './plan/actions/activities.js';
+import type { ActivityDeps } from './plan/deps.js';
 import { createEntityActivities } from './core/entities.js';
 import { createTerraformActivities, type TerraformActivities } from './terraform/activities.js';
 import { createMigrationActivities, type MigrationDeps } from './migration/activities.js';

@@ -3,7 +3,7 @@ import { formatDuration, parseDuration } from '../api/core/duration.js';
 import { editDistance } from '../api/core/near.js';
 import { FOREIGN_SYSTEMS } from '../api/kinds.js';
 import { GLOBAL_HUB_NAMESPACE } from '../api/migration/names.js';
-import { isAccountName } from '../api/plan/authority.js';
+import { isAccountName } from '../api/core/service-account.js';
 import { PREVIOUS_CONTROLLER_NAMES } from '../kube/previous-controller.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, Program, ValueType } from '../runtime/options/option.js';

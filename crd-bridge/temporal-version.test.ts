@@ -41,5 +41,7 @@ it('accepts a server whose version is unknown, and logs that it was not checked'
 
 it('enforces the minimum that the install page names', () => {
   const { major, minor } = MIN_TEMPORAL;
-  expect(readFileSync('docs/operate/install.md', 'utf8')).toContain(`Temporal server ${major}.${minor} or newer`);
+  expect(readFileSync('docs/operate/install.md', 'utf8')).toContain(
+    `Temporal server ${major}.${minor} or newer`,
+  );
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { newSealKey } from '../api/core/seal.js';
 import { keyFolder } from '../runtime/encryption/key-folder.js';
 import { openKeyRing, type KeyRing } from '../runtime/encryption/key-ring.js';
-import { mintToken, readToken } from '../runtime/server-tokens.js';
+import { mintToken, readToken } from '../components/terraform/shared/server-tokens.js';
 import { answersOk } from './answers-ok.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';

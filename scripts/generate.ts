@@ -13,8 +13,8 @@ import type { KindDescriptor } from '../api/core/kind-descriptor.js';
 import { ALL_KINDS, FOREIGN_SYSTEMS, KINDS, kindsOfSystem } from '../api/kinds.js';
 import { MANAGED_KINDS } from '../api/placement/kinds.js';
 import { webhookConfigurations } from '../crd-bridge/webhook/configuration.js';
-import { operatorFiles } from '../operator/generate/files.js';
-import oceanbase from '../operators/oceanbase/operator.js';
+import { operatorFiles } from '../components/task-flow/kit/generate/files.js';
+import oceanbase from '../components/task-flow/oceanbase/operator.js';
 import { FIELD_PAGE, fieldPage } from './field-page.js';
 import { chartFiles, systemRights } from './generate/chart.js';
 import { crd } from '../api/core/crd.js';
@@ -73,7 +73,10 @@ function systemFiles(system: string): [string, string][] {
   return [
     ...kinds.map((kind) => definitionFile(`deploy/crds/${system}`, kind)),
     ...managed.map((kind) => definitionFile(`deploy/crds/${system}/managed`, kind)),
-    [`docs/reference/${system}-fields.md`, reference([...kinds, ...managed], `Reference of ${system} fields`)],
+    [
+      `docs/reference/${system}-fields.md`,
+      reference([...kinds, ...managed], `Reference of ${system} fields`),
+    ],
     [path, rights],
     systemRights(system, rights),
   ];

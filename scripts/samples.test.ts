@@ -5,7 +5,7 @@ import ipaddr from 'ipaddr.js';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { readOptions } from '../runtime/options/read-options.js';
-import { SERVER } from '../server/config.js';
+import { SERVER } from '../components/terraform/server/config.js';
 import { WORKER } from '../worker/config.js';
 
 interface Peer {

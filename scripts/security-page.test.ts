@@ -12,7 +12,7 @@ it('each row of the table of threats leads to the files of its tests', { timeout
   expect(ids).toEqual(ids.map((_, index) => `SEC${index + 1}`));
   for (const id of ids) {
     const row = new RegExp(`^\\| ${id.slice(3)} +\\|.*$`, 'm').exec(page)?.[0] ?? '';
-    const links = [...row.matchAll(/\]\(([^)#]+)\)/g)].map(([, link = '']) => join('docs', link));
+    const links = [...row.matchAll(/\]\(([^)#]+)\)/g)].map(([, link = '']) => join('docs/operate', link));
     for (const link of links) expect(existsSync(link), `${id}: ${link}`).toBe(true);
     const files = new Set((tests.get(id) ?? []).map((test) => test.split(' > ')[0] ?? ''));
     expect(

@@ -13,7 +13,7 @@ const LONGEST = [
   'test/faults/migration/sample.test.ts',
   'test/faults/task-flow/sample.test.ts',
   'test/faults/terraform/sample.test.ts',
-  'test/house/house.test.ts',
+  'test/extensibility/extensibility.test.ts',
   'test/placement/life.test.ts',
   'test/migration/native.test.ts',
   'test/clusternet/traps.test.ts',
@@ -22,15 +22,15 @@ const LONGEST = [
   'test/local/embedded.test.ts',
   'test/contract/installation.test.ts',
   'test/admission/certificates.test.ts',
-  'test/field/standstill.test.ts',
-  'test/field/upgrade.test.ts',
+  'test/bridge/stalled-runs.test.ts',
+  'test/workflows/worker-upgrade.test.ts',
   'test/bridge/accident.test.ts',
   'test/contract/order.test.ts',
   'test/workflows/cancel.test.ts',
   'test/clusternet/failover.test.ts',
   'test/contract/reverts.test.ts',
   'test/e2e/run.test.ts',
-  'test/field/job-pods.test.ts',
+  'test/actions/job-pods.test.ts',
 ];
 
 /** The longest files first, then those that failed before, then by the time they took, or by size. */

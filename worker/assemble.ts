@@ -1,10 +1,10 @@
 import type { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import { createRecentReads } from '../activities/placement/recent-reads.js';
-import { createSharedReads } from '../runtime/shared-reads.js';
+import { createSharedReads } from '../activities/placement/shared-reads.js';
 import { createIdentityCheck } from '../activities/core/identity.js';
 import { createEgressPolicy, type EgressPolicy } from '../activities/core/egress.js';
-import { createNotes } from '../activities/core/notes.js';
+import { createNotes } from '../activities/plan/attempt/notes.js';
 import { ownPlaces } from '../activities/core/own-places.js';
 import { readPlace } from '../activities/core/places.js';
 import { createActivities } from '../activities/index.js';

@@ -5,7 +5,7 @@ import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import { createSealer, parseSealKeys, sealKeyTime } from '../api/core/seal.js';
 import type { Sealer } from '../api/core/seal.js';
-import { clusterId } from '../api/plan/naming.js';
+import { clusterId } from '../api/core/cluster-id.js';
 import { createClaimWords, mayNotKeepWords } from '../kube/claim-words.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { KubeClient } from '../kube/client.js';

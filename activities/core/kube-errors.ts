@@ -1,10 +1,10 @@
-import { NO_TEXT_HINT } from '../../api/plan/validate/text-maps.js';
+import { NO_TEXT_HINT } from '../../api/core/yaml-hints.js';
 import { isRetryable } from '../../kube/error.js';
 import type { KubeError } from '../../kube/error.js';
-import type { AttemptResult } from './handler.js';
+import type { PermanentFailure, RetryableFailure } from './attempt-failure.js';
 
 /** A failure of a call to the Kubernetes API, as an attempt's result: retryable or final (S3.6). */
-export type KubeFailure = Extract<AttemptResult, { kind: 'retry' | 'failed' }>;
+export type KubeFailure = PermanentFailure | RetryableFailure;
 
 /**
  * Turns an error of the Kubernetes API into a result. Retryable are: no answer, 401 (credentials are renewed), conflict,

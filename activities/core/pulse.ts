@@ -1,8 +1,8 @@
 import { Context } from '@temporalio/activity';
 import type { ActivityCancellationDetails } from '@temporalio/common';
 import { startTimer } from '../../kube/long-timer.js';
-import { StaleAttempt } from './handler.js';
-import type { AbortReason } from './handler.js';
+import { StaleAttempt } from './abort.js';
+import type { AbortReason } from './abort.js';
 import type { Heartbeats } from './heartbeats.js';
 
 /** Silence after which the server has given an attempt up, unless the activity was scheduled with another. */

@@ -2,7 +2,7 @@ import { ANNOTATIONS } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { matchesHost } from './addresses.js';
-import type { AttemptResult } from './handler.js';
+import type { PermanentFailure } from './attempt-failure.js';
 
 /** A key of a Secret in the plan's namespace. */
 export interface SecretKey {
@@ -27,8 +27,6 @@ export interface SecretReader {
   host?: string;
 }
 
-type Failed = Extract<AttemptResult, { kind: 'failed' }>;
-
 /**
  * Reads a key of a Secret. A line end at its very end is dropped: files put into a Secret usually have one.
  * A Secret may limit where its values are sent, by the annotation `…/allowed-hosts`: names and `*.domain`, by commas.
@@ -41,7 +39,7 @@ export async function readSecretKey(
   ref: SecretKey,
   what: string,
   { kube, namespace, signal, host }: SecretReader,
-): Promise<SecretValue | Failed> {
+): Promise<SecretValue | PermanentFailure> {
   const secret = await kube.get<KubeObject & { data?: Record<string, string> }>(
     { apiVersion: 'v1', kind: 'Secret', namespace, name: ref.name },
     { signal },
@@ -75,7 +73,7 @@ export async function readSecretKey(
 const namesHost = (list: string, host: string): boolean =>
   list.split(',').some((name) => matchesHost(name.trim().toLowerCase(), host.toLowerCase()));
 
-const notFound = (message: string): Failed => ({
+const notFound = (message: string): PermanentFailure => ({
   kind: 'failed',
   reason: 'SecretNotFound',
   message,

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { encryptForHub } from '../../api/migration/hub-key.js';
 import { openVoucher, Refused } from '../../api/migration/voucher.js';
 import type { KubeClient } from '../../kube/client.js';
-import { createErrorJudge } from '../../kube/step-errors.js';
-import { readVoucherKeys } from '../../kube/voucher-keys.js';
-import { stepActivity } from '../../runtime/step-activity.js';
+import { createErrorJudge } from '../../components/migration/shared/step-errors.js';
+import { readVoucherKeys } from '../../components/migration/shared/voucher-keys.js';
+import { stepActivity } from '../../components/migration/shared/step-activity.js';
 import {
   READING_STEPS,
   type GlobalSteps,

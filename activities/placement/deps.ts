@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import type { Sealer } from '../../api/core/seal.js';
 import type { KubeClient } from '../../kube/client.js';
-import type { SharedRead } from '../../runtime/shared-reads.js';
+import type { SharedRead } from './shared-reads.js';
 import type { ConfirmIdentity } from '../core/identity.js';
 import type { RecentRead } from './recent-reads.js';
 

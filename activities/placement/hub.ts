@@ -1,5 +1,5 @@
 /** The hub, as the account of placements: its objects by their names (P1.5, P1.6). */
-import { accountUser } from '../../api/plan/authority.js';
+import { accountUser } from '../../api/core/service-account.js';
 import { isHeld, leaseKey, type Lease } from '../../api/placement/lease.js';
 import { isFencedNow } from '../../api/placement/fenced.js';
 import { isHeard } from '../../api/placement/managed-objects.js';

@@ -1,5 +1,5 @@
 /** Secrets of run tasks and notification targets: read as the account that their object names, in its namespace. */
-import { accountUser, isAccountName } from '../../api/plan/authority.js';
+import { accountUser, isAccountName } from '../../api/core/service-account.js';
 import type { PinnedKey } from '../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';

@@ -5,7 +5,7 @@ import type {
   TfMainActivities,
 } from '../../workflows/terraform/contract-activities.js';
 import { untraced } from '../../api/core/trace-context.js';
-import type { ActivityDeps } from '../core/deps.js';
+import type { CoreActivityDeps } from '../core/deps.js';
 import { createIdentityCheck } from '../core/identity.js';
 import type { TerraformDeps } from './deps.js';
 import { fetchRun } from './fetch/fetch.js';
@@ -28,7 +28,7 @@ export function createTerraformActivities(
     egress,
     controllerIdentity,
     traceRequest = untraced,
-  }: Pick<ActivityDeps, 'kube' | 'egress' | 'controllerIdentity' | 'traceRequest'>,
+  }: Pick<CoreActivityDeps, 'kube' | 'egress' | 'controllerIdentity' | 'traceRequest'>,
 ): TerraformActivities {
   const cluster = { kube, controllerIdentity, confirmIdentity: createIdentityCheck() };
   return {

@@ -9,15 +9,15 @@ import { chooseEngine, type EngineName, type FoundEngine } from '../../api/terra
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { PreparedOperation } from '../../api/terraform/operation.js';
 import type { RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
-import { exists, makePrivate, writeOnce } from '../../runtime/durable-files.js';
-import { findEngines } from '../../runtime/engines.js';
+import { exists, makePrivate, writeOnce } from '../../components/terraform/shared/durable-files.js';
+import { findEngines } from '../../components/terraform/shared/engines.js';
 import { withLock } from '../../runtime/file-lock.js';
-import type { ServerAddress } from '../../runtime/server-requests.js';
-import { folderPaths, readOrder } from '../../runner/folder.js';
-import { lookAtRunner, type RunnerLook } from '../../runner/look.js';
-import { salvage } from '../../runner/salvage.js';
-import { createServerClient } from '../../runner/server-client.js';
-import { startRunner, writeOrder } from '../../runner/start.js';
+import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
+import { folderPaths, readOrder } from '../../components/terraform/runner/folder.js';
+import { lookAtRunner, type RunnerLook } from '../../components/terraform/runner/look.js';
+import { salvage } from '../../components/terraform/runner/salvage.js';
+import { createServerClient } from '../../components/terraform/runner/server-client.js';
+import { startRunner, writeOrder } from '../../components/terraform/runner/start.js';
 import { createWaitingLine, type Patience } from './waiting-line.js';
 
 /** How a host runs engines. */

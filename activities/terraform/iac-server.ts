@@ -18,14 +18,14 @@ import {
   type SnapshotRequest,
   type StoredPlan,
 } from '../../api/terraform/run-pin.js';
-import { fileDigest } from '../../runtime/engines.js';
+import { fileDigest } from '../../components/terraform/shared/engines.js';
 import {
   ServerRefused,
   openServerRequests,
   type ServerAddress,
   type ServerRequests,
   type ServerToken,
-} from '../../runtime/server-requests.js';
+} from '../../components/terraform/shared/server-requests.js';
 
 /** The server, for activities. Each method throws `ServerRefused` or `ServerUnavailable`. */
 export interface IacServer {

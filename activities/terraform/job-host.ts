@@ -6,8 +6,8 @@ import type { RunPin } from '../../api/terraform/run-pin.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
-import { ServerRefused } from '../../runtime/server-requests.js';
-import { Refused } from '../../runner/refused.js';
+import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
+import { Refused } from '../../components/terraform/runner/refused.js';
 import type {
   StartAnswer,
   TfExecutingActivities,

@@ -7,8 +7,8 @@ import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
 import { POD_VARIABLES, type RunnerTimes } from '../../api/terraform/runner-order.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../kube/object.js';
-import { Refused } from '../../runner/refused.js';
-import type { ServerAddress } from '../../runtime/server-requests.js';
+import { Refused } from '../../components/terraform/runner/refused.js';
+import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
 
 /** Where the image of Drover has node and the runner; images with an engine are made from it. */
 const PROGRAM = ['/nodejs/bin/node', '--max-semi-space-size=1', '/app/dist/programs/runner.js'];

@@ -5,7 +5,7 @@ import type { InDoubt, OperationResult } from '../../api/terraform/operation-res
 import { judgeApply, judgePlan, type ApplyVerdict, type PlanVerdict } from '../../api/terraform/verdict.js';
 import type { OperationEndNews, OperationNews } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
-import { readStateInstances } from '../../runner/state-file.js';
+import { readStateInstances } from '../../components/terraform/runner/state-file.js';
 import { readingState, shownOutputs } from './outputs.js';
 
 /** Whether nothing more will come of an operation. */

@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common';
-import { ServerRefused } from '../../runtime/server-requests.js';
+import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { Refused } from '../../workflows/terraform/contract-activities.js';
 
 /** Refusals that no other try will change: the run is unknown, over, or asked for in a wrong way. */

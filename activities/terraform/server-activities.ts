@@ -1,6 +1,6 @@
 /** Activities that ask the server alone: about the slot, which it decides about (T3.3, T3.4), and what has become of operations. */
 import type { SlotView } from '../../api/terraform/run-pin.js';
-import { ServerRefused } from '../../runtime/server-requests.js';
+import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
 import { askServer } from './refusals.js';

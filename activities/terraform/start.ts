@@ -1,5 +1,5 @@
 /** Hands operations to runners on this host (T2.5, T7.2, T7.4). */
-import { ServerRefused } from '../../runtime/server-requests.js';
+import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { StartAnswer, TfExecutingActivities } from '../../workflows/terraform/contract-activities.js';
 import type { Host, Start } from './host.js';
 import type { IacServer } from './iac-server.js';

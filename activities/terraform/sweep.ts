@@ -1,7 +1,7 @@
 /** Looks through all operations of a host from time to time: whoever watches them may be gone (T7.4, T16.2, T16.6). */
 import type { Logger } from 'pino';
 import type { OperationRecord } from '../../api/terraform/operation.js';
-import { ServerRefused } from '../../runtime/server-requests.js';
+import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { Host } from './host.js';
 import type { IacServer } from './iac-server.js';
 import { isOver } from './operation-news.js';

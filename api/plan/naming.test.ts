@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { clusterId } from '../core/cluster-id.js';
 import {
   aboutWorkflow,
   childSubscriptionName,
-  clusterId,
   fieldManager,
   idempotencyKey,
   jobName,

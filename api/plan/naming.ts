@@ -55,11 +55,6 @@ export function labelValue(text: string): string {
   return text === '' ? '' : fit(text, MAX_LABEL_VALUE_LENGTH, LABEL_VALUE);
 }
 
-/** Id of a cluster: the first eight characters of the uid of its kube-system namespace (S6.2). */
-export function clusterId(kubeSystemUid: string): string {
-  return kubeSystemUid.slice(0, 8);
-}
-
 /** Temporal workflow id of an execution's run, at most 200 characters (S6.2). */
 export function runWorkflowId(execution: {
   cluster: string;

@@ -2,7 +2,6 @@
  * The types of the three kinds, and nothing that runs: importing from here never loads the schemas, so
  * workflow code may.
  */
-export type { Condition, KubernetesObject, ObjectMeta, ObjectReference } from '../core/schema.js';
 export type { Parameter, Scalar } from './schema/common.js';
 export type { Action, RollbackAction } from './schema/actions/action.js';
 export type { ActionType } from './actions/table.js';

@@ -11,8 +11,11 @@ import type { TaskCall, TaskRequestFacts } from '../../api/terraform/run-task.js
 import { keyFolder } from '../../runtime/encryption/key-folder.js';
 import { openKeyRing } from '../../runtime/encryption/key-ring.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { openServerRequests, type ServerRequests } from '../../runtime/server-requests.js';
-import { mintToken } from '../../runtime/server-tokens.js';
+import {
+  openServerRequests,
+  type ServerRequests,
+} from '../../components/terraform/shared/server-requests.js';
+import { mintToken } from '../../components/terraform/shared/server-tokens.js';
 import type { Bench } from '../lib/bench.js';
 import { timesOf, type Figure } from '../lib/figures.js';
 import { usageOf } from '../lib/processes.js';

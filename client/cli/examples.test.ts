@@ -48,9 +48,10 @@ function argumentsOf(line: string): string[] {
   return end === -1 ? words : words.slice(0, end);
 }
 
-const pages = ['README.md', ...readdirSync('docs').map((name) => join('docs', name))].filter((name) =>
-  name.endsWith('.md'),
-);
+const pages = [
+  'README.md',
+  ...readdirSync('docs', { recursive: true, encoding: 'utf8' }).map((name) => join('docs', name)),
+].filter((name) => name.endsWith('.md'));
 const shellBlocks = (page: string): string =>
   [...readFileSync(page, 'utf8').matchAll(/```(?:sh|shell|bash)\n([^]*?)```/g)]
     .map(([, text]) => text)

@@ -7,10 +7,7 @@ import { programName } from './core/program-name.js';
 import { commandLine } from './testing/command-line.js';
 
 /** Not `workflows`: running workflows compare their messages with earlier ones, so a new wording can break a replay. */
-const SHIPPED_CODE = [
-  ...['activities', 'api', 'client', 'crd-bridge', 'demo', 'gateway', 'hub-agent', 'kube', 'local'],
-  ...['operator', 'operators', 'runner', 'runtime', 'server', 'store', 'worker'],
-];
+const SHIPPED_CODE = 'activities api client components crd-bridge demo kube local runtime worker'.split(' ');
 
 /** Lines that are no comments, as `file:line: text`. */
 const lines = SHIPPED_CODE.flatMap((dir) =>

@@ -1,4 +1,4 @@
-import type { Condition } from '../../api/plan/types.js';
+import type { Condition } from '../../api/core/schema.js';
 
 /** A condition to set; {@link setCondition} fills in its time. */
 export interface ConditionUpdate {

@@ -1,6 +1,6 @@
 import type { Migration } from '../../api/migration/schema.js';
 import type { Informer } from '../../kube/informer.js';
-import type { VoucherKeys } from '../../kube/voucher-keys.js';
+import type { VoucherKeys } from '../../components/migration/shared/voucher-keys.js';
 import type { Services } from '../core/services.js';
 import type { Locks } from './locks.js';
 

@@ -18,7 +18,7 @@ import { recordOf, type RunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { isEndPhase } from '../../api/migration/stages.js';
 import { validateMigration } from '../../api/migration/validate.js';
-import { isKindMissing } from '../../kube/step-errors.js';
+import { isKindMissing } from '../../components/migration/shared/step-errors.js';
 import { restoreKey } from '../core/foreign-marks.js';
 import type { StartDecision } from '../core/kind.js';
 import { keyOf, refOf } from '../core/object-ref.js';

@@ -1,5 +1,6 @@
 /** How lines of the log name what they are about: worker and bridge use the same fields, so that one search finds both. */
-import type { DRPlan, ObjectReference } from '../../api/plan/types.js';
+import type { ObjectReference } from '../../api/core/schema.js';
+import type { DRPlan } from '../../api/plan/types.js';
 import { keyOf } from '../core/object-ref.js';
 import type { CachedExecution } from './types.js';
 

@@ -11,8 +11,8 @@ import { RUNS_PATH, STATES_PATH } from '../../api/terraform/run-pin.js';
 import type { RunPermit, RunPin, SlotView, StoredPlan, WorkspaceFacts } from '../../api/terraform/run-pin.js';
 import { TASKS_PATH } from '../../api/terraform/run-task.js';
 import type { TaskFacts, TaskOverride, TaskStageName } from '../../api/terraform/run-task.js';
-import { openServerRequests, ServerRefused } from '../../runtime/server-requests.js';
-import type { ServerRequests } from '../../runtime/server-requests.js';
+import { openServerRequests, ServerRefused } from '../../components/terraform/shared/server-requests.js';
+import type { ServerRequests } from '../../components/terraform/shared/server-requests.js';
 import type { BridgeConfig } from '../config.js';
 
 /** Each method throws `ServerUnavailable` while nobody answers, and `ServerRefused`. */

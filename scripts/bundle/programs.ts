@@ -14,13 +14,13 @@ export const PROGRAMS = {
   'crd-bridge': 'crd-bridge/main.js',
   worker: 'worker/main.js',
   'workflow-thread': WORKFLOW_THREAD_ENTRY,
-  runner: 'runner/main.js',
-  'drover-server': 'server/main.js',
-  'hub-agent': 'hub-agent/main.js',
-  gateway: 'gateway/main.js',
+  runner: 'components/terraform/runner/main.js',
+  'drover-server': 'components/terraform/server/main.js',
+  'hub-agent': 'components/migration/hub-agent/main.js',
+  gateway: 'components/migration/gateway/main.js',
   hubs: 'local/hubs/simulator/main.js',
   drover: 'client/cli/main.js',
-  oceanbase: 'operators/oceanbase/main.js',
+  oceanbase: 'components/task-flow/oceanbase/main.js',
   'oceanbase-simulator': 'local/oceanbase/main.js',
   clusternet: 'local/clusternet/main.js',
   placement: 'local/placement/main.js',
@@ -30,7 +30,7 @@ export const PROGRAMS = {
 
 /** The package's exports by the name of their file in `dist/lib/`, and the compiled module of each. */
 export const LIBRARIES = {
-  operator: 'operator/index.js',
+  operator: 'components/task-flow/kit/index.js',
   client: 'client/api/index.js',
 } as const;
 

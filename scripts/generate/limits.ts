@@ -1,11 +1,11 @@
 /** `docs/reference/limits.md`: what fits, what is not promised, and what nobody has tried. Figures come from the code that keeps them. */
-import { STOP_WAIT_MS } from '../../activities/actions/job/job-pods.js';
+import { STOP_WAIT_MS } from '../../activities/plan/actions/job/job-pods.js';
 import { MAX_BODY_BYTES } from '../../activities/core/http-body.js';
-import { KEPT_CHARACTERS, MAX_REDIRECTS } from '../../activities/actions/http/http.js';
-import { MAX_CLUSTERS } from '../../activities/actions/clusternet/subscription-clusters.js';
-import { TEXT_CHARACTERS } from '../../activities/actions/notify/notify-message.js';
-import { MAX_OBJECTS } from '../../activities/actions/objects/documents.js';
-import { MAX_PRIOR_BYTES } from '../../activities/core/prior-secret.js';
+import { KEPT_CHARACTERS, MAX_REDIRECTS } from '../../activities/plan/actions/http/http.js';
+import { MAX_CLUSTERS } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
+import { TEXT_CHARACTERS } from '../../activities/plan/actions/notify/notify-message.js';
+import { MAX_OBJECTS } from '../../activities/plan/actions/objects/documents.js';
+import { MAX_PRIOR_BYTES } from '../../activities/plan/objects/prior-secret.js';
 import { MAX_CONDITION_LENGTH } from '../../api/core/cel.js';
 import { DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS } from '../../api/plan/actions/action-defaults.js';
 import { MAX_COMMENT } from '../../api/plan/actions/approval-answers.js';

@@ -2,8 +2,8 @@ import { crd } from '../../api/core/crd.js';
 import { buildSchemaFiles, type CrdWithSchemas } from '../../api/core/json-schema.js';
 import { ALL_KINDS } from '../../api/kinds.js';
 import { MANAGED_KINDS } from '../../api/placement/kinds.js';
-import { crdsOf } from '../../operator/generate/crds.js';
-import oceanbase from '../../operators/oceanbase/operator.js';
+import { crdsOf } from '../../components/task-flow/kit/generate/crds.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 
 /** The JSON Schemas of every kind that has a CRD in `deploy`, by path. */
 export function generateSchemaFiles(): [string, string][] {

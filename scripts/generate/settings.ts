@@ -3,9 +3,9 @@ import { buildProgram } from '../../client/cli/program.js';
 import { BRIDGE } from '../../crd-bridge/config.js';
 import { advertised, variablesOf } from '../../runtime/options/option.js';
 import type { Option, OptionTable } from '../../runtime/options/option.js';
-import { GATEWAY } from '../../gateway/config.js';
-import { HUB_AGENT } from '../../hub-agent/config.js';
-import { SERVER } from '../../server/config.js';
+import { GATEWAY } from '../../components/migration/gateway/config.js';
+import { HUB_AGENT } from '../../components/migration/hub-agent/config.js';
+import { SERVER } from '../../components/terraform/server/config.js';
 import { WORKER } from '../../worker/config.js';
 
 /** A row of a table. */

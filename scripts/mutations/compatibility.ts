@@ -9,7 +9,11 @@ export const OF_COMPATIBILITY: readonly Mutation[] = [
     name: 'renamed-flag',
     breaks: 'a released flag is renamed without an alias',
     edits: [
-      { file: 'client/cli/core/commands/up.ts', from: ".option('--foreground'", to: ".option('--attach'" },
+      {
+        file: 'client/cli/installation/commands/up.ts',
+        from: ".option('--foreground'",
+        to: ".option('--attach'",
+      },
     ],
     guards: SURFACE,
   },

@@ -11,7 +11,7 @@ const ofMigrations = (name: string, breaks: string, edit: Edit): Mutation => ({
 /** Promises of migrations. */
 export const OF_MIGRATION: readonly Mutation[] = [
   ofMigrations('flip', 'a cluster is flipped unprepared', {
-    file: 'hub-agent/source/cluster.ts',
+    file: 'components/migration/hub-agent/source/cluster.ts',
     from: 'if (missing === undefined) await',
     to: 'await',
   }),
@@ -21,17 +21,17 @@ export const OF_MIGRATION: readonly Mutation[] = [
     to: 'dependants.size < 0',
   }),
   ofMigrations('old-proof', 'a proof of any age deletes a cluster', {
-    file: 'hub-agent/source/steps.ts',
+    file: 'components/migration/hub-agent/source/steps.ts',
     from: 'AGE_MS = 30_000',
     to: 'AGE_MS = Infinity',
   }),
   ofMigrations('late-write', 'a write passes a later mark', {
-    file: 'hub-agent/fence.ts',
+    file: 'components/migration/hub-agent/fence.ts',
     from: 'write) <= 0',
     to: 'write) <= 99',
   }),
   ofMigrations('late-arrival', 'nobody looks again after a refusal', {
-    file: 'hub-agent/target/copy.ts',
+    file: 'components/migration/hub-agent/target/copy.ts',
     from: 'hasArrived((await welcome(context, name)).work)',
     to: 'false',
   }),

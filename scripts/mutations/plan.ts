@@ -7,7 +7,7 @@ export const OF_PLAN: readonly Mutation[] = [
     breaks: 'every process sends keys of its own',
     edits: [
       {
-        file: 'activities/core/prepare.ts',
+        file: 'activities/plan/attempt/prepare.ts',
         from: '}),\n    round: inherited.round,\n    signal',
         to: '}) + `-${process.pid}`,\n    round: inherited.round,\n    signal',
       },
@@ -19,13 +19,13 @@ export const OF_PLAN: readonly Mutation[] = [
     breaks: 'a refusal gives a new key although an attempt before it may have had its effect',
     edits: [
       {
-        file: 'activities/core/series.ts',
+        file: 'activities/plan/attempt/series.ts',
         from: 'return (progress.clearTo ?? 0) >= attempt - 1;',
         to: 'return (progress.clearTo ?? 0) >= 0;',
       },
     ],
     guards: [
-      { kind: 'tests', files: ['activities/core/attempt.test.ts'] },
+      { kind: 'tests', files: ['activities/plan/attempt/attempt.test.ts'] },
       { kind: 'faults', args: ['--only', 'effect-http×worker', '--faults', '2', '--seconds', '240'] },
     ],
   },
@@ -34,7 +34,7 @@ export const OF_PLAN: readonly Mutation[] = [
     breaks: 'what an attempt has made is not known to the next',
     edits: [
       {
-        file: 'activities/core/marks.ts',
+        file: 'activities/plan/objects/marks.ts',
         from: 'return found !== undefined && withoutRound(found) === withoutRound(key);',
         to: 'return found === undefined && withoutRound(key) === "";',
       },
@@ -69,7 +69,7 @@ export const OF_PLAN: readonly Mutation[] = [
     guards: [
       {
         kind: 'tests',
-        files: ['activities/actions/http/http.test.ts', 'activities/actions/notify/notify.test.ts'],
+        files: ['activities/plan/actions/http/http.test.ts', 'activities/plan/actions/notify/notify.test.ts'],
       },
       {
         kind: 'faults',
@@ -90,7 +90,10 @@ export const OF_PLAN: readonly Mutation[] = [
       { file: 'activities/core/identity.ts', from: 'if (who !== user) {', to: "if (who === '') {" },
     ],
     guards: [
-      { kind: 'tests', files: ['activities/core/attempt.test.ts', 'activities/core/identity.test.ts'] },
+      {
+        kind: 'tests',
+        files: ['activities/plan/attempt/attempt.test.ts', 'activities/plan/attempt/run-identity.test.ts'],
+      },
       {
         kind: 'faults',
         args: ['--only', 'effect-http×worker', '--kind', 'trespass', '--faults', '2', '--seconds', '240'],
@@ -109,7 +112,7 @@ export const OF_PLAN: readonly Mutation[] = [
     ],
     guards: [
       { kind: 'tests', files: ['api/core/seal.test.ts'] },
-      { kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/core/vouching.test.ts'] },
+      { kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/plan/attempt/vouching.test.ts'] },
     ],
   },
   {
@@ -122,42 +125,44 @@ export const OF_PLAN: readonly Mutation[] = [
         to: 'return callers.length > 0',
       },
     ],
-    guards: [{ kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/core/vouching.test.ts'] }],
+    guards: [
+      { kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/plan/attempt/vouching.test.ts'] },
+    ],
   },
   {
     name: 'pods-gone',
     breaks: 'a Job that was deleted counts as ended while its pods run',
     edits: [
       {
-        file: 'activities/actions/job/job-pods.ts',
+        file: 'activities/plan/actions/job/job-pods.ts',
         from: 'const pods = found.filter(isLive);',
         to: 'const pods = found.filter((pod) => isLive(pod) && pod.metadata.deletionTimestamp === undefined);',
       },
     ],
-    guards: [{ kind: 'tests', files: ['activities/actions/job/job-pods.test.ts'] }],
+    guards: [{ kind: 'tests', files: ['activities/plan/actions/job/job-pods.test.ts'] }],
   },
   {
     name: 'field-manager',
     breaks: 'all actions write under one field manager, so that one takes back what another has set',
     edits: [
       {
-        file: 'activities/core/prepare.ts',
+        file: 'activities/plan/attempt/prepare.ts',
         from: 'return fieldManager({ planName: task.run.plan.name, actionName: body.action.name, digest });',
         to: 'return digest === "none" ? fieldManager({ planName: "", actionName: "", digest }) : FIELD_MANAGER;',
       },
     ],
-    guards: [{ kind: 'servers', files: ['test/field/objects.test.ts'] }],
+    guards: [{ kind: 'servers', files: ['test/actions/existing-objects.test.ts'] }],
   },
   {
     name: 'strict-validation',
     breaks: 'fields that a kind does not have are dropped without a word',
     edits: [
       {
-        file: 'activities/actions/objects/object-effect.ts',
+        file: 'activities/plan/actions/objects/object-effect.ts',
         from: "direction === 'undo' ? undefined : fieldValidation",
         to: "direction === 'undo' || fieldValidation === 'Strict' ? undefined : fieldValidation",
       },
     ],
-    guards: [{ kind: 'servers', files: ['test/field/objects.test.ts'] }],
+    guards: [{ kind: 'servers', files: ['test/actions/existing-objects.test.ts'] }],
   },
 ];

@@ -43,7 +43,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
     breaks: 'a standby is promoted while the primary is silent',
     edits: [
       {
-        file: 'operators/oceanbase/operation/switch-table.ts',
+        file: 'components/task-flow/oceanbase/operation/switch-table.ts',
         from: "primary === 'STANDBY' ? 'promote' : 'wait'",
         to: "'promote'",
       },
@@ -55,7 +55,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
     breaks: 'a statement without an answer is taken for not sent',
     edits: [
       {
-        file: 'operators/oceanbase/operation/switchover.ts',
+        file: 'components/task-flow/oceanbase/operation/switchover.ts',
         from: '{ ...notes.sent, ...doubt }',
         to: '{ ...notes.sent }',
       },
@@ -79,7 +79,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
     breaks: 'a workflow of any epoch may act',
     edits: [
       {
-        file: 'operator/guard.ts',
+        file: 'components/task-flow/kit/guard.ts',
         from: 'recorded?.workflowId !== caller.workflowId',
         to: 'recorded === undefined',
       },
@@ -90,7 +90,11 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
     name: 'flow-run',
     breaks: 'any run under the recorded workflow id may act',
     edits: [
-      { file: 'operator/guard.ts', from: 'recorded.firstRunId === caller.runId', to: "caller.runId !== ''" },
+      {
+        file: 'components/task-flow/kit/guard.ts',
+        from: 'recorded.firstRunId === caller.runId',
+        to: "caller.runId !== ''",
+      },
     ],
     guards: [{ kind: 'servers', files: ['test/task-flow/kit.test.ts'], titled: 'only the recorded run' }],
   },

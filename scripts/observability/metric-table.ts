@@ -4,7 +4,7 @@ import { createMetrics } from '../../crd-bridge/core/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
 import { createProgramMetrics } from '../../runtime/program-metrics.js';
 import type { ProgramName } from '../../runtime/program-metrics.js';
-import { createServerMetrics } from '../../server/metrics.js';
+import { createServerMetrics } from '../../components/terraform/server/metrics.js';
 import { PROCESS_METRICS, SDK_METRICS } from './foreign-metrics.js';
 import type { MetricRow } from './metric-row.js';
 

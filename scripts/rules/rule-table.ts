@@ -11,7 +11,7 @@ const MIN_REASON_LENGTH = 10;
 const SERVERS: Record<string, string> = {
   'test/actions/': 'API server, Temporal',
   'test/admission/': 'API server',
-  'test/authority/': 'API server, Temporal',
+  'test/permissions/': 'API server, Temporal',
   'test/big/': 'API server, Temporal, every night',
   'test/bridge/': 'API server, Temporal',
   'test/clusternet/': 'API servers of parent and children',

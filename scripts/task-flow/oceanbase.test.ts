@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { flowRules } from '../../crd-bridge/task-flow/review.js';
-import oceanbase from '../../operators/oceanbase/operator.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { clusterSpec, tenantSpec, topologyOf } from './oceanbase.js';
 
 const cluster = clusterSpec('db');

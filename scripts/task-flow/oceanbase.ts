@@ -2,8 +2,8 @@
 import { Secret } from '../../api/task-flow/built-in.js';
 import type { SpecOf } from '../../api/task-flow/kind.js';
 import type { FaultOptions } from '../../local/oceanbase/faults.js';
-import { OBCluster } from '../../operators/oceanbase/kinds/cluster.js';
-import { OBTenant, OBTenantOperation } from '../../operators/oceanbase/kinds/tenant.js';
+import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import { eventually } from './eventually.js';
 import type { Space } from './space.js';
 

@@ -19,8 +19,8 @@ import { dataPaths } from '../../local/paths.js';
 import { isAlive, readState } from '../../local/state.js';
 import type { ProcessName } from '../../local/state.js';
 import { systemNamespace } from '../../local/system-namespace.js';
-import { crdsOf } from '../../operator/generate/crds.js';
-import { rolesOf } from '../../operator/generate/roles.js';
+import { crdsOf } from '../../components/task-flow/kit/generate/crds.js';
+import { rolesOf } from '../../components/task-flow/kit/generate/roles.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { eventually } from './eventually.js';
 

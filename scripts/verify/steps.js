@@ -36,7 +36,7 @@ const SMOKE = [
   'test/e2e/cancel.test.ts',
   'test/e2e/cli.test.ts',
   'test/e2e/run.test.ts',
-  'test/field/http.test.ts',
+  'test/actions/http-responses.test.ts',
   'test/security/encryption.test.ts',
 ];
 

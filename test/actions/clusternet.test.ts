@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { createLocalizationHandler } from '../../activities/actions/clusternet/localization.js';
-import { createSubscriptionHandler } from '../../activities/actions/clusternet/subscription.js';
+import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
+import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
 import type { LocalizationAction, SubscriptionAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { containing, openBench, startLife } from '../support/attempts.js';

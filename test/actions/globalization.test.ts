@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createGlobalizationHandler } from '../../activities/actions/clusternet/globalization.js';
+import { createGlobalizationHandler } from '../../activities/plan/actions/clusternet/globalization.js';
 import type { GlobalizationAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { containing, openBench, startLife } from '../support/attempts.js';

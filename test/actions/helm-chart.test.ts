@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createHelmChartHandler } from '../../activities/actions/clusternet/helm-chart.js';
-import { createLocalizationHandler } from '../../activities/actions/clusternet/localization.js';
+import { createHelmChartHandler } from '../../activities/plan/actions/clusternet/helm-chart.js';
+import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
 import type { HelmChartAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { containing, openBench, startLife } from '../support/attempts.js';

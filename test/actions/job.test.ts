@@ -1,8 +1,9 @@
 import { DEFAULT_RETRY } from '../../api/plan/actions/default-retry.js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { AbortReason, Attempt, AttemptResult, Memo } from '../../activities/core/handler.js';
-import { jobHandler } from '../../activities/actions/job/job.js';
-import type { Job } from '../../activities/actions/job/job-state.js';
+import type { AbortReason } from '../../activities/core/abort.js';
+import type { Attempt, AttemptResult, Memo } from '../../activities/plan/attempt/handler.js';
+import { jobHandler } from '../../activities/plan/actions/job/job.js';
+import type { Job } from '../../activities/plan/actions/job/job-state.js';
 import { podAnnotations } from '../../local/fake-node/stages.js';
 import { openBench, startLife } from '../support/attempts.js';
 import type { Bench, Life } from '../support/attempts.js';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createKubernetesResourceHandler } from '../../activities/actions/objects/kubernetes-resource.js';
+import { createKubernetesResourceHandler } from '../../activities/plan/actions/objects/kubernetes-resource.js';
 import type { Action } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { containing, matching, openBench, startLife } from '../support/attempts.js';

@@ -1,7 +1,7 @@
 /** Subscriptions per cluster, through bridge, Temporal and worker, against the simulator of Clusternet. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createSubscriptionHandler } from '../../activities/actions/clusternet/subscription.js';
-import { perCluster } from '../../activities/actions/clusternet/subscription-clusters.js';
+import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
+import { perCluster } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWaitHandler } from '../../activities/actions/wait/wait.js';
-import { createWatchPool } from '../../kube/watch-pool.js';
+import { createWaitHandler } from '../../activities/plan/actions/wait/wait.js';
+import { createWatchPool } from '../../activities/plan/objects/watch-pool.js';
 import type { WaitAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { openBench, startLife } from '../support/attempts.js';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../api/core/group.js';
-import { clusterId } from '../../api/plan/naming.js';
+import { clusterId } from '../../api/core/cluster-id.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';

@@ -4,7 +4,7 @@ import { Client } from '@temporalio/client';
 import { NativeConnection, Runtime } from '@temporalio/worker';
 import { pino } from 'pino';
 import type { Kind } from '../../api/core/group.js';
-import { clusterId } from '../../api/plan/naming.js';
+import { clusterId } from '../../api/core/cluster-id.js';
 import { createRuns } from '../../client/runs/runs.js';
 import type { Runs } from '../../client/runs/runs.js';
 import { createWorkflows } from '../../client/runs/workflows.js';

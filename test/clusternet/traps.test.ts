@@ -3,8 +3,8 @@
  * of it.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createLocalizationHandler } from '../../activities/actions/clusternet/localization.js';
-import { createSubscriptionHandler } from '../../activities/actions/clusternet/subscription.js';
+import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
+import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
 import type { LocalizationAction, SubscriptionAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { containing, matching, openBench, startLife } from '../support/attempts.js';

@@ -5,9 +5,9 @@ import { parseSealKeys, SEAL_PURPOSES, verifySeal } from '../../api/core/seal.js
 import { isSignedBy } from '../../api/core/signature.js';
 import { deriveHubIdentity } from '../../api/migration/hub-key.js';
 import type { KubeClient } from '../../kube/client.js';
-import { readVoucherKeys } from '../../kube/voucher-keys.js';
+import { readVoucherKeys } from '../../components/migration/shared/voucher-keys.js';
 import { readEntries } from '../../runtime/entries-file.js';
-import { readToken } from '../../runtime/server-tokens.js';
+import { readToken } from '../../components/terraform/shared/server-tokens.js';
 import { readJson, releasesWith } from './releases.js';
 import { openKeyFolder, openPayloadCodec, type KeyringContents } from './samples/keyrings.js';
 

@@ -8,7 +8,7 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ensureEngine } from '../../local/engines.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { findEngines } from '../../runtime/engines.js';
+import { findEngines } from '../../components/terraform/shared/engines.js';
 import { freePort } from '../../runtime/free-port.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { MAX_OPEN_MS } from '../../scripts/chart/helm.js';

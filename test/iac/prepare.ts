@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { goTarget } from '../../local/binaries-release.js';
 import { buildOpenTofu } from '../../local/binaries.js';
-import { findEngines } from '../../runtime/engines.js';
+import { findEngines } from '../../components/terraform/shared/engines.js';
 import { heal, stop } from '../support/parts.js';
 
 /** Builds what is missing, which takes minutes the first time, and starts the worker anew. */

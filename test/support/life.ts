@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
-import type { Attempt, AttemptResult, Handler } from '../../activities/core/handler.js';
-import { createPriorStore } from '../../activities/core/prior-store.js';
+import type { Attempt, AttemptResult, Handler } from '../../activities/plan/attempt/handler.js';
+import { createPriorStore } from '../../activities/plan/objects/prior-store.js';
 import { ownSealer } from '../../activities/core/testing/own-sealer.js';
 import { LABELS } from '../../api/core/group.js';
 import { fieldManager, idempotencyKey, managerDigest } from '../../api/plan/naming.js';

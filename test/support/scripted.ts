@@ -173,7 +173,7 @@ export async function startScriptedWorker(
         retryCount: 0,
       });
     },
-    // What counts as the bridge's is a matter of the real activity: see test/field/forged-runs.test.ts.
+    // What counts as the bridge's is a matter of the real activity: see test/security/forged-runs.test.ts.
     vouch: () => Promise.resolve({ kind: 'vouched' }),
     evaluate: (task): Promise<EvaluateOutcome> =>
       Promise.resolve(

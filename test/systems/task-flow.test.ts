@@ -1,9 +1,9 @@
 /** The task-flow kit from end to end, through the OceanBase operator and its simulated database. */
 import { beforeAll, expect, it } from 'vitest';
 import { oceanbaseOperator } from '../../local/operator.js';
-import { OBCluster } from '../../operators/oceanbase/kinds/cluster.js';
-import { OBTenantOperation } from '../../operators/oceanbase/kinds/tenant.js';
-import oceanbase from '../../operators/oceanbase/operator.js';
+import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import {
   createCluster,
   createPair,

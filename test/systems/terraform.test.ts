@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { withBuiltEngine } from '../../local/engines.js';
-import { findEngines } from '../../runtime/engines.js';
+import { findEngines } from '../../components/terraform/shared/engines.js';
 import { heal, kill, mend } from '../support/parts.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
 import { iacObjects, type IacObjects } from '../terraform/support/iac-objects.js';

@@ -11,7 +11,7 @@ import { createAttempt, liveReader } from '../../activities/task-flow/contexts.j
 import { ANNOTATIONS } from '../../api/core/group.js';
 import cache, { Cache } from '../../examples/cache-operator/operator.js';
 import { createWorkflows } from '../../client/runs/workflows.js';
-import { createGuard } from '../../operator/guard.js';
+import { createGuard } from '../../components/task-flow/kit/guard.js';
 import { compressingConverter } from '../../runtime/compression.js';
 import { recordHistory } from '../compat/record/output.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';

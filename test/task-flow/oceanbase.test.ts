@@ -3,9 +3,14 @@ import { Pod, refOf, Secret } from 'drover/operator';
 import { beforeAll, describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
 import { oceanbaseOperator } from '../../local/operator.js';
-import { OBCluster, OBParameter, OBServer, OBZone } from '../../operators/oceanbase/kinds/cluster.js';
-import { OBTenant, OBTenantOperation } from '../../operators/oceanbase/kinds/tenant.js';
-import oceanbase from '../../operators/oceanbase/operator.js';
+import {
+  OBCluster,
+  OBParameter,
+  OBServer,
+  OBZone,
+} from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
 import {
   clusterSpec,

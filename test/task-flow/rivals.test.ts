@@ -2,9 +2,14 @@
 import { RawValue } from '@temporalio/common';
 import { describe, test } from 'vitest';
 import { oceanbaseOperator } from '../../local/operator.js';
-import { OBCluster, OBParameter, OBServer, OBZone } from '../../operators/oceanbase/kinds/cluster.js';
-import { OBTenant, OBTenantOperation } from '../../operators/oceanbase/kinds/tenant.js';
-import oceanbase from '../../operators/oceanbase/operator.js';
+import {
+  OBCluster,
+  OBParameter,
+  OBServer,
+  OBZone,
+} from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
 import { createCluster, poolsOf, rolesOf, tenantSpec } from '../../scripts/task-flow/oceanbase.js';
 import { Space } from '../../scripts/task-flow/space.js';

@@ -10,9 +10,9 @@ import type { Kind } from 'drover/operator';
 import { expect, onTestFinished, test } from 'vitest';
 import { readObjects } from '../../local/apply.js';
 import { oceanbaseOperator } from '../../local/operator.js';
-import { OBCluster, OBServer, OBZone } from '../../operators/oceanbase/kinds/cluster.js';
-import { OBTenant, OBTenantOperation } from '../../operators/oceanbase/kinds/tenant.js';
-import oceanbase from '../../operators/oceanbase/operator.js';
+import { OBCluster, OBServer, OBZone } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
 import {
   createCluster,

@@ -10,7 +10,7 @@ import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace, WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createEgressPolicy } from '../../activities/core/egress.js';
-import { preflight } from '../../activities/preflight/preflight.js';
+import { preflight } from '../../activities/plan/preflight/preflight.js';
 import { grant } from '../support/accounts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';

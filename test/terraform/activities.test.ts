@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sweepHost } from '../../activities/terraform/sweep.js';
 import { createLog } from '../../runtime/log.js';
-import { processesOfSession } from '../../runtime/session.js';
+import { processesOfSession } from '../../components/terraform/runner/process-session.js';
 import { firstAndSlow, noting } from './support/configurations.js';
 import { call, openHostBench, type HostBench } from './support/hosts.js';
 import { good } from './support/own-server.js';

@@ -11,7 +11,7 @@ import { openIacServer, type IacServer } from '../../activities/terraform/iac-se
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
-import { mintToken } from '../../runtime/server-tokens.js';
+import { mintToken } from '../../components/terraform/shared/server-tokens.js';
 import { createAccount } from '../support/accounts.js';
 import { openBench, type Bench } from '../support/life.js';
 import { servers } from '../support/servers.js';

@@ -17,10 +17,10 @@ import type { RunPin, RunSnapshot } from '../../api/terraform/run-pin.js';
 import type { TerraformRunSpec } from '../../api/terraform/schema/run.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createEndpointClient } from '../../kube/client.js';
-import { mintToken } from '../../runtime/server-tokens.js';
+import { mintToken } from '../../components/terraform/shared/server-tokens.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
 import { digestOf, good, startOwnServer, type OwnServer } from './support/own-server.js';
-import { keepState } from '../../server/state-reading.js';
+import { keepState } from '../../components/terraform/server/state-reading.js';
 
 let folder: string;
 let server: OwnServer;

@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Backend } from '../../store/backend.js';
-import { openPostgresBackend } from '../../store/postgres/postgres-backend.js';
-import { MIGRATIONS } from '../../store/postgres/schema.js';
-import { describeStore } from '../../store/testing/store.suite.js';
+import type { Backend } from '../../components/terraform/store/backend.js';
+import { openPostgresBackend } from '../../components/terraform/store/postgres/postgres-backend.js';
+import { MIGRATIONS } from '../../components/terraform/store/postgres/schema.js';
+import { describeStore } from '../../components/terraform/store/testing/store.suite.js';
 import { startPostgres, type OwnPostgres } from './support/own-postgres.js';
 import { until } from './support/rig.js';
 

@@ -21,8 +21,11 @@ import { LABELS } from '../../api/core/group.js';
 import { untraced } from '../../api/core/trace-context.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { PinnedRunTask, PinnedTarget, RunPin } from '../../api/terraform/run-pin.js';
-import { mintToken } from '../../runtime/server-tokens.js';
-import { openServerRequests, type ServerRequests } from '../../runtime/server-requests.js';
+import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import {
+  openServerRequests,
+  type ServerRequests,
+} from '../../components/terraform/shared/server-requests.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { RunTask, RunTaskSpec } from '../../api/terraform/schema/run-task.js';
 import { taskQueues, type ObjectRef } from '../../workflows/core/contract.js';

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { KeyRing } from '../../runtime/encryption/key-ring.js';
-import { mintToken, type TokenBearer } from '../../runtime/server-tokens.js';
+import { mintToken, type TokenBearer } from '../../components/terraform/shared/server-tokens.js';
 import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
 import type { TaskRequestFacts } from '../../api/terraform/run-task.js';
 import { startPostgres, type OwnPostgres } from './support/own-postgres.js';

@@ -12,7 +12,7 @@ import {
 } from '../../api/terraform/bounds.js';
 import { DIGEST_HEADER, type OperationView } from '../../api/terraform/operation.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
-import { keepState } from '../../server/state-reading.js';
+import { keepState } from '../../components/terraform/server/state-reading.js';
 import { digestOf, good, startOwnServer, type Ask, type OwnServer } from './support/own-server.js';
 import { bringPlan, makeRun, prepare, prepareApply, preparePlan } from './support/runs.js';
 

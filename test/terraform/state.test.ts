@@ -9,7 +9,7 @@ import { reviewCaller } from '../../kube/caller.js';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
-import { reviewPersonBy } from '../../server/auth/callers.js';
+import { reviewPersonBy } from '../../components/terraform/server/auth/callers.js';
 import { unique } from '../support/stack.js';
 import { servers } from '../support/servers.js';
 import { good, startOwnServer, type Ask, type OwnServer } from './support/own-server.js';

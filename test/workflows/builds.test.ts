@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { Connection } from '@temporalio/client';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterId } from '../../api/plan/naming.js';
+import { clusterId } from '../../api/core/cluster-id.js';
 import { createRuns } from '../../client/runs/runs.js';
 import type { Runs } from '../../client/runs/runs.js';
 import { lookAtRun } from '../../crd-bridge/plan/status/standstill.js';

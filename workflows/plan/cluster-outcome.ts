@@ -1,11 +1,7 @@
 /** What becomes of an action that is carried out in each of its clusters, given what became of it in each. */
 import { isTerminalItem } from '../../api/core/phase.js';
-import type {
-  ActionOutputs,
-  ActionStatus,
-  ClusterActionStatus,
-  ObjectReference,
-} from '../../api/plan/types.js';
+import type { ObjectReference } from '../../api/core/schema.js';
+import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../../api/plan/types.js';
 import { now, strongest, writeOutcome } from '../core/outcome.js';
 import { cutText } from '../core/text.js';
 import type { ActionOutcome } from './contract-tasks.js';

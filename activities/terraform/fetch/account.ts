@@ -1,11 +1,11 @@
 /** What is read of a cluster for a run: as the account of its workspace, and in its namespace (T5.1). */
-import { accountUser, isAccountName, isNamespaceName } from '../../../api/plan/authority.js';
+import { accountUser, isAccountName, isNamespaceName } from '../../../api/core/service-account.js';
 import { accountIn } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { Refused } from '../../../runner/refused.js';
+import { Refused } from '../../../components/terraform/runner/refused.js';
 import { confirmed, type ConfirmIdentity } from '../../core/identity.js';
 import { fromKubeError } from '../../core/kube-errors.js';
 import { readSecretKey } from '../../core/secrets.js';

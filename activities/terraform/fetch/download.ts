@@ -7,8 +7,8 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { Client } from 'undici';
 import { MAX_ARCHIVE_BYTES } from '../../../api/terraform/bounds.js';
-import { PRIVATE_FILE } from '../../../runtime/durable-files.js';
-import { Refused } from '../../../runner/refused.js';
+import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
+import { Refused } from '../../../components/terraform/runner/refused.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { NotFetched } from './not-fetched.js';
 

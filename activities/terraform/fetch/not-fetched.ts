@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Refused } from '../../../runner/refused.js';
+import { Refused } from '../../../components/terraform/runner/refused.js';
 
 /** What was to be fetched did not come; another try may help. */
 export class NotFetched extends Error {

@@ -6,8 +6,8 @@ import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import { checkArchive } from '../../../api/terraform/archive.js';
 import { isConfigFile, refuseConfig } from '../../../api/terraform/config-scan.js';
-import { PRIVATE_FILE } from '../../../runtime/durable-files.js';
-import { Refused, orRefused } from '../../../runner/refused.js';
+import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
+import { Refused, orRefused } from '../../../components/terraform/runner/refused.js';
 import type { SourceEntry } from './source.js';
 
 /**

@@ -1,6 +1,6 @@
 /** Outputs of other workspaces, as data sources of backend `local` (T9.4). */
 import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
-import { Refused } from '../../../runner/refused.js';
+import { Refused } from '../../../components/terraform/runner/refused.js';
 import type { IacServer } from '../iac-server.js';
 import { fileOf, type SourceEntry } from './source.js';
 

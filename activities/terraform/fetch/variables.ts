@@ -3,7 +3,7 @@ import { MAX_VARIABLES_BYTES } from '../../../api/terraform/bounds.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { VariableSpec } from '../../../api/terraform/schema/common.js';
 import { refuseVariableName } from '../../../api/terraform/variables.js';
-import { Refused } from '../../../runner/refused.js';
+import { Refused } from '../../../components/terraform/runner/refused.js';
 import type { AccountReader } from './account.js';
 
 /**

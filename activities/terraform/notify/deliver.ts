@@ -8,7 +8,7 @@ import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
 import { pinnedName } from '../../../api/terraform/run-task.js';
 import { headerFault } from '../../core/header-names.js';
 import { larkCode } from '../../core/lark.js';
-import { post, type Posted } from '../../core/post.js';
+import { post, type Posted } from '../post.js';
 import type { DeliveryAnswer, TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
 import { readAccountSecret, type ReadSecret, type SecretAccess } from '../account-secrets.js';
 import type { TaskDeps } from '../tasks/send.js';

@@ -5,7 +5,7 @@ import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
 import type { PingAnswer } from '../../../workflows/terraform/contract-ping.js';
-import { post } from '../../core/post.js';
+import { post } from '../post.js';
 import { headersOf, keyOf, type TaskDeps } from './send.js';
 
 /** Time that it may take to answer. */

@@ -5,7 +5,7 @@ import { secretsOf } from '../../../api/core/redact.js';
 import type { PinnedRunTask, RunPin } from '../../../api/terraform/run-pin.js';
 import { pinnedName, type TaskSent, type TaskStageName } from '../../../api/terraform/run-task.js';
 import type { Outgoing } from '../../core/http-exchange.js';
-import { post } from '../../core/post.js';
+import { post } from '../post.js';
 import type { TaskResult } from '../../../workflows/terraform/contract.js';
 import { readAccountSecret, type ReadSecret, type SecretAccess } from '../account-secrets.js';
 import { signTask, TASK_SIGNATURE, taskBody } from './request-body.js';

@@ -14,7 +14,7 @@ import type {
   TaskSent,
   TaskStageName,
 } from '../../../api/terraform/run-task.js';
-import { ServerRefused, type ServerRequests } from '../../../runtime/server-requests.js';
+import { ServerRefused, type ServerRequests } from '../../../components/terraform/shared/server-requests.js';
 
 /** Each method throws `ServerRefused` or `ServerUnavailable`. */
 export interface TaskServer {

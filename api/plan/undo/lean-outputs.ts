@@ -2,7 +2,8 @@
  * The outputs of an action may name the same objects up to three times: as the objects written, as those that are new,
  * and, if there is only one, in a field of its own. They travel once.
  */
-import type { ActionOutputs, ObjectReference } from '../types.js';
+import type { ObjectReference } from '../../core/schema.js';
+import type { ActionOutputs } from '../types.js';
 
 const SINGLE = [
   'resourceRef',

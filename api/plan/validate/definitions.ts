@@ -10,7 +10,7 @@ import type { Definitions, ShapeFault } from '../../core/shape.js';
 import type { Action, DRWorkflow } from '../types.js';
 import { error, member, show, warning } from '../../core/fields.js';
 import { isSample } from './sample.js';
-import { NO_TEXT_HINT } from './text-maps.js';
+import { NO_TEXT_HINT } from '../../core/yaml-hints.js';
 
 /** The kinds of the objects that a workflow writes into its own cluster. */
 export function kindsWritten(workflow: DRWorkflow): { apiVersion: string; kind: string }[] {

@@ -1,4 +1,4 @@
-import { isAccountName } from '../authority.js';
+import { isAccountName } from '../../core/service-account.js';
 import { MAX_ACTIONS } from '../snapshot/parts.js';
 import { isObject } from '../../core/json.js';
 import { literalPlaceholders, mergeParameters, unknownParameters } from '../template/parameters.js';

@@ -1,11 +1,8 @@
 /** Maps in which Kubernetes accepts only text, where YAML easily makes something else of it. */
+import { NO_TEXT_HINT } from '../../core/yaml-hints.js';
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { error, member, show } from '../../core/fields.js';
-
-/** How text is written that YAML would take for something else. */
-export const NO_TEXT_HINT =
-  'write it in quotes: without them YAML reads yes, no, on, off, true and false as booleans, and 1.10 or 0755 as numbers';
 
 const IN_METADATA = ['labels', 'annotations'] as const;
 /** Groups whose objects hold others' metadata and selectors, and nothing that could be mistaken for them. */

@@ -1,5 +1,4 @@
 import type { Client } from '@temporalio/client';
-import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { CliError } from './cli-error.js';
 import type { Cluster } from './cluster.js';
 import type { CommandContext } from './context.js';
@@ -56,21 +55,6 @@ export function temporalTarget(
     fromEnvironment: true,
   };
 }
-
-/**
- * Connects to a run's Temporal.
- *
- * @throws CliError when it is not known or does not answer.
- */
-export const openTemporal = (
-  context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
-  cluster: Cluster,
-  execution: DRPlanExecution,
-): Promise<TemporalAccess> =>
-  openTemporalOf(context, cluster, {
-    recordedNamespace: execution.status?.temporal?.namespace,
-    whose: `execution "${execution.metadata.name}"`,
-  });
 
 /**
  * Connects to a Temporal.
@@ -133,14 +117,4 @@ export async function openTemporalOf(
   }
   const client = new Client({ connection, namespace, dataConverter });
   return { client, runs: createRuns(client), address, close: () => connection.close() };
-}
-
-/** The Temporal workflow id of a run; throws CliError when it has not started. */
-export function workflowIdOf(execution: DRPlanExecution): string {
-  const workflowId = execution.status?.temporal?.workflowId;
-  if (workflowId !== undefined) return workflowId;
-  throw new CliError(
-    `execution "${execution.metadata.name}" has no run in Temporal (phase ${execution.status?.phase ?? 'Pending'})`,
-    { hints: execution.status?.message === undefined ? [] : [execution.status.message] },
-  );
 }

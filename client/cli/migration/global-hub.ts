@@ -3,10 +3,10 @@ import { GLOBAL_HUB_NAMESPACE, MIGRATION } from '../../../api/migration/names.js
 import { areResultsDamaged, readResults } from '../../../api/migration/results.js';
 import type { Migration } from '../../../api/migration/schema.js';
 import type { ClusterResults } from '../../../api/migration/stages.js';
-import { clusterId } from '../../../api/plan/naming.js';
+import { clusterId } from '../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
-import { isKindMissing } from '../../../kube/step-errors.js';
-import { readVoucherKeys, type VoucherKeys } from '../../../kube/voucher-keys.js';
+import { isKindMissing } from '../../../components/migration/shared/step-errors.js';
+import { readVoucherKeys, type VoucherKeys } from '../../../components/migration/shared/voucher-keys.js';
 import { systemNamespace } from '../../../local/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
 import type { Cluster } from '../core/cluster.js';

@@ -3,14 +3,14 @@ import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow, Parameter } from '../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../activities/core/egress.js';
-import type { ActionPreflight } from '../../../activities/preflight/preflight.js';
+import type { ActionPreflight } from '../../../activities/plan/preflight/preflight.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { CliError } from '../core/cli-error.js';
 import { runsControlPlane, type Cluster } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
-import { keyFor } from '../core/resources.js';
+import { keyFor } from './resources.js';
 
 /** What is tried. */
 export interface PreflightRequest {
@@ -80,7 +80,7 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
     );
   }
   // Loaded on demand: the code that carries out actions is slow to load, and few commands need it.
-  const { preflight, createPolicies } = await import('../../../activities/preflight/preflight.js');
+  const { preflight, createPolicies } = await import('../../../activities/plan/preflight/preflight.js');
   const actions = await preflight({
     snapshot,
     namespace,
@@ -114,7 +114,7 @@ async function reachOf(
   temporal: string | undefined,
 ): Promise<{ egress: EgressPolicy; listsUnknown: boolean }> {
   const [{ ownPlaces, readPlace }, { createEgressPolicy }, { offLimits }] = await Promise.all([
-    import('../../../activities/preflight/preflight.js'),
+    import('../../../activities/plan/preflight/preflight.js'),
     import('../../../activities/core/egress.js'),
     import('../../../local/index.js'),
   ]);

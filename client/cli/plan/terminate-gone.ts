@@ -1,6 +1,7 @@
 /** The end of a run whose execution was deleted while it could not go on: only its plan still knows it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clusterId, runWorkflowId } from '../../../api/plan/naming.js';
+import { clusterId } from '../../../api/core/cluster-id.js';
+import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
 import type { Cluster } from '../core/cluster.js';
@@ -10,8 +11,8 @@ import { EXIT } from '../core/exit-codes.js';
 import { onInterrupt } from '../core/interrupt.js';
 import { printValue, withoutManagedFields } from '../core/output.js';
 import type { OutputFormat } from '../core/output-format.js';
-import { getObject, listObjects, notFound } from '../core/resources.js';
-import { openTemporal } from '../core/temporal.js';
+import { getObject, listObjects, notFound } from './resources.js';
+import { openTemporal } from './temporal.js';
 
 const LOOK_MS = 1_000;
 

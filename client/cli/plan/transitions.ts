@@ -1,7 +1,7 @@
 import { elapsed } from '../core/render/time.js';
+import type { Condition } from '../../../api/core/schema.js';
 import type {
   ActionStatus,
-  Condition,
   DRPlanExecution,
   StageStatus,
   WorkflowExecutionStatus,

@@ -1,7 +1,8 @@
 import { isObject } from '../../../api/core/json.js';
 import { describeProblems, errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
-import type { Condition, DRPlan, DRWorkflow, DRWorkflowStatus } from '../../../api/plan/types.js';
+import type { Condition } from '../../../api/core/schema.js';
+import type { DRPlan, DRWorkflow, DRWorkflowStatus } from '../../../api/plan/types.js';
 import { UNDECLARED, validateWorkflow } from '../../../api/plan/validate/index.js';
 import type { Change } from '../../../kube/informer.js';
 import { setCondition } from '../../core/conditions.js';

@@ -1,6 +1,7 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
-import type { DRPlan, DRPlanExecution, DRPlanStatus, ObjectReference } from '../../../api/plan/types.js';
+import type { ObjectReference } from '../../../api/core/schema.js';
+import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import { isElsewhere } from '../../core/temporal-identity.js';
 import { rowOf } from './history.js';

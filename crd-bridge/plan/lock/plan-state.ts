@@ -4,7 +4,8 @@
  */
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import type { DRPlanStatus, ExecutionRecord, ObjectReference } from '../../../api/plan/types.js';
+import type { ObjectReference } from '../../../api/core/schema.js';
+import type { DRPlanStatus, ExecutionRecord } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
 import { recordRow, rowOf } from './history.js';

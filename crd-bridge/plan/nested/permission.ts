@@ -1,5 +1,5 @@
 import type { Refusal } from '../../../api/core/refusal.js';
-import { accountUser } from '../../../api/plan/authority.js';
+import { accountUser } from '../../../api/core/service-account.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';

@@ -1,7 +1,7 @@
 /** Reviews of workflows and plans that are created or changed. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { isAccountName } from '../../../api/plan/authority.js';
+import { isAccountName } from '../../../api/core/service-account.js';
 import { errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';

@@ -3,7 +3,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
-import { accountUser } from '../../../api/plan/authority.js';
+import { accountUser } from '../../../api/core/service-account.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { modeWarnings } from '../../../api/plan/order/mode-warnings.js';
 import { errorsOf } from '../../../api/core/problem.js';

@@ -1,4 +1,4 @@
-import { accountUser } from '../../../api/plan/authority.js';
+import { accountUser } from '../../../api/core/service-account.js';
 import { isObject } from '../../../api/core/json.js';
 import { feedKey, needsTarget } from '../../../api/plan/actions/override-effect.js';
 import type { OverrideSources } from '../../../api/plan/actions/override-effect.js';
@@ -6,7 +6,7 @@ import type { Problem } from '../../../api/core/problem.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { checkOverridePaths, writtenOverrides } from '../../../api/plan/validate/index.js';
 import type { WrittenOverride } from '../../../api/plan/validate/index.js';
-import { readOverrideSources } from '../../../kube/override-sources.js';
+import { readOverrideSources } from '../../../activities/plan/actions/clusternet/override-sources.js';
 import { accountOf } from '../start/account.js';
 import { Refused } from '../start/refused.js';
 import type { DrDeps } from '../types.js';

@@ -1,4 +1,4 @@
-import { accountUser } from '../../../api/plan/authority.js';
+import { accountUser } from '../../../api/core/service-account.js';
 import { ANNOTATIONS, COPY_STAMP, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';

@@ -1,4 +1,4 @@
-import { isAccountName } from '../../../api/plan/authority.js';
+import { isAccountName } from '../../../api/core/service-account.js';
 import type { DRPlanSpec } from '../../../api/plan/types.js';
 import { refuse } from './refused.js';
 import type { DrSettings } from '../types.js';

@@ -3,7 +3,7 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { errorsOf } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { accountUser } from '../../../api/plan/authority.js';
+import { accountUser } from '../../../api/core/service-account.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';

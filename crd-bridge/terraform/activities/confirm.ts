@@ -10,7 +10,7 @@ import type { IacRequest } from '../../../api/terraform/requests.js';
 import { doubtedCreations } from '../../../api/terraform/plan-facts.js';
 import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { TaskStageName } from '../../../api/terraform/run-task.js';
-import { ServerRefused } from '../../../runtime/server-requests.js';
+import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
 import type { ConfirmedRequest, RequestContext } from '../../../workflows/terraform/contract-bridge.js';
 import type { RequestRecord } from '../../core/requests.js';
 import { wentBack } from '../kinds/workspace-look.js';

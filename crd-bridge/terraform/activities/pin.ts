@@ -10,7 +10,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
 import type { Refused } from '../../../workflows/terraform/contract-activities.js';
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
-import { ServerRefused } from '../../../runtime/server-requests.js';
+import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
 import { accountOf, checkAccount } from '../kinds/account.js';
 import { checkState, slotOf } from '../kinds/workspace-look.js';
 import { msOf } from '../kinds/workspace.js';

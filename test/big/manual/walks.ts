@@ -165,7 +165,10 @@ drover cancel drill`,
     steps: [{ begins: 'kubectl create secret generic drover-encryption', before: 'drover up' }],
   },
   firstHour('docs/start/first-hour.md'),
-  { page: 'docs/operator-kit/oceanbase.md', steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }] },
+  {
+    page: 'docs/operator-kit/oceanbase.md',
+    steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }],
+  },
   {
     page: 'docs/placement/overview.md',
     steps: [

@@ -13,9 +13,9 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
 import { connectTemporal } from '../../../bench/lib/system.js';
 import { oceanbaseOperator } from '../../../local/operator.js';
-import { OBCluster } from '../../../operators/oceanbase/kinds/cluster.js';
-import { OBTenant } from '../../../operators/oceanbase/kinds/tenant.js';
-import oceanbase from '../../../operators/oceanbase/operator.js';
+import { OBCluster } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
+import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { createCluster, poolsOf, tenantSpec } from '../../../scripts/task-flow/oceanbase.js';
 import { Space } from '../../../scripts/task-flow/space.js';
 import { openStand } from '../../../scripts/task-flow/stand.js';

@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Backend } from '../../../store/backend.js';
-import { openFileBackend } from '../../../store/files/file-backend.js';
-import { openPostgresBackend } from '../../../store/postgres/postgres-backend.js';
+import type { Backend } from '../../../components/terraform/store/backend.js';
+import { openFileBackend } from '../../../components/terraform/store/files/file-backend.js';
+import { openPostgresBackend } from '../../../components/terraform/store/postgres/postgres-backend.js';
 import { findPostgresPrograms, startPostgres } from '../../terraform/support/own-postgres.js';
 import { rotateKey } from '../samples/keyrings.js';
 import {

@@ -9,7 +9,11 @@ import { deriveHubIdentity, encryptForHub } from '../../../api/migration/hub-key
 import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
 import { keyFolder } from '../../../runtime/encryption/key-folder.js';
 import { openKeyRing, type KeyRing } from '../../../runtime/encryption/key-ring.js';
-import { mintToken, TOKEN_PURPOSES, type TokenBearer } from '../../../runtime/server-tokens.js';
+import {
+  mintToken,
+  TOKEN_PURPOSES,
+  type TokenBearer,
+} from '../../../components/terraform/shared/server-tokens.js';
 import { writeJson } from '../record/output.js';
 
 /** What `keyrings/contents.json` holds. */

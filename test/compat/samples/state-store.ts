@@ -1,9 +1,15 @@
 /** A small state store with every kind of record: a finished run, a run in the middle of its apply, and a user's lock. */
-import { LOGS } from '../../../server/open-store.js';
-import type { Backend } from '../../../store/backend.js';
-import { openStateStore, type StateStore } from '../../../store/state-store.js';
-import { bytesOf, FREE, PLAN_DIGEST, runner, textOf } from '../../../store/testing/store-rig.js';
-import type { NewState } from '../../../store/versions.js';
+import { LOGS } from '../../../components/terraform/server/open-store.js';
+import type { Backend } from '../../../components/terraform/store/backend.js';
+import { openStateStore, type StateStore } from '../../../components/terraform/store/state-store.js';
+import {
+  bytesOf,
+  FREE,
+  PLAN_DIGEST,
+  runner,
+  textOf,
+} from '../../../components/terraform/store/testing/store-rig.js';
+import type { NewState } from '../../../components/terraform/store/versions.js';
 import { openKeyFolder } from './keyrings.js';
 
 // Recorded samples contain these names, so they cannot change.

@@ -9,7 +9,9 @@ export function listExports(): string[] {
   return [
     ...entryPoints.map((path) => `export ${path.replace('.', 'drover')}`),
     ...Object.keys(operator).map((name) => `export drover/operator value ${name}`),
-    ...listExportedNames('operator/index.ts').map((name) => `export drover/operator name ${name}`),
+    ...listExportedNames('components/task-flow/kit/index.ts').map(
+      (name) => `export drover/operator name ${name}`,
+    ),
   ];
 }
 

@@ -6,13 +6,13 @@ import { createCompressionCodec } from '../../../runtime/compression.js';
 import { createCodecEndpoint } from '../../../runtime/encryption/codec-endpoint.js';
 import { serveHealth } from '../../../runtime/health-server.js';
 import { serveProfiles } from '../../../runtime/profiles/profile-server.js';
-import type { ServerContext } from '../../../server/context.js';
-import type { Route } from '../../../server/http/route.js';
-import { operationRoutes } from '../../../server/operations/routes.js';
-import { runRoutes } from '../../../server/runs/routes.js';
-import { stateRoutes } from '../../../server/state/routes.js';
-import { publicRoutes } from '../../../server/tasks/public-routes.js';
-import { taskRoutes } from '../../../server/tasks/routes.js';
+import type { ServerContext } from '../../../components/terraform/server/context.js';
+import type { Route } from '../../../components/terraform/server/http/route.js';
+import { operationRoutes } from '../../../components/terraform/server/operations/routes.js';
+import { runRoutes } from '../../../components/terraform/server/runs/routes.js';
+import { stateRoutes } from '../../../components/terraform/server/state/routes.js';
+import { publicRoutes } from '../../../components/terraform/server/tasks/public-routes.js';
+import { taskRoutes } from '../../../components/terraform/server/tasks/routes.js';
 
 const HOST = '127.0.0.1';
 /** A capturing group, which may contain groups of its own. */

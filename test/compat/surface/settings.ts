@@ -1,10 +1,10 @@
 import { BRIDGE } from '../../../crd-bridge/config.js';
-import { GATEWAY } from '../../../gateway/config.js';
-import { HUB_AGENT } from '../../../hub-agent/config.js';
-import { programOf } from '../../../operator/config.js';
-import oceanbase from '../../../operators/oceanbase/operator.js';
+import { GATEWAY } from '../../../components/migration/gateway/config.js';
+import { HUB_AGENT } from '../../../components/migration/hub-agent/config.js';
+import { programOf } from '../../../components/task-flow/kit/config.js';
+import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { variablesOf, type OptionTable } from '../../../runtime/options/option.js';
-import { SERVER } from '../../../server/config.js';
+import { SERVER } from '../../../components/terraform/server/config.js';
 import { WORKER } from '../../../worker/config.js';
 
 const COMPONENTS: Record<string, { options: OptionTable; prefix?: string }> = {

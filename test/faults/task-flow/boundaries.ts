@@ -1,7 +1,7 @@
 /** The places at which a flow can be cut: both sides of each task, and the gaps of F10.1. */
 import { isAbandoned, markOf } from '../../../api/task-flow/marks.js';
-import { API } from '../../../operators/oceanbase/kinds/shared.js';
-import oceanbase from '../../../operators/oceanbase/operator.js';
+import { API } from '../../../components/task-flow/oceanbase/kinds/shared.js';
+import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
 import type { Write } from '../tripwire.js';
 import type { Blow } from './blows.js';

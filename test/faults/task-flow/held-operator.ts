@@ -1,9 +1,9 @@
 /** OceanBase's operator as a program whose tasks ask the harness for leave, before they begin and before they answer. */
 import type { Step } from '../../../api/task-flow/context.js';
 import type { AnyTask, Awaitable } from '../../../api/task-flow/flow.js';
-import { runOperator } from '../../../operator/run-operator.js';
-import { switchRoles } from '../../../operators/oceanbase/operation/switchover.js';
-import oceanbase from '../../../operators/oceanbase/operator.js';
+import { runOperator } from '../../../components/task-flow/kit/run-operator.js';
+import { switchRoles } from '../../../components/task-flow/oceanbase/operation/switchover.js';
+import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
 
 async function pass(boundary: string, { object, signal }: Step): Promise<void> {

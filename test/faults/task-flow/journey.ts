@@ -1,7 +1,7 @@
 /** The life of two clusters: zones, a lost Pod and a switchover. */
 import { Pod } from '../../../api/task-flow/built-in.js';
-import { OBCluster, OBServer, OBZone } from '../../../operators/oceanbase/kinds/cluster.js';
-import { OBTenant, OBTenantOperation } from '../../../operators/oceanbase/kinds/tenant.js';
+import { OBCluster, OBServer, OBZone } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
 import {
   createCluster,
   createPair,

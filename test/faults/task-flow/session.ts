@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { oceanbaseOperator } from '../../../local/operator.js';
 import type { ChildCommand } from '../../../local/options.js';
-import oceanbase from '../../../operators/oceanbase/operator.js';
+import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { Space } from '../../../scripts/task-flow/space.js';
 import { openStand } from '../../../scripts/task-flow/stand.js';
 import type { Stand } from '../../../scripts/task-flow/stand.js';

@@ -1,8 +1,8 @@
 /** Short journeys through the tasks that `journey.ts` does not come to. */
 import { Pod, Secret } from '../../../api/task-flow/built-in.js';
 import type { Kind } from '../../../api/task-flow/kind.js';
-import { OBCluster, OBServer } from '../../../operators/oceanbase/kinds/cluster.js';
-import { OBTenant, OBTenantOperation } from '../../../operators/oceanbase/kinds/tenant.js';
+import { OBCluster, OBServer } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
 import { eventually } from '../../../scripts/task-flow/eventually.js';
 import {
   createCluster,

@@ -9,7 +9,7 @@ import type { MigrationSpec } from '../../../api/migration/schema.js';
 import type { ClusterResults, EndPhase } from '../../../api/migration/stages.js';
 import { stageTimes } from '../../../api/migration/validate.js';
 import { issueVoucher, specDigest, type Operation, type Voucher } from '../../../api/migration/voucher.js';
-import { performTask } from '../../../hub-agent/tasks.js';
+import { performTask } from '../../../components/migration/hub-agent/tasks.js';
 import { carryOutBatch } from '../../../workflows/migration/batches.js';
 import type { Parties } from '../../../workflows/migration/contract-steps.js';
 import type { MigrationUpdate } from '../../../workflows/migration/contract.js';

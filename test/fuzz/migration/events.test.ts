@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Findings, Message } from '../../../api/migration/messages.js';
 import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { eventFor } from '../../../gateway/outbound.js';
+import { eventFor } from '../../../components/migration/gateway/outbound.js';
 import { createBroker, type BrokerOptions } from './broker.js';
 import { auditWorld, resultsOf, runEpoch } from './driver.js';
 import { place } from './placement.js';

@@ -1,4 +1,4 @@
-import type { HubClient } from '../../../hub-agent/hub.js';
+import type { HubClient } from '../../../components/migration/hub-agent/hub.js';
 import { keyOf } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';

@@ -2,9 +2,9 @@
 import { deriveHubIdentity, encryptForHub, type Encrypt } from '../../../api/migration/hub-key.js';
 import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
 import { Refused } from '../../../api/migration/voucher.js';
-import type { Hub } from '../../../hub-agent/hub.js';
+import type { Hub } from '../../../components/migration/hub-agent/hub.js';
 import { createSigner } from '../../../api/core/signature.js';
-import { createErrorJudge } from '../../../kube/step-errors.js';
+import { createErrorJudge } from '../../../components/migration/shared/step-errors.js';
 import { AGENT_NAMESPACE, clusterObjects, hubObjects, hubRegistration } from '../../../local/hubs/objects.js';
 import { createAgenda } from '../../../local/hubs/simulator/agenda.js';
 import { ACCOUNT_NAMESPACE, createFleet } from '../../../local/hubs/simulator/fleet.js';

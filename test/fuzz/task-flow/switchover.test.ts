@@ -7,7 +7,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { openDatabase } from '../../../local/oceanbase/database.js';
 import type { Call } from '../../../local/oceanbase/model.js';
 import { Rig } from './rig.js';
-import { operation } from '../../../operators/oceanbase/operation/definition.js';
+import { operation } from '../../../components/task-flow/oceanbase/operation/definition.js';
 import { initialState } from '../../../workflows/task-flow/state.js';
 
 afterEach(() => void vi.useRealTimers());

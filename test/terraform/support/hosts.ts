@@ -9,11 +9,11 @@ import { createServerActivities } from '../../../activities/terraform/server-act
 import { openHost, type Host, type HostSettings } from '../../../activities/terraform/host.js';
 import { openIacServer, type IacServer } from '../../../activities/terraform/iac-server.js';
 import { createLog } from '../../../runtime/log.js';
-import { mintToken } from '../../../runtime/server-tokens.js';
+import { mintToken } from '../../../components/terraform/shared/server-tokens.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import { processesOfSession } from '../../../runtime/session.js';
+import { processesOfSession } from '../../../components/terraform/runner/process-session.js';
 import type { OperationNews, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
-import { folderPaths } from '../../../runner/folder.js';
+import { folderPaths } from '../../../components/terraform/runner/folder.js';
 import { startOwnServer, type OwnServer } from './own-server.js';
 import { kill, until } from './rig.js';
 import { makeRun, type RunInputs } from './runs.js';

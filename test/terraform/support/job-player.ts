@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { endSession } from '../../../runtime/session.js';
-import { runnerProgram } from '../../../runner/start.js';
+import { endSession } from '../../../components/terraform/runner/process-session.js';
+import { runnerProgram } from '../../../components/terraform/runner/start.js';
 import { kill, until } from './rig.js';
 
 interface Pod extends KubeObject {

@@ -9,16 +9,16 @@ import { DIGEST_HEADER } from '../../../api/terraform/operation.js';
 import { keyFolder } from '../../../runtime/encryption/key-folder.js';
 import { openKeyRing, type KeyRing } from '../../../runtime/encryption/key-ring.js';
 import { createLog } from '../../../runtime/log.js';
-import { mintToken, type TokenBearer } from '../../../runtime/server-tokens.js';
-import type { ReviewPerson } from '../../../server/auth/callers.js';
-import type { ReviewPod } from '../../../server/auth/pods.js';
-import type { ServerContext } from '../../../server/context.js';
-import { createServerMetrics } from '../../../server/metrics.js';
-import { LOGS } from '../../../server/open-store.js';
-import { createDroverServer, createPublicServer } from '../../../server/server.js';
-import type { Backend } from '../../../store/backend.js';
-import { openFileBackend } from '../../../store/files/file-backend.js';
-import { openStateStore, type StateStore } from '../../../store/state-store.js';
+import { mintToken, type TokenBearer } from '../../../components/terraform/shared/server-tokens.js';
+import type { ReviewPerson } from '../../../components/terraform/server/auth/callers.js';
+import type { ReviewPod } from '../../../components/terraform/server/auth/pods.js';
+import type { ServerContext } from '../../../components/terraform/server/context.js';
+import { createServerMetrics } from '../../../components/terraform/server/metrics.js';
+import { LOGS } from '../../../components/terraform/server/open-store.js';
+import { createDroverServer, createPublicServer } from '../../../components/terraform/server/server.js';
+import type { Backend } from '../../../components/terraform/store/backend.js';
+import { openFileBackend } from '../../../components/terraform/store/files/file-backend.js';
+import { openStateStore, type StateStore } from '../../../components/terraform/store/state-store.js';
 
 /** An answer. */
 export interface Asked {

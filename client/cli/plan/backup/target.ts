@@ -1,6 +1,6 @@
 /** The cluster that a backup is to be restored into: what is there, and whether it can take the objects. */
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
-import { clusterId } from '../../../../api/plan/naming.js';
+import { clusterId } from '../../../../api/core/cluster-id.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { KubeError } from '../../../../kube/error.js';

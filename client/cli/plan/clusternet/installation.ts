@@ -1,7 +1,7 @@
 /** What the check of a Clusternet installation makes there, and how it looks at what comes of it. */
 import { randomBytes } from 'node:crypto';
-import { openChild } from '../../../../kube/child-cluster.js';
-import type { Child } from '../../../../kube/child-cluster.js';
+import { openChild } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
+import type { Child } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists, isNotFound, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';

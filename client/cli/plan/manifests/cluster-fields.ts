@@ -2,7 +2,7 @@ import { isObject } from '../../../../api/core/json.js';
 import { errorsOf } from '../../../../api/core/problem.js';
 import type { Problem } from '../../../../api/core/problem.js';
 import { shapesIn } from '../../../../api/core/shape.js';
-import { isAccountName } from '../../../../api/plan/authority.js';
+import { isAccountName } from '../../../../api/core/service-account.js';
 import type { DRWorkflow } from '../../../../api/plan/types.js';
 import { validateWorkflow } from '../../../../api/plan/validate/index.js';
 import type { KubeClient } from '../../../../kube/client.js';

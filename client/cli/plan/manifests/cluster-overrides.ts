@@ -7,7 +7,7 @@ import { validatePlan, writtenOverrides } from '../../../../api/plan/validate/in
 import type { WorkflowLookup, WrittenOverride } from '../../../../api/plan/validate/index.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
-import { readOverrideSources } from '../../../../kube/override-sources.js';
+import { readOverrideSources } from '../../../../activities/plan/actions/clusternet/override-sources.js';
 import type { SourcesOf } from './override-sources.js';
 
 /** Feeds that are looked up for one command. */

@@ -4,7 +4,7 @@ import { nestedPlans } from '../../../../api/plan/order/nested-plans.js';
 import type { WorkflowSpecLookup } from '../../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { keyFor } from '../../core/resources.js';
+import { keyFor } from '../resources.js';
 import { createFileSet } from './file-set.js';
 import type { FileObject } from './objects.js';
 import { referencesOf } from './references.js';

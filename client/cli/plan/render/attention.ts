@@ -1,6 +1,7 @@
 import { pendingApprovals } from '../../../../api/plan/actions/approval-answers.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
-import type { Condition, DRPlanExecution } from '../../../../api/plan/types.js';
+import type { Condition } from '../../../../api/core/schema.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
 
 /** Conditions that are good when True; all others, when True, ask for attention. */
 const GOOD_WHEN_TRUE = new Set([

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Condition, DRPlanExecution } from '../../../../api/plan/types.js';
+import type { Condition } from '../../../../api/core/schema.js';
+import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { transitionsBetween } from '../transitions.js';
 import { describeExecution } from './describe-execution.js';
 import { outcomeLines } from './outcome.js';

@@ -1,6 +1,6 @@
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
-import type { Kind, ObjectOf } from '../../core/resources.js';
+import type { Kind, ObjectOf } from '../resources.js';
 import { lastEnded } from './last-ended.js';
 import { progressCell } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';

@@ -7,8 +7,8 @@ import { CliError } from '../../core/cli-error.js';
 import { confirmIntent } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { getObject } from '../../core/resources.js';
-import { executionArgument } from '../../core/name-argument.js';
+import { getObject } from '../resources.js';
+import { executionArgument } from '../name-argument.js';
 
 /** Options of `drover approve` and `drover reject`. */
 export interface AnswerOptions {

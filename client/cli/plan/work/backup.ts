@@ -2,7 +2,7 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { KINDS } from '../../../../api/kinds.js';
-import { clusterId } from '../../../../api/plan/naming.js';
+import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { KubeError } from '../../../../kube/error.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';

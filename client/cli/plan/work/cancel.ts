@@ -10,12 +10,12 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { getObject, keyFor } from '../../core/resources.js';
+import { getObject, keyFor } from '../resources.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { terminateGone } from '../terminate-gone.js';
 import { watchExecution } from '../watch-execution.js';
-import { openTemporal, workflowIdOf } from '../../core/temporal.js';
-import { executionArgument } from '../../core/name-argument.js';
+import { openTemporal, workflowIdOf } from '../temporal.js';
+import { executionArgument } from '../name-argument.js';
 
 /** Options of `drover cancel`. */
 export interface CancelOptions {

@@ -3,7 +3,8 @@ import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { anyKindOf, describeAny, getAny } from '../../core/any-kind.js';
+import { anyKindOf } from '../other-kinds.js';
+import { describeAny, getAny } from '../../core/any-kind.js';
 import type { Cluster } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -11,11 +12,12 @@ import { asList, printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { type DescribeOptions, describeExecution } from '../render/describe-execution.js';
 import { describePlan, describeWorkflow } from '../render/describe-plan.js';
-import { keyFor, KINDS, notFound } from '../../core/resources.js';
-import type { Kind, ObjectOf } from '../../core/resources.js';
+import { keyFor, KINDS, notFound } from '../resources.js';
+import type { Kind, ObjectOf } from '../resources.js';
 import { describePolicy } from '../render/describe-policy.js';
-import { openTemporal, temporalTarget, workflowIdOf } from '../../core/temporal.js';
-import { nameOf } from '../../core/name-argument.js';
+import { openTemporal, workflowIdOf } from '../temporal.js';
+import { temporalTarget } from '../../core/temporal.js';
+import { nameOf } from '../name-argument.js';
 
 /** Kinds that a bare name may mean. Policies are not among them: not everybody may read those. */
 const NAMED: readonly Kind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];

@@ -1,7 +1,8 @@
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { usageError } from '../../core/cli-error.js';
-import { anyKindOf, anyKinds, listAny, rowsOfAny } from '../../core/any-kind.js';
+import { anyKindOf, anyKinds } from '../other-kinds.js';
+import { listAny, rowsOfAny } from '../../core/any-kind.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
@@ -9,8 +10,8 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { tableOf } from '../render/rows.js';
 import { columnWidths, table } from '../../core/render/table.js';
 import { cut } from '../../core/render/text.js';
-import { collectObjects, isNamespaced, kindOf, KINDS, wordsOf } from '../../core/resources.js';
-import type { Kind, ObjectOf } from '../../core/resources.js';
+import { collectObjects, isNamespaced, kindOf, KINDS, wordsOf } from '../resources.js';
+import type { Kind, ObjectOf } from '../resources.js';
 
 /** Options of `drover get`. */
 export interface GetOptions {

@@ -17,7 +17,7 @@ import { asList, printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { cut, oneLine } from '../../core/render/text.js';
 import type { Style } from '../../core/render/style.js';
-import { listObjects, wordOf } from '../../core/resources.js';
+import { listObjects, wordOf } from '../resources.js';
 
 /** Options of `drover import`. */
 export interface ImportOptions {

@@ -11,9 +11,10 @@ import { readLogFiles } from '../log-sources/files.js';
 import type { HistoryReader } from '../log-sources/history.js';
 import { statusEntries } from '../log-sources/status.js';
 import { logLine } from '../render/log-line.js';
-import { getObject } from '../../core/resources.js';
-import { openTemporal, type TemporalAccess, temporalTarget } from '../../core/temporal.js';
-import { executionArgument } from '../../core/name-argument.js';
+import { getObject } from '../resources.js';
+import { openTemporal } from '../temporal.js';
+import { type TemporalAccess, temporalTarget } from '../../core/temporal.js';
+import { executionArgument } from '../name-argument.js';
 
 /** Options of `drover logs`. */
 export interface LogsOptions {

@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
-import type { ActionPreflight, Finding } from '../../../../activities/preflight/preflight.js';
+import type { ActionPreflight, Finding } from '../../../../activities/plan/preflight/preflight.js';
 import { CliError } from '../../core/cli-error.js';
 import { type CommandContext, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -13,8 +13,8 @@ import { parseParams } from '../params.js';
 import { preflightPlan, type PreflightReport } from '../preflight.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
-import { getObject } from '../../core/resources.js';
-import { nameOf } from '../../core/name-argument.js';
+import { getObject } from '../resources.js';
+import { nameOf } from '../name-argument.js';
 
 /** Options of `drover preflight`. */
 export interface PreflightOptions {

@@ -5,10 +5,10 @@ import { confirmIntent } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { nearNames } from '../../../../api/core/near.js';
-import { getObject } from '../../core/resources.js';
+import { getObject } from '../resources.js';
 import { PAUSE_ANSWERS, type PauseAnswer } from '../pause-answers.js';
-import { openTemporal, workflowIdOf } from '../../core/temporal.js';
-import { executionArgument } from '../../core/name-argument.js';
+import { openTemporal, workflowIdOf } from '../temporal.js';
+import { executionArgument } from '../name-argument.js';
 
 /** Options of `drover retry`, `skip` and `abort`. */
 export interface ResolveOptions {

@@ -20,7 +20,7 @@ import type { Cluster } from '../../core/cluster.js';
 import { confirmIntent } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { endOtherRuns, findOtherRuns } from '../../core/other-runs.js';
+import { endOtherRuns, findOtherRuns } from '../../installation/other-runs.js';
 import { table } from '../../core/render/table.js';
 import { openTemporalOf, temporalTarget } from '../../core/temporal.js';
 import { shippedArgument } from '../../core/shipped-argument.js';

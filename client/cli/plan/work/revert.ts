@@ -7,9 +7,9 @@ import { restoredFrom } from '../backup/restored-from.js';
 import { executionName } from '../../../shared/execution-name.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { age } from '../../core/render/time.js';
-import { getObject } from '../../core/resources.js';
+import { getObject } from '../resources.js';
 import { afterCreate, createExecution } from '../start-execution.js';
-import { executionArgument } from '../../core/name-argument.js';
+import { executionArgument } from '../name-argument.js';
 
 /** Options of `drover revert`. */
 export interface RevertOptions {

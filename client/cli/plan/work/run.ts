@@ -1,4 +1,4 @@
-import { isAccountName } from '../../../../api/plan/authority.js';
+import { isAccountName } from '../../../../api/core/service-account.js';
 import type { Mode } from '../../../../api/plan/order/hooks.js';
 import type { DRPlan, DRWorkflow, Parameter } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -12,11 +12,11 @@ import { missingAccount } from '../missing-account.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
 import { preflightPlan } from '../preflight.js';
-import { getObject, keyFor } from '../../core/resources.js';
+import { getObject, keyFor } from '../resources.js';
 import { afterCreate, createExecution } from '../start-execution.js';
 import { unreadParams } from '../unread-params.js';
 import { linesOf, summaryOf } from './preflight.js';
-import { nameOf } from '../../core/name-argument.js';
+import { nameOf } from '../name-argument.js';
 
 /** Options of `drover run`. */
 export interface RunOptions {

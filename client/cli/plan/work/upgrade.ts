@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { clusterId } from '../../../../api/plan/naming.js';
+import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { compareVersions, parseVersion } from '../../../../local/program-version.js';
 import { buildName } from '../../../../runtime/build-name.js';
@@ -11,7 +11,7 @@ import { readDefinitionGaps } from '../../core/definition-gaps.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { listObjects } from '../../core/resources.js';
+import { listObjects } from '../resources.js';
 import { openTemporalOf } from '../../core/temporal.js';
 import { judge } from '../upgrade/judge.js';
 import type { Situation } from '../upgrade/judge.js';

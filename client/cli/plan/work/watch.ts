@@ -1,8 +1,8 @@
 import type { CommandContext } from '../../core/context.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { getObject } from '../../core/resources.js';
+import { getObject } from '../resources.js';
 import { watchExecution } from '../watch-execution.js';
-import { executionArgument } from '../../core/name-argument.js';
+import { executionArgument } from '../name-argument.js';
 
 /** Watches a run until it ends; gives the exit code of its end. */
 export async function watch(

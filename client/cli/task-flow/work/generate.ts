@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Operator } from '../../../../api/task-flow/operator.js';
-import { operatorFiles } from '../../../../operator/generate/files.js';
+import { operatorFiles } from '../../../../components/task-flow/kit/generate/files.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';

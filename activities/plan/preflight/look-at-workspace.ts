@@ -1,0 +1,43 @@
+import { renderString } from '../../../api/plan/template/render.js';
+import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import { KubeError } from '../../../kube/error.js';
+import { untried } from '../../core/finding.js';
+import type { Finding } from '../../core/finding.js';
+import type { Attempt } from '../attempt/handler.js';
+
+/** What can be said of an action of type Terraform before there is a run: whether its workspace is there and can have one. */
+export async function lookAtWorkspace({ action, scope, task, kube, identity }: Attempt): Promise<Finding> {
+  const name = renderString(action.terraform?.workspaceRef.name ?? '', scope);
+  const { namespace } = task.run;
+  const what = `workspace "${namespace}/${name}"`;
+  let found: Workspace | undefined;
+  try {
+    found = await kube.get<Workspace>({ apiVersion: TERRAFORM_API, kind: 'Workspace', namespace, name });
+  } catch (error) {
+    // The bridge makes the run, not the account of the plan.
+    if (error instanceof KubeError && error.code === 403)
+      return untried(`${identity} may not see whether there is ${what}; a run does not need that`);
+    throw error;
+  }
+  if (found === undefined) {
+    const message = `there is no ${what} that terraform.workspaceRef names; create it, or correct the name`;
+    return { level: 'problem', reason: 'WorkspaceNotFound', message };
+  }
+  const { metadata, spec, status } = found;
+  if (metadata.deletionTimestamp !== undefined && action.terraform?.isDestroy !== true)
+    return { level: 'problem', reason: 'WorkspaceDeleted', message: `${what} is being deleted` };
+  if (spec.planOnly === true && action.terraform?.runType !== 'plan_only')
+    return {
+      level: 'problem',
+      reason: 'PlanOnly',
+      message: `${what} has planOnly: nothing is applied there`,
+    };
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  if (ready?.status !== 'True') {
+    const why = ready === undefined ? 'nobody looks after it yet' : `${ready.reason}: ${ready.message}`;
+    return { level: 'warning', reason: ready?.reason ?? 'NotReady', message: `${what} is not ready: ${why}` };
+  }
+  const asks = spec.autoApply === true ? '' : '; its plan will wait for an approval';
+  return { level: 'ok', reason: 'Accepted', message: `${what} is ready${asks}` };
+}

@@ -1,0 +1,15 @@
+import { down } from '../../../../local/index.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printProgress } from '../../core/local-progress.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+
+/** Stops what `up` has started for the data dir. */
+export async function takeDown(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
+  const { terminal, dataDir } = context;
+  const result = await down({ dataDir, progress: printProgress(terminal) });
+  if (format !== undefined) await printValue(terminal, result, format);
+  else terminal.out(result.known ? `${dataDir} is down` : `nothing was ever brought up in ${dataDir}`);
+  return EXIT.ok;
+}

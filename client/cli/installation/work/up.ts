@@ -1,0 +1,177 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  down,
+  supervise,
+  up,
+  type ChildCommand,
+  UpInterrupted,
+  type UpOptions,
+  type UpResult,
+} from '../../../../local/index.js';
+import { nodeProgram } from '../../../../local/node-program.js';
+import { oceanbaseOperator } from '../../../../local/operator.js';
+import { packageRoot } from '../../../../runtime/package-root.js';
+import { CliError, usageError } from '../../core/cli-error.js';
+import { confirmIntent } from '../../core/confirm.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { onInterrupt } from '../../core/interrupt.js';
+import { printProgress } from '../../core/local-progress.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { type Field, fieldLines } from '../../core/render/fields.js';
+import { shippedArgument } from '../../core/shipped-argument.js';
+
+/** Options of `drover up`. */
+export interface UpFlags {
+  ephemeral?: boolean;
+  foreground?: boolean;
+  placement?: boolean;
+  hubs?: string;
+  kafka?: boolean;
+  temporalNamespace?: string;
+  yes?: boolean;
+  with?: 'oceanbase';
+  output?: OutputFormat;
+}
+
+/** Brings up the embedded default; with `--foreground` stays until Ctrl-C. */
+export async function bringUp(context: CommandContext, flags: UpFlags): Promise<number> {
+  const { terminal, options: global } = context;
+  if (global.context !== undefined) {
+    throw usageError(
+      'up takes the current context of a kubeconfig; --context does not go with it',
+      'choose it with "kubectl config use-context NAME", or give a --kubeconfig that has it as its current one',
+    );
+  }
+  if (flags.kafka === true && flags.hubs === undefined)
+    throw usageError('--kafka needs --hubs, such as --hubs hub-a,hub-b');
+  const root = packageRoot();
+  const options: UpOptions = {
+    dataDir: context.dataDir,
+    crdDir: join(root, 'deploy', 'crds'),
+    bridge: programOf(root, 'crd-bridge'),
+    worker: programOf(root, 'worker'),
+    server: programOf(root, 'drover-server'),
+    progress: printProgress(terminal),
+    env: context.environment.env,
+    ...(flags.ephemeral === true && { ephemeral: true }),
+    ...(flags.placement === true && { placement: {} }),
+    ...(flags.hubs !== undefined && {
+      hubs: { names: flags.hubs.split(','), transport: flags.kafka === true ? 'kafka' : 'native' },
+    }),
+    ...(global.kubeconfig !== undefined && { kubeconfig: global.kubeconfig }),
+    ...(global.useCurrentCluster === true && { useCurrentCluster: true }),
+    ...(global.temporal !== undefined && { temporal: global.temporal }),
+    ...(flags.temporalNamespace !== undefined && { temporalNamespace: flags.temporalNamespace }),
+    ...(flags.with === 'oceanbase' && { operator: await oceanbaseOperator() }),
+    async confirm(what) {
+      await confirmIntent(terminal, { question: 'Go ahead?', facts: [['change', what]] }, flags.yes === true);
+      return true;
+    },
+  };
+  const interrupt = onInterrupt();
+  const result = await upUnlessInterrupted(context, options, interrupt);
+  if (flags.output === undefined) tell(context, result, flags);
+  else
+    await printValue(
+      terminal,
+      {
+        kubeconfig: result.kubeconfig,
+        kubectl: result.kubectl,
+        ...result.endpoints,
+        hubs: result.hubs,
+        ...(result.sites.length > 0 && { sites: result.sites }),
+      },
+      flags.output,
+    );
+  if (flags.foreground !== true) {
+    interrupt.dispose();
+    return EXIT.ok;
+  }
+
+  terminal.note('staying; Ctrl-C takes all of it down');
+  const end = await supervise({ ...options, signal: interrupt.signal });
+  interrupt.dispose();
+  if (end === 'aborted') await down({ dataDir: context.dataDir, progress: options.progress });
+  return EXIT.ok;
+}
+
+/** Ctrl-C in the middle leaves nothing behind that was not there before. */
+async function upUnlessInterrupted(
+  { terminal }: CommandContext,
+  options: UpOptions,
+  interrupt: ReturnType<typeof onInterrupt>,
+): Promise<UpResult> {
+  const tellAbort = (): void => {
+    if (!interrupt.interrupted()) return;
+    terminal.note(
+      'interrupted: stopping what was started; a second Ctrl-C ends at once and leaves it running, for "down" to stop',
+    );
+  };
+  interrupt.signal.addEventListener('abort', tellAbort);
+  try {
+    return await up({ ...options, signal: interrupt.signal });
+  } catch (error) {
+    if (!(error instanceof UpInterrupted)) throw error;
+    throw new CliError(error.message, { exitCode: EXIT.interrupted, cause: error });
+  } finally {
+    interrupt.signal.removeEventListener('abort', tellAbort);
+  }
+}
+
+function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
+  const main = join(root, 'dist', 'programs', `${room}.js`);
+  if (!existsSync(main)) {
+    throw new CliError(`${main} is not there: the package is incomplete`, {
+      hints: ['install Drover again, or rebuild it if this is a checkout'],
+    });
+  }
+  return nodeProgram(room, main);
+}
+
+/** What to try first with what was brought up. */
+function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
+  if (flags.with === 'oceanbase')
+    return [`kubectl apply -f ${shippedArgument('examples/oceanbase')}`, 'flow watch obcluster/east'];
+  if (sites.length > 0)
+    return [
+      `kubectl apply -f ${shippedArgument('examples/placement/00-policy.yaml')} -f ${shippedArgument('examples/placement/10-shop.yaml')}`,
+      'placement watch shop -n retail',
+    ];
+  const [from, to] = flags.hubs?.split(',') ?? [];
+  if (to !== undefined)
+    return [
+      `hubs add ${from} cluster1 cluster2`,
+      `migration run cluster1 cluster2 --from ${from} --to ${to} --watch`,
+    ];
+  return [`kubectl apply -f ${shippedArgument('examples/minimal/plan.yaml')}`, 'run hello --watch'];
+}
+
+function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
+  const { terminal } = context;
+  const { endpoints, kubeconfig, sites, started, elapsedSeconds } = result;
+  const style = terminal.outStyle;
+  const head = started.length === 0 ? 'all was up already' : `up after ${elapsedSeconds} s`;
+  terminal.out(`${style.sign('Succeeded')} ${style.bold(head)}`);
+  const lines = fieldLines(
+    [
+      ['kubeconfig', kubeconfig],
+      ['Kubernetes', endpoints.kubernetes],
+      ['Temporal', `${endpoints.temporal}, namespace ${endpoints.temporalNamespace}`],
+      ['Web UI', endpoints.temporalUi ?? undefined],
+      ['States', endpoints.server ?? undefined],
+      ...Object.entries(result.hubs ?? {}),
+      ...sites.flatMap(({ name, kubeconfig: file, knobs }): Field[] => [
+        [name, file],
+        [`${name} knobs`, knobs],
+      ]),
+    ],
+    style,
+  );
+  for (const line of lines) terminal.out(`  ${line}`);
+  terminal.out('Next:');
+  for (const step of firstSteps(flags, result)) terminal.out(`  ${context.say(step)}`);
+  terminal.out(`  export KUBECONFIG=${kubeconfig}   # for kubectl itself`);
+}

@@ -1,0 +1,81 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import { protocolOf, type EventFields } from '../../../api/migration/event-codecs.js';
+import { orderTopic, ownerOfTopic, SHARED_STATUS_TOPIC } from '../../../api/migration/topics.js';
+import { PeerUnavailable, SendRefused, type Channel } from '../shared/events/channel.js';
+import { httpConfigSchema, openHttpChannel } from '../shared/events/http-channel.js';
+import { kafkaConfigSchema, openKafkaChannel } from '../shared/events/kafka-channel.js';
+import { readTransportConfig } from '../shared/events/settings.js';
+import type { Satellite } from '../shared/satellite.js';
+import type { GatewayConfig } from './config.js';
+
+/** The transports of a gateway. */
+export interface Channels {
+  /** Sends an event to the hub that is its subject. */
+  send(transport: string | undefined, event: EventFields): Promise<void>;
+  close(): Promise<unknown>;
+}
+
+const HTTP_PAUSES_MS = [0, 1000, 2000];
+
+/** Opens those that are configured. @param parts.take gets each event with the hub that the transport vouches for */
+export async function openChannels(
+  config: GatewayConfig,
+  parts: {
+    satellite: Satellite;
+    log: Logger;
+    take: (event: EventFields | undefined, sender: unknown) => Promise<void>;
+  },
+): Promise<Channels> {
+  const { satellite, log, take } = parts;
+  const {
+    'http-config': httpFile,
+    'kafka-config': kafkaFile,
+    'trust-shared-status-topic': trustsShared,
+  } = config;
+  const kafkaConfig = kafkaFile === undefined ? undefined : readTransportConfig(kafkaFile, kafkaConfigSchema);
+  const kafka =
+    kafkaConfig &&
+    (await satellite.waitFor('Kafka', () =>
+      openKafkaChannel(kafkaConfig, {
+        log,
+        group: `drover-gateway-${config.global}`,
+        topics: (existing) =>
+          existing.filter(
+            (topic) => ownerOfTopic(topic) !== undefined || (trustsShared && topic === SHARED_STATUS_TOPIC),
+          ),
+        wants: (type) => protocolOf(type) !== undefined,
+        receive: ({ event, via }) => take(event, ownerOfTopic(via) ?? event?.source),
+      }),
+    ));
+  const http =
+    httpFile === undefined
+      ? undefined
+      : await openHttpChannel(readTransportConfig(httpFile, httpConfigSchema), ({ event, via }) =>
+          take(event, via),
+        );
+  return {
+    async send(transport, event) {
+      if (transport === 'kafka' && kafka !== undefined) return kafka.send(orderTopic(kafka.topics()), event);
+      if (transport === 'http' && http !== undefined) return post(http, event, log);
+      throw new SendRefused(`it was started without --${transport}-config`);
+    },
+    close: () => Promise.all([kafka?.close(), http?.close()]),
+  };
+}
+
+/**
+ * An agent that does not answer is silent, like one behind a broker: the event counts as sent, and the run sends again or times
+ * out. Were it a failed send, the run would wait for that agent for ever.
+ */
+async function post(http: Channel, event: EventFields, log: Logger): Promise<void> {
+  for (const ms of HTTP_PAUSES_MS) {
+    await sleep(ms);
+    try {
+      return await http.send(String(event.subject), event);
+    } catch (error) {
+      if (!(error instanceof PeerUnavailable)) throw error;
+      log.warn(error.message);
+    }
+  }
+}

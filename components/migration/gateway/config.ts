@@ -1,0 +1,38 @@
+/** What can be set on the gateway. */
+import { EVENT_TRANSPORTS } from '../shared/events/settings.js';
+import { group, setting, type OptionValues, type Program } from '../../../runtime/options/option.js';
+import { INSTALLATION } from '../../../runtime/options/shared.js';
+import { GLOBAL_LINK, SATELLITE_PROBES } from '../shared/options.js';
+import { onOff } from '../../../runtime/options/types.js';
+
+const OPTIONS = {
+  kubeconfig: INSTALLATION.kubeconfig,
+  namespace: INSTALLATION.namespace,
+  ...GLOBAL_LINK,
+  ...EVENT_TRANSPORTS,
+  ...group('CloudEvents', {
+    'trust-shared-status-topic': setting(onOff, 'false', {
+      means: 'read topic gh-status too, although any hub can report there in the name of another',
+    }),
+  }),
+  ...SATELLITE_PROBES,
+};
+
+/** What the gateway was told, by name of the option. */
+export type GatewayConfig = OptionValues<typeof OPTIONS>;
+
+/** The gateway. */
+export const GATEWAY: Program<typeof OPTIONS> = {
+  name: 'gateway',
+  summary:
+    'Connects migrations to agents that take CloudEvents. Temporal is configured by the standard TEMPORAL_* variables.',
+  options: OPTIONS,
+  check: (values) => [
+    ...(['global', 'voucher-keys'] as const)
+      .filter((name) => values[name] === undefined)
+      .map((name) => `--${name} is required`),
+    ...((values['kafka-config'] ?? values['http-config']) === undefined
+      ? ['--kafka-config or --http-config is required']
+      : []),
+  ],
+};

@@ -1,0 +1,79 @@
+import { readBootstrapKubeconfig } from '../../../api/migration/bootstrap-kubeconfig.js';
+import { encodeMessage, type EventFields } from '../../../api/migration/event-codecs.js';
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
+import { GLOBAL_HUB, type Order } from '../../../api/migration/messages.js';
+import { readStatement, Refused, specDigest, type MigrationRun } from '../../../api/migration/voucher.js';
+import type { Dispatch } from '../../../workflows/migration/contract-events.js';
+import { liveRuns, migrationIds, type GlobalHub } from './live-runs.js';
+
+/**
+ * The event that a run asks for.
+ *
+ * @throws Refused for a run that is over, or whose agents are native
+ */
+export async function eventFor(
+  hub: GlobalHub,
+  dispatch: Dispatch,
+  { run, publicKeys }: { run: MigrationRun; publicKeys: readonly string[] },
+): Promise<EventFields> {
+  const { role, stage, clusters, placement, rollbackStage, time, expires, round, credential } = dispatch;
+  const migrationId = migrationIds(run)[round];
+  const isLive = (await liveRuns(hub)).some(({ uid, epoch }) => uid === run.uid && epoch === run.epoch);
+  if (run.events === undefined || migrationId === undefined || !isLive)
+    throw new Refused('the voucher is not for a live migration with CloudEvents');
+  checkDispatch(dispatch, run, hub.kube.now());
+  const [receiver, peer] = role === 'source' ? [run.from, run.to] : [run.to, run.from];
+  const order: Order = {
+    kind: 'order',
+    sender: GLOBAL_HUB,
+    run: `${run.uid}/${run.epoch}`,
+    receiver,
+    peer,
+    migrationId,
+    role,
+    stage,
+    clusters,
+    // The source claims nothing else than what it selects.
+    placement:
+      stage === 'Initializing' ? dispatch.spec.includedManagedClustersPlacementRef || undefined : placement,
+    rollbackStage,
+    time,
+    expires,
+  };
+  if (role === 'target') {
+    const namespace =
+      credential === undefined
+        ? await addonNamespace(hub, run)
+        : readStatement('credential', credential, { run, publicKeys }).namespace;
+    order.account = { name: run.name, namespace };
+  } else if (stage === 'Initializing') {
+    const kubeconfig = await readBootstrapKubeconfig((key) => hub.kube.get(key), run);
+    if (kubeconfig === undefined)
+      throw new Refused(`the token of ManagedServiceAccount ${run.to}/${run.name} is gone`);
+    order.kubeconfig = Buffer.from(kubeconfig).toString('base64');
+  }
+  return encodeMessage(order, run.events[role]);
+}
+
+/** Agents drop every order that is older than one they have seen. */
+const MAX_AHEAD_MS = 120_000;
+
+/** Only the source knows what a Placement selects, so it checks those names itself. */
+function checkDispatch({ spec, clusters, placement, time }: Dispatch, run: MigrationRun, now: number): void {
+  const { includedManagedClusters: listed = [], includedManagedClustersPlacementRef: named } = spec;
+  const isSelected =
+    (placement ?? named) === named && (Boolean(named) || clusters.every((name) => listed.includes(name)));
+  if (specDigest(spec) !== run.specDigest || !isSelected)
+    throw new Refused('the order names what the spec does not select');
+  if (!(time <= now + MAX_AHEAD_MS))
+    throw new Refused("the order is dated in the future; compare Temporal's clock with the API server's");
+}
+
+const addonNamespace = async ({ kube }: GlobalHub, { to }: MigrationRun): Promise<string | undefined> =>
+  (
+    await kube.get<{ status?: { namespace?: string } }>({
+      ...HUB_KINDS.addon,
+      namespace: to,
+      name: 'managed-serviceaccount',
+    })
+  )?.status?.namespace;

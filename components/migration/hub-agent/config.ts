@@ -1,0 +1,57 @@
+/** What can be set on a hub agent. */
+import { TRANSPORTS } from '../../../api/migration/hub-link.js';
+import { EVENT_TRANSPORTS } from '../shared/events/settings.js';
+import {
+  group,
+  optional,
+  setting,
+  type OptionValues,
+  type Program,
+} from '../../../runtime/options/option.js';
+import { GLOBAL_LINK, SATELLITE_PROBES } from '../shared/options.js';
+import { INSTALLATION } from '../../../runtime/options/shared.js';
+import { oneOf, text } from '../../../runtime/options/types.js';
+
+const OPTIONS = {
+  ...group('The hub', {
+    hub: optional(
+      { ...text, placeholder: 'name' },
+      { means: "name of this hub's ManagedCluster on the global hub" },
+    ),
+    kubeconfig: INSTALLATION.kubeconfig,
+    namespace: optional(
+      { ...text, placeholder: 'name' },
+      {
+        means: "namespace of the agent's key, and of the Placements that migrations name",
+        otherwise: 'that of the pod',
+      },
+    ),
+    transport: setting(oneOf(...TRANSPORTS), 'native', {
+      means: 'native: it takes tasks from Temporal; kafka, http: it takes CloudEvents',
+    }),
+  }),
+  ...GLOBAL_LINK,
+  ...EVENT_TRANSPORTS,
+  ...SATELLITE_PROBES,
+};
+
+const REQUIRED = {
+  native: ['hub', 'global', 'voucher-keys'],
+  kafka: ['hub', 'kafka-config'],
+  http: ['hub', 'http-config'],
+} as const;
+
+/** What the agent was told, by name of the option. */
+export type AgentConfig = OptionValues<typeof OPTIONS>;
+
+/** The hub agent. */
+export const HUB_AGENT: Program<typeof OPTIONS> = {
+  name: 'hub-agent',
+  summary:
+    'Carries out the steps of migrations on one hub. Temporal is configured by the standard TEMPORAL_* variables.',
+  options: OPTIONS,
+  check: (values) =>
+    REQUIRED[values.transport]
+      .filter((name) => values[name] === undefined)
+      .map((name) => `--${name} is required with --transport ${values.transport}`),
+};

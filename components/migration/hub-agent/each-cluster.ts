@@ -1,0 +1,103 @@
+import { cutText } from '../../../api/core/text.js';
+import { isConflict } from '../../../kube/error.js';
+import type { Selection, Tally } from '../../../workflows/migration/contract-steps.js';
+import type { StepContext } from './hub.js';
+
+/** What a cluster waits for; undefined when nothing is missing. */
+export type Missing = string | undefined;
+
+/** Requests of one task at once (M11.4). */
+const MAX_REQUESTS = 16;
+/** Open clusters are looked at this often even if no watch has spoken. */
+const LOOK_AGAIN_MS = 4000;
+/** Changes that follow each other closely cause one look. */
+const GATHER_MS = 50;
+const MAX_CONFLICTS = 5;
+const MAX_MESSAGE = 300;
+const MAX_EXPLAINED = 100;
+
+/** Calls `work` for each name, a few at once. Rejects with the first error, once nothing runs any more. */
+export async function inParallel(
+  { signal }: StepContext,
+  names: readonly string[],
+  work: (name: string) => Promise<void>,
+): Promise<void> {
+  const queue = names.values();
+  const lane = async (): Promise<void> => {
+    for (const name of queue) {
+      signal.throwIfAborted();
+      await work(name);
+    }
+  };
+  const lanes = Array.from({ length: Math.min(MAX_REQUESTS, names.length) }, lane);
+  await Promise.allSettled(lanes);
+  await Promise.all(lanes);
+}
+
+/** Repeats a read with its conditional write while others write in between. */
+export async function despiteConflicts<T>(work: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!isConflict(error) || attempt === MAX_CONFLICTS) throw error;
+    }
+  }
+}
+
+/**
+ * Brings each cluster forward, again whenever it changes, until all are done or the time is up. The trouble of one cluster
+ * never keeps another from being done (M5.2).
+ */
+export async function eachCluster(
+  context: StepContext,
+  { clusters, waitMs }: Selection,
+  advance: (name: string) => Promise<Missing>,
+): Promise<Tally> {
+  const { clock, signal, run, step } = context;
+  const end = clock.now() + waitMs;
+  const done: string[] = [];
+  const failed: Tally['failed'] = {};
+  const open = new Map(clusters.map((name) => [name, '']));
+  const changed = new Set(clusters);
+  let wake = (): void => undefined;
+
+  async function look(name: string): Promise<void> {
+    try {
+      const missing = await despiteConflicts(() => advance(name));
+      if (missing !== undefined) return void open.set(name, missing);
+      done.push(name);
+    } catch (error) {
+      const { isFinal, message } = context.judge(error, `${run.uid} ${run.epoch} ${step} ${name}`);
+      if (!isFinal) return void open.set(name, cutText(message, MAX_MESSAGE));
+      failed[name] = cutText(message, MAX_MESSAGE);
+    }
+    open.delete(name);
+  }
+
+  function touch(cluster?: string): void {
+    for (const name of cluster === undefined ? open.keys() : [cluster]) if (open.has(name)) changed.add(name);
+    if (changed.size > 0) wake();
+  }
+
+  const onAbort = (): void => touch();
+  signal.addEventListener('abort', onAbort);
+  const stopListening = context.onChange(touch);
+  try {
+    for (;;) {
+      const names = [...changed].filter((name) => open.has(name));
+      changed.clear();
+      await inParallel(context, names, look);
+      const left = end - clock.now();
+      if (open.size === 0 || left <= 0)
+        return { done, failed, open: Object.fromEntries([...open].slice(0, MAX_EXPLAINED)) };
+      const stopTimer = clock.after(Math.min(left, LOOK_AGAIN_MS), touch);
+      if (changed.size === 0) await new Promise<void>((resolve) => (wake = resolve));
+      stopTimer();
+      await new Promise<void>((resolve) => clock.after(GATHER_MS, resolve));
+    }
+  } finally {
+    stopListening();
+    signal.removeEventListener('abort', onAbort);
+  }
+}

@@ -1,0 +1,53 @@
+/** What travels from source to target (M3.3). Both sides reduce objects by the same rules: the target does not rely on the source. */
+import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
+import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
+import { beforeOf } from './fence.js';
+import { annotated } from './hub.js';
+
+/** The objects of one cluster. */
+export interface Moved {
+  cluster: ManagedCluster;
+  addonConfig?: HubObject;
+}
+
+/** Largest size of one cluster's objects, and of those in one parcel, as JSON. */
+export const MAX_MOVED_BYTES = 128 * 1024;
+
+/** Size as JSON. */
+export const sizeOf = (moved: Moved): number => Buffer.byteLength(JSON.stringify(moved));
+
+/** The cluster with the annotations that it had before the migration. */
+export const withFormerAnnotations = (cluster: ManagedCluster): ManagedCluster =>
+  annotated(
+    cluster,
+    Object.fromEntries(
+      Object.entries(beforeOf(cluster).annotations ?? {}).map(([key, value]) => [key, value ?? undefined]),
+    ),
+  );
+
+/** The objects without all that belongs to one hub. Their kinds are fixed, and their names are the cluster's (M3.4). */
+export function portable({ cluster, addonConfig }: Moved): Moved {
+  const { before, migrating, guard, acceptedOn } = CLUSTER_ANNOTATIONS;
+  const dropped = Object.fromEntries(
+    [MARK, before, migrating, guard, acceptedOn, 'kubectl.kubernetes.io/last-applied-configuration'].map(
+      (key) => [key, undefined],
+    ),
+  );
+  const { name } = cluster.metadata;
+  const metadataOf = (object: HubObject): HubObject['metadata'] => ({
+    name,
+    labels: object.metadata.labels,
+    annotations: annotated(object, dropped).metadata.annotations,
+  });
+  const { managedClusterClientConfigs: _, ...spec } = cluster.spec;
+  // A hub sets the time of a taint itself.
+  spec.taints &&= spec.taints.map(({ timeAdded: _time, ...taint }) => taint);
+  return {
+    cluster: { ...HUB_KINDS.cluster, metadata: metadataOf(withFormerAnnotations(cluster)), spec },
+    addonConfig: addonConfig && {
+      ...HUB_KINDS.addonConfig,
+      metadata: { ...metadataOf(addonConfig), namespace: name },
+      spec: addonConfig.spec,
+    },
+  };
+}

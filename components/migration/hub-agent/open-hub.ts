@@ -1,0 +1,64 @@
+import { randomBytes } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
+import type { Logger } from 'pino';
+import { SEED_BYTES } from '../../../api/core/signature.js';
+import { deriveHubIdentity, encryptForHub, type HubIdentity } from '../../../api/migration/hub-key.js';
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
+import { Refused } from '../../../api/migration/voucher.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { ownNamespace } from '../../../kube/own-namespace.js';
+import { createErrorJudge } from '../shared/step-errors.js';
+import { readPublicKeys } from '../shared/options.js';
+import { watchChanges } from './changes.js';
+import type { AgentConfig } from './config.js';
+import type { Hub } from './hub.js';
+
+/** The agent's Secret: `seed` is its private key, `public` what an administrator trusts. */
+const KEY_SECRET = 'drover-hub-agent';
+
+/** Puts together what steps need of a real hub. Rejects while the hub cannot be reached. */
+export async function openHub(
+  config: AgentConfig,
+  { kube, log }: { kube: KubeClient; log: Logger },
+): Promise<Hub> {
+  const namespace = await ownNamespace(config.namespace);
+  return {
+    name: config.hub ?? '',
+    namespace,
+    kube,
+    identity: await loadIdentity(kube, namespace),
+    encrypt: encryptForHub,
+    voucherKeys: () => readPublicKeys(config['voucher-keys']),
+    judge: createErrorJudge({ now: Date.now, isFinal: (error) => error instanceof Refused }),
+    clock: {
+      now: () => performance.now(),
+      after(ms, then) {
+        const timer = setTimeout(then, ms);
+        return () => clearTimeout(timer);
+      },
+    },
+    onChange: watchChanges(kube, (error) => log.warn({ err: error }, 'watch failed; trying again')),
+    sightings: new LRUCache<string, string>({ max: 20_000 }),
+  };
+}
+
+/** Of replicas that start together one creates the key; the others fail here, and read it at their next attempt. */
+async function loadIdentity(kube: KubeClient, namespace: string): Promise<HubIdentity> {
+  const metadata = { namespace, name: KEY_SECRET };
+  const secret = await kube.get<{ data?: { seed?: string } }>({ ...HUB_KINDS.secret, ...metadata });
+  const seed =
+    secret === undefined ? randomBytes(SEED_BYTES) : Buffer.from(secret.data?.seed ?? '', 'base64');
+  if (seed.length !== SEED_BYTES)
+    throw new Error(
+      `Secret ${namespace}/${KEY_SECRET} has no entry "seed" of ${SEED_BYTES} bytes; delete it to get a new key`,
+    );
+  const identity = await deriveHubIdentity(seed);
+  if (secret === undefined)
+    await kube.create({
+      ...HUB_KINDS.secret,
+      metadata,
+      data: { seed: seed.toString('base64') },
+      stringData: { public: identity.publicKey },
+    });
+  return identity;
+}

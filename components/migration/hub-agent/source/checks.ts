@@ -1,0 +1,161 @@
+/** Which clusters a spec means, and whether they can move (M3.2). Nothing here writes. */
+import {
+  holderOf,
+  HUB_KINDS,
+  isAvailable,
+  isHub,
+  isLocalCluster,
+  type ManagedCluster,
+} from '../../../../api/migration/hub-kinds.js';
+import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
+import type { MigrationSpec } from '../../../../api/migration/schema.js';
+import { firstFive } from '../../../../api/migration/stages.js';
+import { MAX_CLUSTERS } from '../../../../api/migration/validate.js';
+import type { Objection } from '../../../../workflows/migration/contract-steps.js';
+import type { Warning } from '../../../../workflows/migration/contract.js';
+import { inParallel } from '../each-cluster.js';
+import { isGuarded } from '../evidence.js';
+import {
+  ifInstalled,
+  klusterletWorkName,
+  objectsOf,
+  readAddonConfig,
+  readCluster,
+  type StepContext,
+} from '../hub.js';
+import { MAX_MOVED_BYTES, portable, sizeOf } from '../moved-objects.js';
+
+/** What the source has found. */
+export interface Findings {
+  clusters: string[];
+  /** Uid of another migration, by the cluster that it has claimed. */
+  claims: Record<string, string>;
+  objections: Objection[];
+  warnings: Warning[];
+}
+
+/** API groups whose objects provision a cluster. They would stay behind, and deleting them may destroy the cluster. */
+const PROVISIONING_GROUPS = [
+  'hive.openshift.io',
+  'extensions.hive.openshift.io',
+  'agent-install.openshift.io',
+  'metal3.io',
+  'siteconfig.open-cluster-management.io',
+];
+
+/** Resolves a spec and checks all its clusters. */
+export async function checkSource(context: StepContext, spec: MigrationSpec): Promise<Findings> {
+  const selected = await select(context, spec);
+  if (!Array.isArray(selected)) return { clusters: [], claims: {}, objections: [selected], warnings: [] };
+  const findings: Findings = { clusters: selected, claims: {}, objections: [], warnings: [] };
+  if ((await ifInstalled(context.kube.list(HUB_KINDS.klusterletConfig, { limit: 1 }))) === undefined)
+    findings.objections.push({
+      reason: 'HubClusterInvalid',
+      message: `${context.name} does not have the kind KlusterletConfig; a source needs the multicluster engine`,
+    });
+  const provisioned = await provisionedNamespaces(context);
+  const withWorks: string[] = [];
+  await inParallel(context, selected, async (name) => {
+    const cluster = await readCluster(context, name);
+    if (cluster === undefined)
+      return void findings.objections.push({
+        reason: 'ClusterNotFound',
+        cluster: name,
+        message: `${context.name} has no such ManagedCluster`,
+      });
+    const holder = holderOf(cluster);
+    if (holder !== undefined && holder !== context.run.uid) findings.claims[name] = holder;
+    const works: string[] = [];
+    for await (const work of objectsOf(context, HUB_KINDS.work, { namespace: name, metadataOnly: true }))
+      works.push(work.metadata.name);
+    // The target makes the works of klusterlet and add-ons anew.
+    if (works.some((work) => !work.startsWith(klusterletWorkName(name)) && !work.startsWith('addon-')))
+      withWorks.push(name);
+    const bytes = sizeOf(portable({ cluster, addonConfig: await readAddonConfig(context, name) }));
+    const message =
+      objectionTo(cluster) ??
+      objectionToNamespace(name, { works, bytes, provisionedBy: provisioned.get(name) });
+    if (message !== undefined)
+      findings.objections.push({ reason: 'ClusterValidateFailed', cluster: name, message });
+  });
+  if (withWorks.length > 0)
+    findings.warnings.push({
+      reason: 'WorksStayBehind',
+      message: `the ManifestWorks of ${firstFive(withWorks.sort())} do not move; create them on ${spec.to} within an hour, or the work agent removes what they have applied`,
+    });
+  return findings;
+}
+
+/** What the ManagedCluster itself says against a move. */
+export function objectionTo(cluster: ManagedCluster): string | undefined {
+  const { annotations, deletionTimestamp } = cluster.metadata;
+  if (deletionTimestamp !== undefined) return 'it is being deleted';
+  if (annotations?.[CLUSTER_ANNOTATIONS.deployMode] === 'Hosted')
+    return 'its klusterlet is hosted, and hosted klusterlets cannot move';
+  if (isLocalCluster(cluster)) return "it is the hub's local cluster";
+  if (isHub(cluster)) return 'it is a hub itself';
+  if (cluster.spec.hubAcceptsClient !== true)
+    return 'the source does not accept it: spec.hubAcceptsClient is not true';
+  if (isGuarded(cluster))
+    return `annotation ${CLUSTER_ANNOTATIONS.guard} keeps its klusterlet from learning of the target; remove it`;
+  return isAvailable(cluster) ? undefined : 'it is not Available';
+}
+
+function objectionToNamespace(
+  name: string,
+  found: { works: string[]; bytes: number; provisionedBy: string | undefined },
+): string | undefined {
+  if (!found.works.includes(klusterletWorkName(name)))
+    return `it has no ManifestWork ${klusterletWorkName(name)}, so the source cannot configure its klusterlet`;
+  if (found.provisionedBy !== undefined)
+    return `its namespace has a ${found.provisionedBy}; clusters that the hub has provisioned cannot move`;
+  return found.bytes > MAX_MOVED_BYTES
+    ? `its objects have ${found.bytes} bytes, and at most ${MAX_MOVED_BYTES} can move`
+    : undefined;
+}
+
+/** The clusters that a spec means now. */
+export async function select(context: StepContext, spec: MigrationSpec): Promise<string[] | Objection> {
+  const { kube, namespace } = context;
+  const { includedManagedClusters, includedManagedClustersPlacementRef: name = '' } = spec;
+  if (name === '') return [...new Set(includedManagedClusters)];
+  const placement = `Placement ${namespace}/${name} on ${context.name}`;
+  if ((await kube.get({ ...HUB_KINDS.placement, namespace, name })) === undefined)
+    return { reason: 'ClusterNotFound', message: `there is no ${placement}` };
+  const clusters = new Set<string>();
+  const labelSelector = `cluster.open-cluster-management.io/placement=${name}`;
+  for await (const { status } of objectsOf<{ status?: { decisions?: { clusterName: string }[] } }>(
+    context,
+    HUB_KINDS.decision,
+    { namespace, labelSelector },
+  ))
+    for (const { clusterName } of status?.decisions ?? []) clusters.add(clusterName);
+  if (clusters.size === 0) return { reason: 'ClusterNotFound', message: `${placement} selects no cluster` };
+  if (clusters.size > MAX_CLUSTERS)
+    return {
+      reason: 'ResourceInvalid',
+      message: `${placement} selects ${clusters.size} clusters, and at most ${MAX_CLUSTERS} are allowed`,
+    };
+  return [...clusters].sort();
+}
+
+/** A kind of a provisioning group, by each namespace that has an object of one. */
+async function provisionedNamespaces(context: StepContext): Promise<Map<string | undefined, string>> {
+  const { kube } = context;
+  const found = new Map<string | undefined, string>();
+  const { groups } = await kube.raw<{ groups: { name: string; versions: { groupVersion: string }[] }[] }>({
+    method: 'GET',
+    path: '/apis',
+  });
+  for (const { groupVersion: apiVersion } of groups
+    .filter(({ name }) => PROVISIONING_GROUPS.includes(name))
+    .flatMap(({ versions }) => versions)) {
+    const { resources } = await kube.raw<{
+      resources: { kind: string; namespaced: boolean; verbs: string[] }[];
+    }>({ method: 'GET', path: `/apis/${apiVersion}` });
+    for (const { kind } of resources.filter(({ namespaced, verbs }) => namespaced && verbs.includes('list')))
+      for await (const { metadata } of objectsOf(context, { apiVersion, kind }, { metadataOnly: true }))
+        found.set(metadata.namespace, `${kind} of ${apiVersion}`);
+  }
+  return found;
+}

@@ -1,0 +1,93 @@
+/** Automatic approval on the target's ClusterManager. Migrations share it: the first opens it, the last shuts it. */
+import { GROUP } from '../../../../api/core/group.js';
+import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
+import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
+import { firstFive } from '../../../../api/migration/stages.js';
+import { Refused } from '../../../../api/migration/voucher.js';
+import { annotated, objectsOf, type StepContext } from '../hub.js';
+
+interface Registration {
+  featureGates?: { feature: string; mode?: string }[];
+  autoApproveUsers?: string[];
+}
+
+interface ClusterManager extends HubObject {
+  spec?: { registrationConfiguration?: Registration };
+}
+
+const FEATURE = 'ManagedClusterAutoApproval';
+/** Present while the gate is open because of migrations: `opened`, or `enabled` where it was listed as disabled. */
+const GATE = `${GROUP}/gate`;
+/** The users that migrations have added, separated by commas. */
+const GATE_USERS = `${GROUP}/gate-users`;
+
+const registrationOf = (manager: ClusterManager): Registration =>
+  manager.spec?.registrationConfiguration ?? {};
+const usersOf = ({ metadata }: ClusterManager): string[] =>
+  metadata.annotations?.[GATE_USERS]?.split(',') ?? [];
+const gateOf = (manager: ClusterManager): { mode?: string } | undefined =>
+  registrationOf(manager).featureGates?.find(({ feature }) => feature === FEATURE);
+
+async function readManager({ kube, name }: StepContext): Promise<ClusterManager> {
+  const manager = await kube.get<ClusterManager>({ ...HUB_KINDS.manager, name: 'cluster-manager' });
+  if (manager === undefined) throw new Refused(`${name} has no ClusterManager cluster-manager`);
+  return manager;
+}
+
+/** The manager with other users and another mode of the gate; without a mode the gate is not listed. */
+function configured(
+  manager: ClusterManager,
+  { users, mode }: { users: string[]; mode: string | undefined },
+): ClusterManager {
+  const registration = registrationOf(manager);
+  const gates = (registration.featureGates ?? []).filter(({ feature }) => feature !== FEATURE);
+  if (mode !== undefined) gates.push({ feature: FEATURE, mode });
+  const registrationConfiguration = {
+    ...registration,
+    featureGates: gates.length > 0 ? gates : undefined,
+    autoApproveUsers: users.length > 0 ? users : undefined,
+  };
+  return { ...manager, spec: { ...manager.spec, registrationConfiguration } };
+}
+
+/** Why the gate must stay shut: open, it accepts every cluster that waits for acceptance (M3.7). */
+export async function objectionToOpening(context: StepContext): Promise<string | undefined> {
+  if (gateOf(await readManager(context))?.mode === 'Enable') return undefined;
+  const { acceptedOn } = CLUSTER_ANNOTATIONS;
+  const waiting: string[] = [];
+  for await (const { metadata, spec } of objectsOf<ManagedCluster>(context, HUB_KINDS.cluster))
+    if (spec.hubAcceptsClient !== true && metadata.annotations?.[acceptedOn] === undefined)
+      waiting.push(metadata.name);
+  if (waiting.length === 0) return undefined;
+  return `automatic approval would also accept ${firstFive(waiting)} on ${context.name}; accept or delete them, or keep them out with annotation ${acceptedOn}`;
+}
+
+/** Has the certificate requests of a user approved. */
+export async function admitUser(context: StepContext, user: string): Promise<void> {
+  const manager = await readManager(context);
+  const objection = await objectionToOpening(context);
+  if (objection !== undefined) throw new Refused(objection);
+  const gate = gateOf(manager);
+  const users = [...new Set([...(registrationOf(manager).autoApproveUsers ?? []), user])];
+  context.signal.throwIfAborted();
+  await context.kube.replace(
+    annotated(configured(manager, { users, mode: 'Enable' }), {
+      [GATE_USERS]: [...new Set([...usersOf(manager), user])].join(','),
+      ...(gate?.mode !== 'Enable' && { [GATE]: gate === undefined ? 'opened' : 'enabled' }),
+    }),
+  );
+}
+
+/** Takes a user off the list. With the last user of a migration, the gate goes back to what it was. */
+export async function dismissUser(context: StepContext, user: string): Promise<void> {
+  const manager = await readManager(context);
+  if (!usersOf(manager).includes(user)) return;
+  const others = usersOf(manager).filter((other) => other !== user);
+  const users = (registrationOf(manager).autoApproveUsers ?? []).filter((other) => other !== user);
+  const note = manager.metadata.annotations?.[GATE];
+  const formerMode = note === 'enabled' ? 'Disable' : undefined;
+  const mode = others.length === 0 && note !== undefined ? formerMode : gateOf(manager)?.mode;
+  const notes =
+    others.length === 0 ? { [GATE_USERS]: undefined, [GATE]: undefined } : { [GATE_USERS]: others.join(',') };
+  await context.kube.replace(annotated(configured(manager, { users, mode }), notes));
+}

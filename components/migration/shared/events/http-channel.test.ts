@@ -1,0 +1,40 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../../../../runtime/free-port.js';
+import { PeerUnavailable, SendRefused, type Delivery } from './channel.js';
+import { httpConfigSchema, openHttpChannel } from './http-channel.js';
+
+it('names the sender by its token, and tells what may be repeated from what may not [M9.2]', async () => {
+  const port = await freePort();
+  const url = `http://127.0.0.1:${port}/`;
+  const taken: Delivery[] = [];
+  const channel = await openHttpChannel(
+    { host: '127.0.0.1', port, peers: { self: { url, token: 'secret' } } },
+    (delivery) =>
+      delivery.event?.subject === 'busy'
+        ? Promise.reject(new Error('away'))
+        : Promise.resolve(void taken.push(delivery)),
+  );
+  onTestFinished(() => channel.close());
+  const event = { type: 'test', source: 'a', migrationid: 'id', data: { n: 1 } };
+  const post = async (token: string, body: string): Promise<number> =>
+    (await fetch(url, { method: 'POST', headers: { authorization: `Bearer ${token}` }, body })).status;
+
+  await channel.send('self', event);
+  expect(taken).toMatchObject([{ via: 'self', event }]);
+  await expect(channel.send('self', { ...event, subject: 'busy' })).rejects.toThrow(PeerUnavailable);
+  await expect(channel.send('nobody', event)).rejects.toThrow(SendRefused);
+  expect([
+    await post('wrong', '{}'),
+    await post('secret', 'no JSON'),
+    await post('secret', 'x'.repeat(10 << 20)),
+  ]).toEqual([401, 400, 413]);
+});
+
+it.each(['http://agent.example.com', 'http://localhost:1@agent.example.com'])(
+  'sends no token in the clear to %s',
+  (url) => {
+    expect(
+      httpConfigSchema.safeParse({ port: 1, peers: { a: { url, token: 'x'.repeat(32) } } }).success,
+    ).toBe(false);
+  },
+);

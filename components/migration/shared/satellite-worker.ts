@@ -1,0 +1,63 @@
+/** A satellite as a worker of Temporal. It serves activities, and no workflows. */
+import type { DataConverter } from '@temporalio/common';
+import { Worker, type NativeConnection } from '@temporalio/worker';
+import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
+import type { ProgramContext } from '../../../runtime/run-program.js';
+import { runWorkers } from '../../../runtime/run-worker.js';
+import type { Satellite } from './satellite.js';
+import { connectToTemporal } from '../../../runtime/temporal/connect.js';
+
+/** What clients and workers are made with. */
+export interface TemporalLink {
+  connection: NativeConnection;
+  namespace: string;
+  dataConverter: DataConverter;
+}
+
+/** Activities of one queue at once. */
+const SLOTS = 200;
+
+/** Waits for Temporal. */
+export async function connectSatellite(
+  satellite: Satellite,
+  { config, log }: ProgramContext<{ 'encryption-keys': string | undefined }>,
+): Promise<TemporalLink> {
+  const dataConverter = await createDataConverter({
+    keys: config['encryption-keys'],
+    onFault: (error) =>
+      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use'),
+  });
+  const { connection, namespace } = await satellite.waitFor('Temporal', connectToTemporal);
+  return { connection, namespace, dataConverter };
+}
+
+/** Reports the program ready, and takes tasks until it is told to stop. */
+export async function serveActivities(
+  satellite: Satellite,
+  options: {
+    temporal: TemporalLink;
+    queues: readonly string[];
+    activities: object;
+    stopped: () => Promise<void>;
+  },
+): Promise<void> {
+  const { temporal, queues, activities, stopped } = options;
+  const workers = await Promise.all(
+    queues.map((taskQueue) =>
+      Worker.create({
+        ...temporal,
+        taskQueue,
+        activities,
+        maxConcurrentActivityTaskExecutions: SLOTS,
+        maxHeartbeatThrottleInterval: '1s',
+        shutdownGraceTime: '2s',
+        shutdownForceTime: '10s',
+      }),
+    ),
+  );
+  void stopped().then(() => {
+    for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
+  });
+  satellite.ready();
+  await runWorkers(workers);
+}

@@ -1,0 +1,47 @@
+import { randomBytes } from 'node:crypto';
+import { createSigner, SEED_BYTES, type Signer } from '../../../api/core/signature.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { isAlreadyExists } from '../../../kube/error.js';
+
+/** The Secret with the keys that sign vouchers. Entry `current` signs; every entry verifies. */
+export const VOUCHER_SECRET = 'drover-voucher';
+
+/** The keys by which an installation vouches for work that is done outside it. */
+export interface VoucherKeys {
+  signer: Signer;
+  publicKeys: string[];
+}
+
+/**
+ * Reads the keys from the namespace of the installation.
+ *
+ * @param options.create makes the first key where there is no Secret
+ * @throws Error when the Secret is missing or has no entry `current`
+ */
+export async function readVoucherKeys(
+  kube: Pick<KubeClient, 'get' | 'create'>,
+  options: { namespace: string; create?: boolean },
+): Promise<VoucherKeys> {
+  const { namespace } = options;
+  const type = { apiVersion: 'v1', kind: 'Secret' };
+  const metadata = { namespace, name: VOUCHER_SECRET };
+  const secret = await kube.get<{ data?: Record<string, string> }>({ ...type, ...metadata });
+  if (secret === undefined && options.create === true) {
+    const data = { current: randomBytes(SEED_BYTES).toString('base64') };
+    await kube.create({ ...type, metadata, data }).catch((error: unknown) => {
+      if (!isAlreadyExists(error)) throw error;
+    });
+    return readVoucherKeys(kube, { namespace });
+  }
+  const { current, ...others } = secret?.data ?? {};
+  if (current === undefined)
+    throw new Error(
+      `there is no Secret ${namespace}/${VOUCHER_SECRET} with an entry "current"; a bridge that serves migrations creates it`,
+    );
+  const signerOf = (entry: string): Signer => createSigner(Buffer.from(entry, 'base64'));
+  const signer = signerOf(current);
+  return {
+    signer,
+    publicKeys: [signer, ...Object.values(others).map(signerOf)].map(({ publicKey }) => publicKey),
+  };
+}

@@ -1,0 +1,83 @@
+import { z } from 'zod';
+import { crd } from '../../../../api/core/crd.js';
+import type { KindDescriptor, PrinterColumn } from '../../../../api/core/kind-descriptor.js';
+import { cel } from '../../../../api/core/schema.js';
+import type { Kind } from '../../../../api/task-flow/kind.js';
+import { KIT_LABEL } from '../../../../api/task-flow/marks.js';
+import type { Operator } from '../../../../api/task-flow/operator.js';
+import { flowStatusSchema } from '../../../../api/task-flow/status.js';
+import type { TypedObject } from '../../../../kube/object.js';
+
+const IMMUTABLE = cel({
+  rule: 'self == oldSelf',
+  message: 'the spec cannot be changed; create another object',
+});
+const STATUS: PrinterColumn = {
+  name: 'Status',
+  type: 'string',
+  jsonPath: '.status.status',
+  description: 'What it is doing.',
+};
+const AGE: PrinterColumn = {
+  name: 'Age',
+  type: 'date',
+  jsonPath: '.metadata.creationTimestamp',
+  description: 'Time since its creation.',
+};
+const FLOW: PrinterColumn[] = [
+  {
+    name: 'Flow',
+    type: 'string',
+    jsonPath: '.status.operationContext.name',
+    description: 'The flow under way.',
+  },
+  {
+    name: 'Task',
+    type: 'string',
+    jsonPath: '.status.operationContext.task',
+    description: 'Its current task.',
+  },
+  {
+    name: 'Retries',
+    type: 'integer',
+    jsonPath: '.status.operationContext.failureRule.retryCount',
+    description: 'Retries of the flow.',
+    priority: 1,
+  },
+];
+
+/** The kinds of an operator, as CRDs and the reference are made from them. */
+export function descriptorsOf({ name, definitions, rescue }: Operator): KindDescriptor[] {
+  return [...definitions.map(({ kind }) => kind), rescue].map((kind: Kind) => ({
+    ...kind,
+    word: kind.kind,
+    words: kind.plural,
+    scope: 'Namespaced',
+    foreign: { system: name },
+    spec: kind.spec.meta({
+      description: 'What is wanted.',
+      ...((kind === rescue || definitions.some((one) => one.kind === kind && one.run !== undefined)) &&
+        IMMUTABLE),
+    }),
+    status: z
+      .object({ ...(kind !== rescue && flowStatusSchema.shape), ...kind.status?.shape })
+      .describe('How far it is.'),
+    columns: [STATUS, ...(kind.columns ?? []), ...(kind === rescue ? [] : FLOW), AGE],
+    reviewed: true,
+    access: [],
+    selectable: [],
+  }));
+}
+
+/** The CustomResourceDefinitions of an operator. */
+export const crdsOf = (operator: Operator): TypedObject[] =>
+  descriptorsOf(operator).map((descriptor) => {
+    const made = crd(descriptor) as TypedObject;
+    return {
+      ...made,
+      metadata: {
+        ...made.metadata,
+        labels: { [KIT_LABEL]: descriptor.kind === operator.rescue.kind ? 'rescue' : 'flows' },
+      },
+    };
+  });

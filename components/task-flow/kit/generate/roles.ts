@@ -1,0 +1,81 @@
+/** The rights of an operator, from what its definitions say they own, write, read and watch. */
+import type { ResourceType } from '../../../../api/task-flow/kind.js';
+import type { Operator } from '../../../../api/task-flow/operator.js';
+import { installationName } from '../../../../crd-bridge/task-flow/review.js';
+import type { TypedObject } from '../../../../kube/object.js';
+
+const RBAC = 'rbac.authorization.k8s.io';
+const WEBHOOKS = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations'];
+
+const rule = (group: string, resources: string[], verbs: string[], name?: string): object => ({
+  apiGroups: [group],
+  resources,
+  ...(name !== undefined && { resourceNames: [name] }),
+  verbs,
+});
+
+function rulesFor(types: readonly ResourceType[], verbs: string[], subresource = ''): object[] {
+  const groupOf = ({ apiVersion }: ResourceType): string => apiVersion.split('/').at(-2) ?? '';
+  return [...new Set(types.map(groupOf))].map((group) =>
+    rule(
+      group,
+      [...new Set(types.filter((type) => groupOf(type) === group).map(({ plural }) => plural + subresource))],
+      verbs,
+    ),
+  );
+}
+
+/** An account for the bridge and one for the worker, with their roles. Only the bridge may write a status. */
+export function rolesOf(operator: Operator, namespace: string): TypedObject[] {
+  const { definitions, rescue, replaces } = operator;
+  const name = installationName(operator);
+  const kinds = definitions.map(({ kind }) => kind);
+  const all = (field: 'owns' | 'writes' | 'reads'): ResourceType[] =>
+    definitions.flatMap((definition) => definition[field] ?? []);
+  const watched = definitions.flatMap(({ watch = [] }) => watch.map(({ type }) => type));
+  const both = [
+    rule('', ['namespaces'], ['get'], 'kube-system'),
+    ...(replaces?.lease === undefined
+      ? []
+      : [rule('coordination.k8s.io', ['leases'], ['get'], replaces.lease.name)]),
+  ];
+  const grant = (half: string, kind: 'Role' | 'ClusterRole', rules: object[]): TypedObject[] => {
+    const metadata = { name: `${name}-${half}`, ...(kind === 'Role' && { namespace }) };
+    return [
+      { apiVersion: `${RBAC}/v1`, kind, metadata, rules },
+      {
+        apiVersion: `${RBAC}/v1`,
+        kind: `${kind}Binding`,
+        metadata,
+        roleRef: { apiGroup: RBAC, kind, name: metadata.name },
+        subjects: [{ kind: 'ServiceAccount', name: metadata.name, namespace }],
+      },
+    ];
+  };
+  return [
+    ...['bridge', 'worker'].map((half) => ({
+      apiVersion: 'v1',
+      kind: 'ServiceAccount',
+      metadata: { name: `${name}-${half}`, namespace },
+    })),
+    ...grant('bridge', 'ClusterRole', [
+      ...both,
+      ...rulesFor([...kinds, rescue, ...all('owns'), ...watched], ['get', 'list', 'watch']),
+      ...rulesFor([...kinds, rescue], ['patch']),
+      ...rulesFor([...kinds, rescue], ['patch'], '/status'),
+      ...rulesFor(kinds, ['delete']),
+      rule('events.k8s.io', ['events'], ['create']),
+      rule('authorization.k8s.io', ['subjectaccessreviews'], ['create']),
+      rule('admissionregistration.k8s.io', WEBHOOKS, ['get', 'create', 'patch'], name),
+    ]),
+    ...grant('bridge', 'Role', [
+      rule('', ['secrets'], ['create']),
+      rule('', ['secrets'], ['get', 'update'], `${name}-tls`),
+    ]),
+    ...grant('worker', 'ClusterRole', [
+      ...both,
+      ...rulesFor([...kinds, ...all('reads'), ...watched], ['get', 'list']),
+      ...rulesFor([...all('owns'), ...all('writes')], ['get', 'list', 'create', 'patch', 'delete']),
+    ]),
+  ];
+}

@@ -1,0 +1,99 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Context } from '@temporalio/activity';
+import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
+import type { Guard } from '../../../api/task-flow/guard.js';
+import type { FlowObject } from '../../../api/task-flow/kind.js';
+import { isAbandoned } from '../../../api/task-flow/marks.js';
+import { TaskError } from '../../../api/task-flow/outcomes.js';
+import { createFirstRuns } from '../../../runtime/first-runs.js';
+import type { KubeClient } from '../../../kube/client.js';
+import type { KubeObject } from '../../../kube/object.js';
+import type { HalfParts } from './half.js';
+
+/** A workflow's first call may overtake the annotation that names it; pauses in milliseconds. */
+const ANNOTATION_WAITS = [0, 50, 200];
+/** Half of the heartbeat timeout: an answer that took longer may be out of date. */
+const MAX_FENCE_MS = 4000;
+const MAX_LEASE_AGE_MS = 5000;
+
+/** The guard of an operator's activities. */
+export function createGuard(
+  {
+    kube,
+    operator,
+    temporal: { client },
+    workflows,
+  }: Pick<HalfParts, 'kube' | 'operator' | 'workflows'> & {
+    temporal: Pick<HalfParts['temporal'], 'client'>;
+  },
+  leaseNamespace?: string,
+): Guard {
+  const lease = operator.replaces?.lease;
+  const firstRunOf = createFirstRuns(workflows);
+  return {
+    async admit(kind, { namespace, name, uid }) {
+      const caller = Context.current().info.workflowExecution;
+      if (caller === undefined) return { kind: 'foreign' };
+      for (const ms of ANNOTATION_WAITS) {
+        if (ms > 0) await sleep(ms);
+        const object = await kube.get<FlowObject>({
+          apiVersion: kind.apiVersion,
+          kind: kind.kind,
+          namespace,
+          name,
+        });
+        if (object === undefined || object.metadata.uid !== uid || isAbandoned(kind, object))
+          return { kind: 'gone' };
+        const recorded = annotatedEpoch(object.metadata);
+        if (recorded?.workflowId !== caller.workflowId) continue;
+        if (recorded.firstRunId === caller.runId || recorded.firstRunId === (await firstRunOf(caller)))
+          return { kind: 'own', object };
+      }
+      return { kind: 'foreign' };
+    },
+    async fence() {
+      const deadline = Date.now() + MAX_FENCE_MS;
+      const { taskToken } = Context.current().info;
+      const isAwaited = await client
+        .withDeadline(deadline, () => client.activity.heartbeat(taskToken))
+        .then(
+          () => true,
+          () => false,
+        );
+      if (!isAwaited || Date.now() > deadline)
+        throw new TaskError(
+          'stalled',
+          'TemporalUnreachable',
+          'Temporal does not confirm that this attempt is still wanted',
+        );
+    },
+    rival: createRival(kube, lease && { ...lease, namespace: leaseNamespace ?? lease.namespace }),
+  };
+}
+
+interface Lease extends KubeObject {
+  spec?: { holderIdentity?: string; renewTime?: string; leaseDurationSeconds?: number };
+}
+
+/** One Lease in one namespace: whoever may write it can stop the operator. */
+function createRival(
+  kube: KubeClient,
+  lease: { namespace: string; name: string } | undefined,
+): Guard['rival'] {
+  let last = { at: -Infinity, isHeld: false };
+  return async () => {
+    if (lease === undefined) return undefined;
+    const at = Date.now();
+    if (at - last.at >= MAX_LEASE_AGE_MS) {
+      const found = await kube.get<Lease>({ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', ...lease });
+      const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 15 } = found?.spec ?? {};
+      last = {
+        at,
+        isHeld: holderIdentity !== '' && Date.parse(renewTime) + leaseDurationSeconds * 1000 > kube.now(),
+      };
+    }
+    return last.isHeld
+      ? `OriginalControllerRunning: another controller holds the Lease ${lease.namespace}/${lease.name}; stop it first`
+      : undefined;
+  };
+}

@@ -1,0 +1,36 @@
+/** The task-flow kit, `drover/operator`: Kubernetes operators whose work survives them. See docs/operator-kit/guide.md. */
+export { z } from 'zod';
+
+export { defineKind, resourceType } from '../../../api/task-flow/kind.js';
+export { builders } from '../../../api/task-flow/flow.js';
+export { defineResource } from '../../../api/task-flow/define-resource.js';
+export { defineRescue } from '../../../api/task-flow/rescue.js';
+export { defineOperator } from '../../../api/task-flow/operator.js';
+export { runOperator } from './run-operator.js';
+
+export { failed, goTo, pending, TaskError, transient, unreachable } from '../../../api/task-flow/outcomes.js';
+export { isGoing, refOf } from '../../../api/task-flow/context.js';
+export {
+  ConfigMap,
+  isPodReady,
+  Job,
+  PersistentVolumeClaim,
+  Pod,
+  Secret,
+  Service,
+} from '../../../api/task-flow/built-in.js';
+
+export type { Attempt, Look, Manifest, Peer, Ref, Step } from '../../../api/task-flow/context.js';
+export type { Definition, Violation } from '../../../api/task-flow/definition.js';
+export type { Flow, Task, Wait } from '../../../api/task-flow/flow.js';
+export type {
+  Kind,
+  ObjectOf,
+  Resource,
+  ResourceType,
+  ShownOf,
+  SpecOf,
+  StatusOf,
+} from '../../../api/task-flow/kind.js';
+export type { Operator } from '../../../api/task-flow/operator.js';
+export type { GoTo, Pending } from '../../../api/task-flow/outcomes.js';

@@ -1,0 +1,80 @@
+import { setMaxListeners } from 'node:events';
+import { Worker } from '@temporalio/worker';
+import { createFlowActivity } from '../../../activities/task-flow/activity.js';
+import { sweep } from '../../../activities/task-flow/sweep.js';
+import type { SweepOptions } from '../../../activities/task-flow/sweep.js';
+import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
+import type { Peer } from '../../../api/task-flow/context.js';
+import { ownerLabelOf } from '../../../api/task-flow/operator.js';
+import { pause } from '../../../crd-bridge/core/pause.js';
+import { bundlePath } from '../../../runtime/bundle-path.js';
+import { runWorkers } from '../../../runtime/run-worker.js';
+import { readBundle } from '../../../worker/bundle.js';
+import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
+import { operatorQueue, waitsQueue } from '../../../workflows/task-flow/contract.js';
+import { workerOptions } from './half.js';
+import type { Half, HalfParts } from './half.js';
+
+/** Starts the half that runs entities, the functions of definitions and the sweep. */
+export async function startWorker(parts: HalfParts): Promise<Half> {
+  const { cluster, config, operator, workflows } = parts;
+  const options: SweepOptions = {
+    ...parts,
+    use: createPeers(operator.peers ?? []),
+    ownerLabel: ownerLabelOf(operator),
+    timing: { backoffMs: config.backoff, quietMs: config['take-up-wait'], now: () => parts.kube.now() },
+    async wake({ metadata }) {
+      const recorded = annotatedEpoch(metadata);
+      if (recorded !== undefined) await workflows.signal(recorded.workflowId, ENTITY_SIGNALS.look);
+    },
+  };
+  const { workflowBundle } = await readBundle({
+    path: bundlePath({ encrypted: config['encryption-keys'] !== undefined, of: 'flow' }),
+    stackFrames: 0,
+  });
+  const taskQueue = operatorQueue(cluster, operator.name);
+  const common = { ...workerOptions(parts), activities: { default: createFlowActivity(options) } };
+  const workers = await Promise.all([
+    Worker.create({
+      ...common,
+      taskQueue,
+      workflowBundle,
+      maxCachedWorkflows: 1000,
+      stickyQueueScheduleToStartTimeout: '3s',
+    }),
+    Worker.create({ ...common, taskQueue: waitsQueue(taskQueue) }),
+  ]);
+  const stopping = new AbortController();
+  const done = Promise.all([
+    runWorkers(workers),
+    config.sweep > 0 ? keepSweeping(options, config.sweep, stopping.signal) : undefined,
+  ]);
+  return {
+    done,
+    notReady: () =>
+      workers.flatMap((worker) => (worker.getState() === 'RUNNING' ? [] : [`worker: ${worker.getState()}`])),
+    async stop() {
+      stopping.abort();
+      for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
+      await done;
+    },
+  };
+}
+
+function createPeers(declared: readonly Peer<unknown>[]): SweepOptions['use'] {
+  const clients = new Map(declared.map((peer) => [peer, peer(process.env)]));
+  return <T>(peer: Peer<T>) => {
+    if (!clients.has(peer)) clients.set(peer, peer(process.env));
+    return clients.get(peer) as T;
+  };
+}
+
+async function keepSweeping(options: SweepOptions, everyMs: number, signal: AbortSignal): Promise<void> {
+  setMaxListeners(0, signal);
+  while (!signal.aborted) {
+    await sweep(options, signal).catch((error: unknown) => {
+      if (!signal.aborted) options.log.warn({ err: error }, 'the sweep failed; the next one follows');
+    });
+    await pause(everyMs, signal);
+  }
+}

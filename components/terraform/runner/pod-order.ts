@@ -1,0 +1,55 @@
+/** What the runner in a Job's pod is told: where the server is, and which operation it has. The rest it asks for (T7.2). */
+import { join } from 'node:path';
+import type { OperationView } from '../../../api/terraform/operation.js';
+import { DIGEST_HEADER, OPERATIONS_PATH } from '../../../api/terraform/operation.js';
+import { jobName } from '../../../api/terraform/operation-terms.js';
+import {
+  POD_VARIABLES,
+  RUNNER_TIMES,
+  type RunnerOrder,
+  type RunnerTimes,
+} from '../../../api/terraform/runner-order.js';
+import { writeDurably } from '../shared/durable-files.js';
+import { openServerRequests } from '../shared/server-requests.js';
+import { untilAnswered } from './retry.js';
+import { writeOrder } from './start.js';
+
+/**
+ * Makes the folder of a pod's operation, where the environment says which that is.
+ *
+ * @throws ServerRefused; ServerUnavailable where the server was away for too long
+ */
+export async function makePodFolder(folder: string, env: NodeJS.ProcessEnv): Promise<void> {
+  const id = env[POD_VARIABLES.operation];
+  const url = env[POD_VARIABLES.url];
+  const tokenFile = env[POD_VARIABLES.tokenFile];
+  if (id === undefined || url === undefined || tokenFile === undefined) return;
+  const caFile = await writeCertificates(folder, env[POD_VARIABLES.certificates]);
+  const server = { url, ...(caFile !== undefined && { caFile }) };
+  const token = { kind: 'file', path: tokenFile } as const;
+  const times = JSON.parse(env[POD_VARIABLES.times] ?? '{}') as Partial<RunnerTimes>;
+  const path = `${OPERATIONS_PATH}/`;
+  const requests = await openServerRequests({ server, token, path, digestHeader: DIGEST_HEADER });
+  try {
+    const { operation } = await untilAnswered(() => requests.json<OperationView>('GET', id), {
+      forMs: times.begin ?? RUNNER_TIMES.begin,
+      isOver: () => false,
+    });
+    const order: RunnerOrder = {
+      ...{ operation, server, token, hostId: jobName(id) },
+      // A pod's environment is what the account of the workspace gave it.
+      passEnvironment: ['*'],
+      times,
+    };
+    await writeOrder(folder, order);
+  } finally {
+    requests.close();
+  }
+}
+
+async function writeCertificates(folder: string, text: string | undefined): Promise<string | undefined> {
+  if (text === undefined) return undefined;
+  const file = join(folder, 'server-ca.pem');
+  await writeDurably(file, text);
+  return file;
+}

@@ -1,0 +1,43 @@
+/** Which providers an operation gets (T5.1, T8.1). */
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { exists } from '../shared/durable-files.js';
+import type { Context, ReadyEngine } from './context.js';
+import { initialize } from './engine-setup.js';
+import { fetchArtefact } from './inputs.js';
+import { LOCK_FILE } from './work-folder.js';
+
+/** How both engines say that a configuration wants another version than the lock file has. */
+const MISMATCH = /locked provider (\S+) \S+ does not match configured version constraint/;
+/** An entry of a lock file, as engines write it. */
+const ENTRY = /^provider "([^"]+)" \{$[^]*?^\}$/gm;
+
+/**
+ * Runs `init`. An apply gets the providers of its plan. A plan gets those of the configuration's lock file; without one
+ * those of the last apply, except where the configuration now asks for another version.
+ *
+ * @throws Refused `InitFailed`
+ */
+export async function installProviders(context: Context, engine: ReadyEngine): Promise<void> {
+  const path = join(engine.folder, LOCK_FILE);
+  if (context.order.operation.kind === 'apply') {
+    if (!(await fetchArtefact(context, 'planLockFile', path))) await rm(path, { force: true });
+    return initialize(context, engine, { isLocked: true });
+  }
+  const isInherited = !(await exists(path)) && (await fetchArtefact(context, 'lockFile', path));
+  try {
+    await initialize(context, engine, { isLocked: false });
+  } catch (error) {
+    const outdated = context.progress
+      .diagnostics()
+      .flatMap(({ detail = '' }) => MISMATCH.exec(detail)?.[1] ?? []);
+    if (!isInherited || outdated.length === 0) throw error;
+    const locks = await readFile(path, 'utf8');
+    await writeFile(
+      path,
+      locks.replace(ENTRY, (entry, provider: string) => (outdated.includes(provider) ? '' : entry)),
+    );
+    context.progress.forgetDiagnostics();
+    await initialize(context, engine, { isLocked: false });
+  }
+}

@@ -1,0 +1,49 @@
+/** The pulse of an operation, over a file that grows as an engine writes it. */
+import { appendFile, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { secretsOf } from '../../../api/core/redact.js';
+import { followEngine } from '../../../api/terraform/apply-progress.js';
+import type { SyncAnswer, SyncRequest } from '../../../api/terraform/operation.js';
+import { createInterruption } from './interruption.js';
+import { startPulse } from './pulse.js';
+
+const EVERY_MS = 5000;
+
+it('says at once what the engine begins, and else as often as it is told [T7.3] [T8.9]', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'drover-pulse-'));
+  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  const paths = { out: join(folder, 'out'), err: join(folder, 'err') };
+  const said: { at: number; moves: SyncRequest['moves'] }[] = [];
+  const pulse = startPulse({
+    client: {
+      sync: ({ moves, log }): Promise<SyncAnswer> => {
+        said.push({ at: Date.now(), moves });
+        const bytes = (stream: 'out' | 'err'): number =>
+          (log[stream]?.offset ?? 0) + Buffer.byteLength(log[stream]?.text ?? '');
+        return Promise.resolve({ log: { out: bytes('out'), err: bytes('err') }, control: {} });
+      },
+    },
+    runner: { hostId: 'h', bootId: 'b', pid: 1, startTime: '1' },
+    ...{ paths, everyMs: EVERY_MS, progress: followEngine(String), redact: secretsOf().redact },
+    ...{ interruption: createInterruption(), onFailure: () => undefined },
+  });
+  onTestFinished(() => pulse.stop());
+  await expect.poll(() => said.length, { timeout: 5000 }).toBe(1);
+  const hook = (type: string) =>
+    `${JSON.stringify({
+      ...{ '@level': 'info', type },
+      hook: {
+        resource: { addr: 'a.b', resource_type: 'a', resource_name: 'b', resource_key: null, module: '' },
+        action: 'create',
+      },
+    })}\n`;
+  await appendFile(paths.out, hook('apply_start'));
+  await expect.poll(() => said.length, { timeout: EVERY_MS - 1000 }).toBe(2);
+  expect(said[1]?.moves).toMatchObject([{ address: 'a.b', action: 'create', status: 'applying' }]);
+  // An end can wait: without it the resource is in doubt, which it is.
+  await appendFile(paths.out, hook('apply_complete'));
+  await expect.poll(() => said.length, { timeout: EVERY_MS + 5000 }).toBe(3);
+  expect(said[2]!.at - said[1]!.at).toBeGreaterThanOrEqual(EVERY_MS - 500);
+});

@@ -1,0 +1,20 @@
+import type { Redactor } from '../../../api/core/redact.js';
+import type { OperationResult } from '../../../api/terraform/operation-result.js';
+
+/** A result without secrets in its free texts (T5.5). The rest stays: a secret may be a word such as `create`. */
+export function redactedResult(result: OperationResult, redact: Redactor): OperationResult {
+  const { end, diagnostics, moves, inDoubt } = result;
+  const withId = <T extends { id?: string }>(row: T): T =>
+    row.id === undefined ? row : { ...row, id: redact(row.id) };
+  return {
+    ...result,
+    end: end.kind === 'refused' ? { ...end, message: redact(end.message) } : end,
+    diagnostics: diagnostics.map(({ summary, detail, ...place }) => ({
+      ...place,
+      summary: redact(summary),
+      ...(detail !== undefined && { detail: redact(detail) }),
+    })),
+    moves: moves.map(withId),
+    inDoubt: inDoubt.map(withId),
+  };
+}

@@ -1,0 +1,63 @@
+/** Pods of Jobs show their own token, and nothing of the server's lies in them (T2.3). */
+import { createHash } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
+import { accountUser } from '../../../../api/core/service-account.js';
+import { jobName } from '../../../../api/terraform/operation-terms.js';
+import { accountIn } from '../../../../api/terraform/pinned-specs.js';
+import type { RunPin } from '../../../../api/terraform/run-pin.js';
+import type { TokenPod } from '../../../../kube/caller.js';
+import type { Caller } from './callers.js';
+
+/** Asks the cluster which pod a token was given to. */
+export type ReviewPod = (token: string) => Promise<TokenPod | undefined>;
+
+/** A runner asks each second: whose token it is, is asked this often. */
+const KNOWN_MS = 60_000;
+const MAX_KNOWN = 1000;
+
+/** Asks once a minute for each token; of what is known only a digest is kept. */
+export function rememberPods(review: ReviewPod): ReviewPod {
+  const known = new LRUCache<string, TokenPod>({ max: MAX_KNOWN, ttl: KNOWN_MS });
+  return async (token) => {
+    const digest = createHash('sha256').update(token).digest('hex');
+    const found = known.get(digest) ?? (await review(token));
+    if (found !== undefined) known.set(digest, found);
+    return found;
+  };
+}
+
+/**
+ * Who asks about an operation: a pod of its Job, as the account of the workspace, is as good as the operation's own token.
+ * Anybody else stays who they are.
+ */
+export async function callerOrPod(
+  caller: Caller,
+  { id, pin }: { id: string; pin: RunPin },
+  review: ReviewPod,
+): Promise<Caller> {
+  if (caller.purpose !== 'person' || pin.executionMode !== 'k8s') return caller;
+  const account = accountIn(pin.specs);
+  const found = account === undefined ? undefined : await review(caller.token);
+  if (found === undefined || found.user !== accountUser(pin.namespace, account)) return caller;
+  const job = jobName(id);
+  const isOfJob = found.pod.startsWith(`${job}-`) && /^[a-z0-9]{5}$/.test(found.pod.slice(job.length + 1));
+  return isOfJob ? { purpose: 'operation', id } : caller;
+}
+
+/** User names of the service accounts of our programs. */
+export interface ProgramAccounts {
+  bridge?: string;
+  worker?: string;
+}
+
+/** A pod of the account of bridge or worker is that program. Anybody else stays who they are. */
+export async function callerOrProgram(
+  caller: Caller,
+  { accounts = {}, reviewPod }: { accounts?: ProgramAccounts; reviewPod: ReviewPod },
+): Promise<Caller> {
+  const known = (['bridge', 'worker'] as const).filter((each) => accounts[each] !== undefined);
+  if (caller.purpose !== 'person' || known.length === 0) return caller;
+  const found = await reviewPod(caller.token);
+  const purpose = known.find((each) => accounts[each] === found?.user);
+  return purpose === undefined ? caller : { purpose, id: '' };
+}

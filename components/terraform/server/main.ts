@@ -1,0 +1,215 @@
+/** The server: reads its options, opens the store, answers until it is told to stop. */
+import { readFile } from 'node:fs/promises';
+import type { Server } from 'node:http';
+import type { Server as TlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import type { Logger } from 'pino';
+import { createKubeClient } from '../../../kube/kubeconfig-client.js';
+import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
+import { authorizePaths, reviewCaller, reviewPod } from '../../../kube/caller.js';
+import { loadKubeConfig } from '../../../kube/config.js';
+import { keyFolder } from '../../../runtime/encryption/key-folder.js';
+import { openKeyRing, type KeyRing } from '../../../runtime/encryption/key-ring.js';
+import { serveHealth } from '../../../runtime/health-server.js';
+import { openProfiles } from '../../../runtime/profiles/open-profiles.js';
+import { createProgramMetrics } from '../../../runtime/program-metrics.js';
+import { runProgram, type ProgramContext } from '../../../runtime/run-program.js';
+import { mintToken } from '../shared/server-tokens.js';
+import { traceRequests } from '../../../runtime/tracing/requests.js';
+import { exemplarsOf } from '../../../runtime/tracing/trace-fields.js';
+import { reviewPersonBy } from './auth/callers.js';
+import { rememberPods } from './auth/pods.js';
+import type { ServerContext } from './context.js';
+import { SERVER, type ServerConfig } from './config.js';
+import { createServerMetrics, type ServerMetrics } from './metrics.js';
+import { keepSweeping, openStore } from './open-store.js';
+import { createDroverServer, createPublicServer } from './server.js';
+
+const CERTIFICATE_MS = 60_000;
+const CLOSE_MS = 10_000;
+
+async function run({ config, log, stopped, tracing }: ProgramContext<ServerConfig>): Promise<void> {
+  const ring = await openKeyRing({
+    source: keyFolder(config['store-keys'] ?? ''),
+    onFault: (error) => {
+      log.error({ err: error }, 'the keys cannot be read again: those read before stay in use');
+    },
+  });
+  if (config['token-for'] !== undefined) {
+    process.stdout.write(`${await mintToken(ring, config['token-for'])}\n`);
+    return;
+  }
+  await serve({ config, log, stopped, tracing }, ring);
+}
+
+async function serve(
+  { config, log, stopped, tracing }: ProgramContext<ServerConfig>,
+  ring: KeyRing,
+): Promise<void> {
+  const missing = new Set(['starting']);
+  const program = createProgramMetrics({
+    program: 'server',
+    isReady: () => missing.size === 0,
+    exemplar: exemplarsOf(config['metrics-exemplars'], tracing),
+  });
+  const metrics = createServerMetrics(program.registry);
+  const probes = await serveHealth({
+    host: config['health-host'],
+    ports: [config['health-port'], config['metrics-port']].filter((each) => each !== undefined),
+    notReady: () => [...missing],
+    metrics: program.page,
+  });
+  const kube = createKubeClient(loadKubeConfig({ file: config.kubeconfig }), {
+    onExchange: program.onExchange,
+    traceRequest: traceRequests(tracing),
+  });
+  const profiles = await openProfiles({
+    port: config['profile-port'],
+    name: 'drover-server',
+    authorize: authorizePaths(kube),
+    log,
+  });
+  const { store, lost } = await openStore(config, {
+    ring,
+    log,
+    onWait: (problem) => {
+      missing.add(problem);
+    },
+  });
+  const reviewPerson = reviewPersonBy((token, options) => reviewCaller(kube, token, options));
+  const podOf = rememberPods((token) => reviewPod(kube, token, SERVER_AUDIENCE));
+  const accounts = { bridge: config['bridge-account'], worker: config['worker-account'] };
+  const publicUrl = config['public-url'];
+  const listeners = await listenAll(
+    config,
+    {
+      store,
+      ring,
+      reviewPerson,
+      reviewPod: podOf,
+      accounts,
+      log,
+      ...(publicUrl !== undefined && { publicUrl }),
+    },
+    metrics,
+  );
+  const told = stopped();
+  const timers = [
+    keepSweeping({ store, log, metrics, onLook: (problem) => tellReady(missing, problem) }),
+    ...listeners.flatMap(({ timer }) => timer ?? []),
+  ];
+  tellReady(missing, undefined);
+  const [{ port, tls }, open] = [listeners[0]!, listeners[1]];
+  log.info(
+    {
+      host: config.host,
+      port,
+      ports: probes.ports,
+      tls,
+      ...(open !== undefined && { publicPort: open.port }),
+    },
+    'server is ready',
+  );
+  try {
+    await Promise.race([told, lost]);
+  } finally {
+    missing.add('stopping');
+    for (const timer of timers) clearInterval(timer);
+    await Promise.all(listeners.map(({ server }) => close(server)));
+    await store.close();
+    await Promise.all([probes.close(), profiles.close()]);
+  }
+}
+
+/** Ready, or what is missing. */
+function tellReady(missing: Set<string>, problem: string | undefined): void {
+  missing.clear();
+  if (problem !== undefined) missing.add(problem);
+}
+
+/** A listener that listens. */
+interface Listener {
+  server: Server;
+  port: number;
+  tls: boolean;
+  /** Reads its certificate again. */
+  timer?: NodeJS.Timeout;
+}
+
+/** Where a listener is, and its certificate. */
+interface Place {
+  host: string;
+  port: number;
+  cert: string | undefined;
+  key: string | undefined;
+}
+
+/** The listener of the programs, then the public one, where there is one. */
+async function listenAll(
+  config: ServerConfig,
+  context: ServerContext,
+  metrics: ServerMetrics,
+): Promise<Listener[]> {
+  const { host, port, 'tls-cert': cert, 'tls-key': key } = config;
+  const own = await listenAt({ host, port, cert, key }, context.log, (tls) =>
+    createDroverServer(context, { metrics, ...tls }),
+  );
+  if (context.publicUrl === undefined) return [own];
+  const place = {
+    ...{ host: config['public-host'], port: config['public-port'] },
+    ...{ cert: config['public-tls-cert'], key: config['public-tls-key'] },
+  };
+  return [own, await listenAt(place, context.log, (tls) => createPublicServer(context, { metrics, ...tls }))];
+}
+
+async function listenAt(
+  place: Place,
+  log: Logger,
+  create: (tls: { tls?: { cert: string; key: string } }) => Server,
+): Promise<Listener> {
+  const tls = await certificateOf(place);
+  const server = create(tls === undefined ? {} : { tls });
+  const port = await listen(server, place);
+  return {
+    ...{ server, port, tls: tls !== undefined },
+    ...(tls !== undefined && { timer: keepCertificate(server as TlsServer, place, log) }),
+  };
+}
+
+async function certificateOf({ cert, key }: Place): Promise<{ cert: string; key: string } | undefined> {
+  if (cert === undefined || key === undefined) return undefined;
+  return { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') };
+}
+
+/** Certificates are renewed under a program. */
+function keepCertificate(server: TlsServer, place: Place, log: Logger): NodeJS.Timeout {
+  return setInterval(() => {
+    certificateOf(place)
+      .then((pair) => {
+        if (pair !== undefined) server.setSecureContext(pair);
+      })
+      .catch((error: unknown) => {
+        log.warn({ err: error }, 'the certificate cannot be read again: the one read before stays in use');
+      });
+  }, CERTIFICATE_MS);
+}
+
+async function listen(server: Server, { host, port }: Place): Promise<number> {
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(port, host, resolve);
+  });
+  return (server.address() as AddressInfo).port;
+}
+
+/** Lets requests end that go on, for a while. */
+async function close(server: Server): Promise<void> {
+  const timer = setTimeout(() => server.closeAllConnections(), CLOSE_MS);
+  await new Promise<void>((resolve) => {
+    server.close(() => resolve());
+    server.closeIdleConnections();
+  });
+  clearTimeout(timer);
+}
+
+await runProgram({ program: SERVER, component: 'server', run });

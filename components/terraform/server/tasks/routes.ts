@@ -1,0 +1,186 @@
+/** `/runs/v1/<run>/tasks/…` (T10.3, T10.5, T10.6). `api/terraform/run-task.ts` has the protocol. */
+import type { PinnedRunTask, RunPin } from '../../../../api/terraform/run-pin.js';
+import {
+  pinnedName,
+  TASKS_PATH,
+  type TaskCall,
+  type TaskFacts,
+  type TaskRequestFacts,
+  type TaskResults,
+  type TaskResultView,
+  type TaskStageName,
+} from '../../../../api/terraform/run-task.js';
+import { taskDigest } from '../../../../api/terraform/task-digest.js';
+import { TASK_STAGES } from '../../../../api/terraform/schema/common.js';
+import { mintToken } from '../../shared/server-tokens.js';
+import type { TaskRow } from '../../store/rows.js';
+import { allow } from '../auth/callers.js';
+import type { ServerContext } from '../context.js';
+import { readJson } from '../http/bodies.js';
+import { Refusal } from '../http/refusal.js';
+import { json, type Answer, type Route, type RouteRequest } from '../http/route.js';
+import { madePlan, pinnedRun } from '../runs/plans.js';
+import { allowReader, patternOf } from '../runs/routes.js';
+import { waitForNews, waitMsOf } from '../waiting.js';
+import { overrideBody, sentBody } from './bodies.js';
+import { newTaskOf, resultView, tasksOf, tokenIdOf } from './pinned-tasks.js';
+
+const MAX_SMALL_BYTES = 64 * 1024;
+const CANCELLED = 'the run waits for it no longer';
+
+/** A stage of a run that is asked about. */
+interface AskedStage extends RouteRequest {
+  pin: RunPin;
+  workspace: string;
+  stage: TaskStageName;
+}
+
+/** A task of it. */
+interface AskedTask extends AskedStage {
+  task: PinnedRunTask;
+}
+
+/** Routes of tasks. */
+export function taskRoutes(context: ServerContext): Route[] {
+  const { store, publicUrl } = context;
+  const { tasks } = store;
+
+  const ofStage = (method: string, path: string, handle: (asked: AskedStage) => Promise<Answer>): Route => ({
+    method,
+    name: `tasks ${method} ${path}`.trim(),
+    pattern: patternOf(`tasks/(${TASK_STAGES.join('|')})${path === '' ? '' : `/${path}`}`),
+    async handle(request) {
+      const [run = '', stage, ...parts] = request.parts;
+      return handle({
+        ...{ ...request, parts, stage: stage as TaskStageName },
+        ...(await pinnedRun(store, run)),
+      });
+    },
+  });
+  const ofTask = (method: string, path: string, handle: (asked: AskedTask) => Promise<Answer>): Route => ({
+    ...ofStage(method, `([^/]+)/${path}`, (asked) => handle({ ...asked, task: taskOf(asked) })),
+    name: `task ${method} ${path}`,
+  });
+  const answer = ({ pin, stage, task }: AskedTask, row: TaskRow): Answer =>
+    json(resultView(pin, stage, task, row) satisfies TaskResultView);
+
+  return [
+    {
+      method: 'GET',
+      name: 'tasks GET facts',
+      pattern: new RegExp(`^${TASKS_PATH}$`),
+      handle: ({ caller }) => {
+        allow(caller, 'bridge', 'worker');
+        return Promise.resolve(json({ ...(publicUrl !== undefined && { publicUrl }) } satisfies TaskFacts));
+      },
+    },
+    ofStage('GET', '', async (asked) => {
+      const { caller, pin, query, signal } = asked;
+      allowReader(caller, pin);
+      const seen = query.get('seen');
+      const found = await waitForNews(
+        store,
+        { id: pin.run, waitMs: waitMsOf(query), signal },
+        {
+          read: async () => resultsOf(asked, await tasks.ofRun(pin.run)),
+          isNews: ({ results }) => taskDigest(results) !== seen,
+        },
+      );
+      return json(found);
+    }),
+    ofStage('POST', 'cancel', async (asked) => {
+      const { caller, pin, stage } = asked;
+      allow(caller, 'worker');
+      const all = tasksOf(pin, stage).map((task) => newTaskOf(pin, stage, task));
+      return json(resultsOf(asked, await tasks.cancel(pin.run, all, CANCELLED)));
+    }),
+    ofTask('POST', 'call', async (asked) => {
+      allow(asked.caller, 'worker');
+      return json(await call(context, asked));
+    }),
+    ofTask('POST', 'sent', async (asked) => {
+      const { caller, pin, stage, task, request } = asked;
+      allow(caller, 'worker');
+      const sent = await readJson(request, { schema: sentBody, maxBytes: MAX_SMALL_BYTES });
+      const key = newTaskOf(pin, stage, task);
+      return answer(
+        asked,
+        sent.kind === 'acknowledged' ? await tasks.acknowledge(key) : await tasks.notReached(key, sent),
+      );
+    }),
+    ofTask('GET', 'outcomes', async ({ caller, pin, workspace, stage, task }) => {
+      allowReader(caller, pin);
+      const content = (await tasks.task(newTaskOf(pin, stage, task)))?.outcomes;
+      if (content === undefined)
+        throw new Refusal('NotStored', `task ${pinnedName(pin, task)} has brought no outcomes`);
+      const { digest, bytes } = content;
+      const source = store.contents.read(workspace, content);
+      return { kind: 'bytes', source, digest, bytes, type: 'application/json' };
+    }),
+    ofTask('POST', 'override', async (asked) => {
+      const { caller, pin, stage, task, request } = asked;
+      allow(caller, 'bridge');
+      if (task.enforcementLevel === 'mandatory' && !task.overridable)
+        throw new Refusal(
+          'Forbidden',
+          `task ${pinnedName(pin, task)} is mandatory, and its RunTask lets nobody override it`,
+        );
+      const override = await readJson(request, { schema: overrideBody, maxBytes: MAX_SMALL_BYTES });
+      return answer(asked, await tasks.override(newTaskOf(pin, stage, task), override));
+    }),
+  ];
+}
+
+/** @throws Refusal `NotStored` where the run calls no such task at the stage */
+function taskOf({ pin, stage, parts }: AskedStage): PinnedRunTask {
+  const [name = ''] = parts;
+  const task = tasksOf(pin, stage).find((each) => pinnedName(pin, each) === name);
+  if (task === undefined)
+    throw new Refusal('NotStored', `run ${pin.run} calls no task ${JSON.stringify(name)} at ${stage}`);
+  return task;
+}
+
+function resultsOf({ pin, stage }: AskedStage, rows: readonly TaskRow[]): TaskResults {
+  const known = new Map(rows.map((row) => [row.id, row]));
+  return {
+    results: tasksOf(pin, stage).map((task) =>
+      resultView(pin, stage, task, known.get(newTaskOf(pin, stage, task).id)),
+    ),
+  };
+}
+
+/** Makes the row of a task, and says what it is called with. Nobody can be called who could not answer. */
+async function call(context: ServerContext, { pin, stage, task }: AskedTask): Promise<TaskCall> {
+  const { store, ring, publicUrl } = context;
+  const [plan] = await Promise.all([madePlan(store, pin.run), refuseEarly(context, pin, stage)]);
+  if (stage !== 'pre_plan' && plan === undefined)
+    throw new Refusal('NotStored', `run ${pin.run} has no plan that ${stage} could look at`);
+  const key = newTaskOf(pin, stage, task);
+  const { row, mayLeave } = await store.tasks.call(key);
+  const answer = (after: TaskRow): TaskCall => ({ result: resultView(pin, stage, task, after) });
+  if (!mayLeave) return answer(row);
+  if (publicUrl === undefined) {
+    const message = 'NoPublicUrl: drover-server has no --public-url, so that no task could answer';
+    return answer(await store.tasks.notReached(key, { kind: 'error', message }));
+  }
+  const url = (path: string): string => new URL(`/api/v2/task-results/${key.id}/${path}`, publicUrl).href;
+  const request: TaskRequestFacts = {
+    id: key.id,
+    token: await mintToken(ring, { purpose: 'task', id: tokenIdOf(key) }),
+    callbackUrl: url('callback'),
+    configurationUrl: url('configuration'),
+    ...(plan !== undefined && {
+      planJsonUrl: url('plan-json'),
+      resourceChangesUrl: url('resource-changes'),
+    }),
+    attempt: row.sends,
+  };
+  return { ...answer(row), request };
+}
+
+/** Who is asked before an apply is asked about the plan that is permitted. */
+async function refuseEarly({ store }: ServerContext, pin: RunPin, stage: TaskStageName): Promise<void> {
+  if (stage !== 'pre_apply' && stage !== 'post_apply') return;
+  if ((await store.runs.once(pin.run, 'permit')) === undefined)
+    throw new Refusal('NoPermit', `run ${pin.run} has no permit: ${stage} comes after it`);
+}

@@ -1,0 +1,208 @@
+// Which code may import which. The linter enforces these tables, and `npm run imports` prints the actual imports.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+const readFolder = (folder) => readdirSync(join(import.meta.dirname, folder), { withFileTypes: true });
+
+const WORKFLOW_FOLDERS = readFolder('workflows')
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => name);
+
+/** Every system has workflows, so a new system needs no entry here. */
+const SYSTEMS = WORKFLOW_FOLDERS.filter((name) => name !== 'core');
+
+/** The types and names that workflows share with other processes: `contract.ts` and `contract-*.ts`. */
+const CONTRACTS = WORKFLOW_FOLDERS.flatMap((folder) =>
+  readFolder(`workflows/${folder}`)
+    .map(({ name }) => `workflows/${folder}/${name}`)
+    .filter((path) => /\/contract(-[a-z]+)*\.ts$/.test(path)),
+);
+
+/** These files define what a seal covers. Only processes that hold the seal keys import them. */
+const SEALS = ['workflows/core/sealed-entity.ts', 'workflows/plan/sealed.ts'];
+
+const BASE = ['api', 'kube', 'runtime'];
+const TERRAFORM_SHARED = 'components/terraform/shared';
+const MIGRATION_SHARED = 'components/migration/shared';
+
+/** A simulator that shared code with the product would share its bugs, so it uses only the Kubernetes client. */
+const SIMULATOR = ['local', 'runtime/package-root.ts', 'kube/client.ts', 'kube/error.ts', 'kube/object.ts'];
+
+/**
+ * For each folder, the paths outside it that it may import. A file must satisfy every entry that contains it.
+ *
+ * @type {Record<string, string[]>}
+ */
+export const ALLOWED_IMPORTS = {
+  api: [],
+  kube: ['api/core'],
+  runtime: [],
+  workflows: ['api'],
+  // Terraform activities start runners, and recover the state and logs of a runner that crashed.
+  activities: [
+    ...BASE,
+    ...CONTRACTS,
+    ...SEALS,
+    'components/terraform/runner',
+    TERRAFORM_SHARED,
+    MIGRATION_SHARED,
+  ],
+  worker: [...BASE, 'workflows', 'activities'],
+  'crd-bridge': [
+    ...BASE,
+    ...CONTRACTS,
+    ...SEALS,
+    'workflows/plan/run-digest.ts',
+    'activities/plan/actions/clusternet/override-sources.ts',
+    'client/runs',
+    TERRAFORM_SHARED,
+    MIGRATION_SHARED,
+  ],
+
+  'client/runs': [...BASE, ...CONTRACTS],
+  // `drover/client`, and the code that it shares with the CLI, never connect to Temporal.
+  'client/shared': ['api', 'kube'],
+  'client/api': ['api', 'kube', 'client/shared'],
+  // The CLI also starts the local environment, and runs preflight checks with the worker's own code.
+  'client/cli': [
+    ...BASE,
+    ...CONTRACTS,
+    'local',
+    'client/runs',
+    'client/shared',
+    'activities/core/egress.ts',
+    'activities/plan/preflight',
+    'activities/plan/actions/clusternet/child-cluster.ts',
+    'activities/plan/actions/clusternet/override-sources.ts',
+    'components/task-flow/kit/generate',
+    TERRAFORM_SHARED,
+    MIGRATION_SHARED,
+  ],
+
+  [TERRAFORM_SHARED]: ['runtime'],
+  // The runner wraps one engine process. It must not be able to reach Kubernetes or Temporal.
+  'components/terraform/runner': [
+    'api/terraform',
+    'api/core/json.ts',
+    'api/core/redact.ts',
+    'api/core/refusal.ts',
+    'runtime',
+    TERRAFORM_SHARED,
+  ],
+  // The store keeps states and operations without interpreting them. Only the server uses it.
+  'components/terraform/store': ['runtime', TERRAFORM_SHARED],
+  'components/terraform/server': [...BASE, 'components/terraform/store', TERRAFORM_SHARED],
+
+  [MIGRATION_SHARED]: BASE,
+  // The agent runs on a remote hub, so it has neither seal keys nor workflow code.
+  'components/migration/hub-agent': [...BASE, ...CONTRACTS, MIGRATION_SHARED],
+  'components/migration/gateway': [...BASE, ...CONTRACTS, 'client/runs', MIGRATION_SHARED],
+
+  // The kit runs a bridge and a worker in the process of one operator.
+  'components/task-flow/kit': [...BASE, ...CONTRACTS, 'activities', 'worker', 'crd-bridge', 'client/runs'],
+  // Like any third-party operator, it imports only `drover/operator`.
+  'components/task-flow/oceanbase': [],
+
+  local: ['api/core', 'kube', 'runtime', TERRAFORM_SHARED, MIGRATION_SHARED],
+  'local/clusternet': SIMULATOR,
+  'local/placement': SIMULATOR,
+  'local/oceanbase': ['kube', 'local/fake-node', 'runtime'],
+  'local/hubs/simulator': ['local', 'kube', 'api/core/duration.ts'],
+};
+
+/** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
+const SANDBOX_API = [
+  'core/(duration|graph|group|json|phase|sha256|trace-context)',
+  'placement/(control|names|recorded-plan|requests|token)',
+  'migration/(messages|names|schema|stages|voucher)',
+  'plan/(progress|types)',
+  'plan/actions/(approval-answers|default-retry|step-input|traits)',
+  'plan/order/(hooks|nesting)',
+  'plan/snapshot/(parts|run|views)',
+  'plan/undo/(lean-outputs|shared-views|trace|undo)',
+  'terraform/(engine|operation|operation-result|operation-terms|plan-facts|run-ends|task-digest|verdict)',
+];
+
+/**
+ * Restrictions on import specifiers, including packages. `types` says whether a rule also covers `import type`.
+ *
+ * @type {{ files: RegExp, except: string[], imports: RegExp, types: boolean, message: string }[]}
+ */
+export const SPECIFIER_RULES = [
+  {
+    files: /^workflows\//,
+    except: SEALS,
+    imports: new RegExp(
+      `^(\\.\\.?/([a-z]+/)?[a-z0-9-]+\\.js|\\.\\./\\.\\./api/(${SANDBOX_API.join('|')})\\.js|@temporalio/(workflow|common))$`,
+    ),
+    types: true,
+    message: 'Workflow code may import only what runs in the sandbox: see import-boundaries.js.',
+  },
+  {
+    files: /^workflows\/migration\//,
+    except: [],
+    imports: /^(?!.*\/api\/migration\/(schema|voucher)\.js$)/,
+    types: false,
+    message: 'Workflow code may import only the types of this file.',
+  },
+  {
+    // Every CLI invocation loads these files, so each command loads its implementation lazily.
+    files: /^client\/cli\/[^/]+\/commands\//,
+    except: [],
+    imports:
+      /^(commander|(.*\/)?shared\.js|.*\/(output-format|pause-answers)\.js|.*\/api\/plan\/order\/hooks\.js)$/,
+    types: false,
+    message:
+      'Import the implementation from work/ inside the action. A static import slows every CLI invocation.',
+  },
+];
+
+const isIn = (path, folder) => path === folder || path.startsWith(`${folder}/`);
+const foldersOf = (path) => path.split('/').slice(0, -1);
+
+/** The system that a file belongs to, which is the first folder of its path that is named after one. */
+const findSystem = (path) => foldersOf(path).find((folder) => SYSTEMS.includes(folder));
+
+const isShared = (path) => foldersOf(path).includes('core') || isIn(path, 'crd-bridge/webhook');
+
+/** What shared code may import from its own top-level folder. The other files there assemble the systems. */
+const SHARED_IMPORTS = {
+  'api/core': [],
+  'activities/core': [],
+  'client/cli/core': [],
+  'crd-bridge/core': ['crd-bridge/config.ts'],
+  'crd-bridge/webhook': ['crd-bridge/core', 'crd-bridge/config.ts'],
+  'workflows/core': [],
+  // The workflows of one system import nothing from those of another.
+  ...Object.fromEntries(SYSTEMS.map((system) => [`workflows/${system}`, ['workflows/core']])),
+};
+
+function explainViolation(entries, from, to) {
+  const violated = entries.find(
+    ([folder, allowed]) => isIn(from, folder) && ![folder, ...allowed].some((path) => isIn(to, path)),
+  );
+  if (violated === undefined) return undefined;
+  const [folder, allowed] = violated;
+  return `${folder}/ may import only ${[`${folder}/`, ...allowed].join(', ')}.`;
+}
+
+function explainSharedCodeViolation(from, to) {
+  const system = findSystem(to);
+  if (isShared(from) && system !== undefined)
+    return `This file is shared by all systems, so it may not import ${to}, which belongs to ${system}.`;
+  const siblings = Object.entries(SHARED_IMPORTS).filter(([folder]) => isIn(to, foldersOf(folder).join('/')));
+  return explainViolation(siblings, from, to);
+}
+
+/**
+ * Returns why one file may not import another, or undefined if it may.
+ *
+ * @param {string} from path relative to the repository, such as `kube/client.ts`
+ * @param {string} to likewise
+ * @returns {string | undefined}
+ */
+export function explainForbiddenImport(from, to) {
+  // A test of shared code may use a real system as its example.
+  const sharedCodeViolation = from.endsWith('.test.ts') ? undefined : explainSharedCodeViolation(from, to);
+  return explainViolation(Object.entries(ALLOWED_IMPORTS), from, to) ?? sharedCodeViolation;
+}

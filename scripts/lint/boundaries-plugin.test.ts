@@ -1,0 +1,90 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, it } from 'vitest';
+
+interface Report {
+  node: { value: string };
+  message: string;
+}
+
+/** As the linter calls a rule: with the file and, for each node, the function of its type. */
+interface Rule {
+  create: (context: {
+    filename: string;
+    report: (found: Report) => void;
+  }) => Record<string, ((node: Record<string, unknown>) => void) | undefined>;
+}
+
+const root = process.cwd();
+const plugin = (await import(pathToFileURL(join(root, 'scripts/lint/boundaries-plugin.js')).href)) as {
+  default: { rules: Record<'folders' | 'specifiers', Rule> };
+};
+
+function judge(
+  rule: 'folders' | 'specifiers',
+  file: string,
+  source: string,
+  type = 'ImportDeclaration',
+  kind = 'value',
+) {
+  const found: string[] = [];
+  const visitors = plugin.default.rules[rule].create({
+    filename: join(root, file),
+    report: ({ message }) => void found.push(message),
+  });
+  visitors[type]?.({ type, source: { type: 'Literal', value: source }, importKind: kind });
+  return found;
+}
+
+it('refuses an import that the tables of rooms do not allow, in any form', () => {
+  const message = 'kube/ may import only kube/, api/core.';
+  for (const type of [
+    'ImportDeclaration',
+    'ExportAllDeclaration',
+    'ExportNamedDeclaration',
+    'ImportExpression',
+    'TSImportType',
+  ]) {
+    expect(judge('folders', 'kube/a.ts', '../runtime/b.js', type)).toEqual([message]);
+  }
+  expect(judge('folders', 'kube/a.ts', '../runtime/b.js', 'ImportDeclaration', 'type')).toEqual([message]);
+  expect(judge('folders', 'kube/a.ts', '../api/core/b.js')).toEqual([]);
+  expect(judge('folders', 'kube/a.ts', 'undici')).toEqual([]);
+  expect(judge('folders', 'test/a.ts', '../crd-bridge/b.js')).toEqual([]);
+});
+
+it.each([
+  ['api/core/a.ts', '../plan/b.js'],
+  ['activities/core/a.ts', '../../api/plan/b.js'],
+  ['activities/core/a.ts', '../../components/terraform/shared/b.js'],
+  ['client/cli/core/work/a.ts', '../../../../api/migration/b.js'],
+  ['crd-bridge/core/a.ts', '../../workflows/plan/contract.js'],
+  ['crd-bridge/webhook/a.ts', '../../api/placement/b.js'],
+])('forbids shared code in %s to import the system file %s', (file, source) => {
+  expect(judge('folders', file, source)).toEqual([expect.stringContaining('shared by all systems')]);
+});
+
+it('allows a test of shared code to import a system', () => {
+  expect(judge('folders', 'api/core/a.test.ts', '../plan/b.js')).toEqual([]);
+});
+
+it('lets workflow code import only what runs in the sandbox, types included', () => {
+  const message = ['Workflow code may import only what runs in the sandbox: see import-boundaries.js.'];
+  expect(judge('specifiers', 'workflows/plan/a.ts', 'zod')).toEqual(message);
+  expect(judge('specifiers', 'workflows/plan/a.ts', 'node:fs', 'ImportDeclaration', 'type')).toEqual(message);
+  expect(judge('specifiers', 'workflows/plan/a.ts', '../../api/core/canonical.js')).toEqual(message);
+  expect(judge('specifiers', 'workflows/plan/a.ts', '../../api/core/json.js')).toEqual([]);
+  expect(judge('specifiers', 'workflows/plan/a.ts', '@temporalio/workflow')).toEqual([]);
+  expect(judge('specifiers', 'workflows/plan/sealed.ts', 'node:crypto')).toEqual([]);
+  expect(judge('specifiers', 'workflows/plan/a.test.ts', 'vitest')).toEqual([]);
+});
+
+it('keeps out of the start of the command line what a command does', () => {
+  const file = 'client/cli/core/commands/get.ts';
+  expect(judge('specifiers', file, '../work/get.js')).toEqual([
+    'Import the implementation from work/ inside the action. A static import slows every CLI invocation.',
+  ]);
+  expect(judge('specifiers', file, '../work/get.js', 'ImportDeclaration', 'type')).toEqual([]);
+  expect(judge('specifiers', file, '../work/get.js', 'ImportExpression')).toEqual([]);
+  expect(judge('specifiers', file, 'commander')).toEqual([]);
+});
