@@ -112,7 +112,7 @@ export const ALLOWED_IMPORTS = {
 
 /** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
 const SANDBOX_API = [
-  'core/(duration|graph|group|json|phase|sha256|trace-context)',
+  'core/(duration|graph|group|json|phase|schema|sha256|trace-context)',
   'placement/(control|names|recorded-plan|requests|token)',
   'migration/(messages|names|schema|stages|voucher)',
   'plan/(progress|types)',
@@ -139,9 +139,9 @@ export const SPECIFIER_RULES = [
     message: 'Workflow code may import only what runs in the sandbox: see import-boundaries.js.',
   },
   {
-    files: /^workflows\/migration\//,
+    files: /^workflows\//,
     except: [],
-    imports: /^(?!.*\/api\/migration\/(schema|voucher)\.js$)/,
+    imports: /^(?!.*\/api\/(core\/schema|migration\/(schema|voucher))\.js$)/,
     types: false,
     message: 'Workflow code may import only the types of this file.',
   },
@@ -156,6 +156,9 @@ export const SPECIFIER_RULES = [
       'Import the implementation from work/ inside the action. A static import slows every CLI invocation.',
   },
 ];
+
+/** This file has no imports of its own, so any folder may import it. */
+const ERRORS = 'api/core/errors.ts';
 
 const isIn = (path, folder) => path === folder || path.startsWith(`${folder}/`);
 const foldersOf = (path) => path.split('/').slice(0, -1);
@@ -202,6 +205,7 @@ function explainSharedCodeViolation(from, to) {
  * @returns {string | undefined}
  */
 export function explainForbiddenImport(from, to) {
+  if (to === ERRORS && !isIn(from, 'components/task-flow/oceanbase')) return undefined;
   // A test of shared code may use a real system as its example.
   const sharedCodeViolation = from.endsWith('.test.ts') ? undefined : explainSharedCodeViolation(from, to);
   return explainViolation(Object.entries(ALLOWED_IMPORTS), from, to) ?? sharedCodeViolation;

@@ -1,4 +1,5 @@
 /** The command of the benchmarks: `npm run bench`. */
+import { errorMessage } from '../api/core/errors.js';
 import { processTerminal } from '../client/cli/core/terminal.js';
 import { createProgress } from './lib/progress.js';
 import { modelLines } from './model/report.js';
@@ -24,7 +25,7 @@ switch (parsed.kind) {
     try {
       for (const line of modelLines(await readResults(parsed.from), parsed)) terminal.out(line);
     } catch (error) {
-      terminal.note(error instanceof Error ? error.message : String(error));
+      terminal.note(errorMessage(error));
       process.exitCode = 1;
     }
     break;
@@ -50,7 +51,7 @@ switch (parsed.kind) {
       for (const line of lines) terminal.out(line);
       if (results.failures.length > 0) process.exitCode = 1;
     } catch (error) {
-      terminal.note(error instanceof Error ? error.message : String(error));
+      terminal.note(errorMessage(error));
       process.exitCode = 1;
     }
     break;

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { errorMessage } from '../api/core/errors.js';
 import { nearNames } from '../api/core/near.js';
 import type { Scenario } from './lib/bench.js';
 import type { Fleet } from './model/model.js';
@@ -96,7 +97,7 @@ export function parseOptions(argv: readonly string[], known: readonly Scenario[]
   try {
     return read(argv, known);
   } catch (error) {
-    return { kind: 'invalid', message: (error as Error).message };
+    return { kind: 'invalid', message: errorMessage(error) };
   }
 }
 

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../api/core/errors.js';
 import type { Bench, Scenario } from './lib/bench.js';
 import type { Figure } from './lib/figures.js';
 import { readMachine, readVersions, watchLoad } from './lib/machine.js';
@@ -38,7 +39,7 @@ export async function runBench(
       scenarios.push(await runScenario(scenario, { options, peer, progress, signal, seen }));
     } catch (error) {
       if (signal.aborted) throw error;
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       failures.push({ scenario: scenario.name, why });
       progress.say(`  not measured: ${why}`);
     }

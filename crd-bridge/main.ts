@@ -1,5 +1,6 @@
 /** The bridge: reads its options, builds what it needs, works until it is told to stop. */
 import { hostname } from 'node:os';
+import { errorMessage } from '../api/core/errors.js';
 import { aboutWorkflow } from '../api/plan/naming.js';
 import { createRuns } from '../client/runs/runs.js';
 import { createWorkflows } from '../client/runs/workflows.js';
@@ -104,7 +105,7 @@ function keepChecking(
       },
       (error: unknown) => {
         metrics.temporalAnswered(false);
-        health.temporalError = error instanceof Error ? error.message : String(error);
+        health.temporalError = errorMessage(error);
       },
     );
   }, TEMPORAL_CHECK_MS);

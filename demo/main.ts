@@ -2,6 +2,7 @@
  * The process behind `drover demo`. It starts a local environment, runs the demo of one system with the commands that a
  * user would type, and verifies every effect. It exits with 1 if a step or a check fails.
  */
+import { errorMessage } from '../api/core/errors.js';
 import { quoted } from '../client/cli/core/context.js';
 import type { DemoRequest, DemoSystem } from '../client/cli/core/demo-request.js';
 import { EXIT } from '../client/cli/core/exit-codes.js';
@@ -133,7 +134,7 @@ function printResult(problem: string | undefined): boolean {
   return succeeded;
 }
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const messageOf = (error: unknown): string => errorMessage(error);
 
 async function main(): Promise<number> {
   if (request.down) return takeDown();

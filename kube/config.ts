@@ -1,3 +1,4 @@
+import { errorMessage } from '../api/core/errors.js';
 import { KubeConfig } from './client-node.js';
 
 /**
@@ -12,7 +13,7 @@ export function loadKubeConfig(options: { file?: string; context?: string }): Ku
     try {
       config.loadFromFile(options.file);
     } catch (error) {
-      throw new Error(`kubeconfig "${options.file}" cannot be read: ${(error as Error).message}`, {
+      throw new Error(`kubeconfig "${options.file}" cannot be read: ${errorMessage(error)}`, {
         cause: error,
       });
     }

@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { errorMessage } from '../api/core/errors.js';
 import { isNotFound, isRetryable } from './error.js';
 import { createTransport } from './transport.js';
 import type { Transport } from './transport.js';
@@ -65,7 +66,7 @@ describe('an API server that has just started', () => {
     const transport = await serve(starting(2, doubtful));
     const error: unknown = await transport.json(get).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: 503, reason: 'ServerStarting' });
-    expect((error as Error).message).toContain('is still starting');
+    expect(errorMessage(error)).toContain('is still starting');
     expect(isRetryable(error)).toBe(true);
   });
 

@@ -1,4 +1,5 @@
 import type { Dispatcher } from 'undici';
+import { errorMessage } from '../api/core/errors.js';
 import { KubeError } from './error.js';
 
 /** A change that a watch reports. */
@@ -40,7 +41,7 @@ export async function* readWatch<T>(
     }
   } catch (error) {
     if (error instanceof KubeError || signal?.aborted === true) throw error;
-    throw new KubeError(`watch broke off: ${error instanceof Error ? error.message : String(error)}`, {
+    throw new KubeError(`watch broke off: ${errorMessage(error)}`, {
       code: 0,
       reason: 'Unreachable',
       cause: error,

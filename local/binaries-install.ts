@@ -1,6 +1,7 @@
 /** Installs missing programs into the cache, each from the first source that works. */
 import { chmod, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { errorMessage } from '../api/core/errors.js';
 import { type BuildRecipe, goBuild, recipes } from './binaries-build.js';
 import { fillFolder } from './binaries-cache.js';
 import { findCondaClient, installFromConda } from './binaries-conda.js';
@@ -108,7 +109,7 @@ async function tryConda(missing: Missing[], { progress, env, atLeast }: Installa
     );
     return missing.filter((program) => !offered.includes(program));
   } catch (error) {
-    const failure = `${client} failed (${(error as Error).message})`;
+    const failure = `${client} failed (${errorMessage(error)})`;
     progress({
       kind: 'notice',
       subject: 'conda-forge',
@@ -161,7 +162,7 @@ async function buildMissing(missing: readonly Missing[], installation: Installat
       await buildRecipe(recipe, names, installation);
     };
     await build().catch((error: unknown) => {
-      const failures = [...(built[0]?.failures ?? []), `build: ${(error as Error).message}`];
+      const failures = [...(built[0]?.failures ?? []), `build: ${errorMessage(error)}`];
       throw new Error(
         `${names.join(', ')} cannot be installed (${failures.join('; ')}); ` +
           'install Go 1.26 or newer (https://go.dev/dl), or put the programs on the PATH, and try again',

@@ -1,5 +1,6 @@
 /** Finds the outside programs that Drover runs, and installs those that are missing. */
 import { join } from 'node:path';
+import { errorMessage } from '../api/core/errors.js';
 import { withCacheLock } from './binaries-cache.js';
 import { buildRecipe, installPrograms } from './binaries-install.js';
 import {
@@ -99,7 +100,7 @@ export async function buildOpenTofu(options: {
       await buildRecipe('opentofu', [`tofu ${versions.opentofu}`], { progress, env });
     } catch (error) {
       throw new Error(
-        `tofu ${versions.opentofu} cannot be built: ${(error as Error).message}. Install Go 1.26 or newer (https://go.dev/dl) and try again, or install an engine and name it in DROVER_ENGINES`,
+        `tofu ${versions.opentofu} cannot be built: ${errorMessage(error)}. Install Go 1.26 or newer (https://go.dev/dl) and try again, or install an engine and name it in DROVER_ENGINES`,
         { cause: error },
       );
     }

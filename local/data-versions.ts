@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage } from '../api/core/errors.js';
 import type { FoundProgram, MinimumVersions, ProgramName } from './binaries-lookup.js';
 import type { DataPaths } from './paths.js';
 import { parseVersion } from './program-version.js';
@@ -63,7 +64,7 @@ async function readRecord(file: string): Promise<MinimumVersions> {
       throw new Error(`${wrong[0]} is ${JSON.stringify(wrong[1])}, not a version like 1.2.3`);
     return record;
   } catch (error) {
-    throw new Error(`${file} cannot be read (${(error as Error).message}); correct or delete the file`, {
+    throw new Error(`${file} cannot be read (${errorMessage(error)}); correct or delete the file`, {
       cause: error,
     });
   }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { errorMessage } from '../api/core/errors.js';
 import { findCondaClient } from './binaries-conda.js';
 import {
   lookup,
@@ -74,7 +75,7 @@ function machine(): Finding[] {
       {
         subject: 'machine',
         level: 'problem',
-        message: (error as Error).message,
+        message: errorMessage(error),
         advice: 'use your own cluster and Temporal (--kubeconfig FILE, --temporal HOST:PORT)',
       },
     ];

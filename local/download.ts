@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { unescape } from 'node:querystring';
 import { Agent, EnvHttpProxyAgent, fetch, type Dispatcher } from 'undici';
+import { errorMessage } from '../api/core/errors.js';
 
 /** How to fetch files; one per search, so that a host found dead is asked once only. */
 export interface Downloader {
@@ -49,7 +50,7 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
         });
       } catch (error) {
         const cause = (error as { cause?: { code?: string; message?: string } }).cause;
-        const why = cause?.code ?? cause?.message ?? (error as Error).message;
+        const why = cause?.code ?? cause?.message ?? errorMessage(error);
         dead.set(host, why);
         throw new Error(`${host} cannot be reached (${why})`, { cause: error });
       } finally {

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { errorMessage } from '../api/core/errors.js';
 import { serverUrl } from './server-url.js';
 import type { State } from './state.js';
 
@@ -76,6 +77,6 @@ export async function readEndpoints(path: string): Promise<Endpoints | undefined
     return JSON.parse(await readFile(path, 'utf8')) as Endpoints;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw new Error(`${path} cannot be read: ${(error as Error).message}`, { cause: error });
+    throw new Error(`${path} cannot be read: ${errorMessage(error)}`, { cause: error });
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from '../api/core/errors.js';
 import { KubeError } from '../kube/error.js';
 import { openCluster } from './open-cluster.js';
 
@@ -17,6 +18,6 @@ export async function pingKubernetes(kubeconfigFile: string, own: boolean): Prom
     return undefined;
   } catch (error) {
     const isAnswer = error instanceof KubeError && error.code !== 0 && error.reason !== 'ServerStarting';
-    return isAnswer ? `answered ${error.code}` : (error as Error).message;
+    return isAnswer ? `answered ${error.code}` : errorMessage(error);
   }
 }

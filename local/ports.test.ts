@@ -23,7 +23,10 @@ describe('choosePorts', () => {
   it('leaves out a port that another has chosen, and does not listen on yet', async () => {
     const draws = [0, 0.5];
     const ports = await choosePorts({
-      ...{ names: ['a'], remembered: {}, keep: () => false, reserved: [20000] },
+      names: ['a'],
+      remembered: {},
+      keep: () => false,
+      reserved: [20000],
       isFree: () => Promise.resolve(true),
       random: () => draws.shift() ?? 0,
     });

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
 import { isAlive, type ProcessName, type ProcessRecord } from './state.js';
 
@@ -60,7 +61,7 @@ export async function startDetached(
     };
   } catch (error) {
     throw new Error(
-      `${spec.name} (${spec.command}) did not start: ${(error as Error).message}${await logTail(spec.log, logFrom)}`,
+      `${spec.name} (${spec.command}) did not start: ${errorMessage(error)}${await logTail(spec.log, logFrom)}`,
       { cause: error },
     );
   } finally {
@@ -85,7 +86,7 @@ export async function waitReady(
     try {
       if (await spec.ready()) return;
     } catch (error) {
-      last = ` (last: ${(error as Error).message})`;
+      last = ` (last: ${errorMessage(error)})`;
     }
     if (!(await isAlive(record))) {
       throw new Error(`${spec.name} ended before it was ready${await logTail(spec.log, record.logFrom)}`);

@@ -1,5 +1,6 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
 import { DATA_DIR_ADVICE, wordsFor } from './data-dir.js';
 
@@ -127,7 +128,7 @@ export async function readState(path: string): Promise<State | undefined> {
   try {
     value = JSON.parse(text) as State;
   } catch (error) {
-    throw fault(`not JSON (${(error as Error).message})`);
+    throw fault(`not JSON (${errorMessage(error)})`);
   }
   if (value === null || typeof value !== 'object' || value.version !== 1) {
     throw fault('written by another version of drover');

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../api/core/errors.js';
 import { backoffMs } from '../api/core/backoff.js';
 import { hubRecords } from './hubs/records.js';
 import type { UpOptions } from './options.js';
@@ -45,7 +46,7 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
       failures = 0;
     } catch (error) {
       failures += 1;
-      options.progress({ kind: 'notice', subject: 'supervise', message: (error as Error).message });
+      options.progress({ kind: 'notice', subject: 'supervise', message: errorMessage(error) });
     }
   }
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { Connection } from '@temporalio/client';
+import { errorMessage } from '../api/core/errors.js';
 import type { DataPaths } from './paths.js';
 import type { ProcessSpec } from './processes.js';
 import type { PortName } from './state.js';
@@ -80,7 +81,7 @@ export async function checkTemporal(address: string, namespace: string): Promise
     );
     return undefined;
   } catch (error) {
-    return (error as Error).message;
+    return errorMessage(error);
   } finally {
     await connection?.close();
   }

@@ -161,7 +161,12 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
       ...('specs' in cluster && stand !== undefined && placement !== undefined
         ? [
             startStand({
-              ...{ admin: cluster.admin, runner, paths, progress, signal: options.signal, placement },
+              admin: cluster.admin,
+              runner,
+              paths,
+              progress,
+              signal: options.signal,
+              placement,
               programs: { ...programs, ...stand },
               ocmHubPort: ports.ocmHub,
               hubReady: planeReady,

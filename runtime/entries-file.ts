@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { errorMessage } from '../api/core/errors.js';
 
 /**
  * Reads a file of named texts: an object of JSON whose values are strings.
@@ -7,7 +8,7 @@ import { readFile } from 'node:fs/promises';
  */
 export async function readEntries(path: string): Promise<Record<string, string>> {
   const text = await readFile(path, 'utf8').catch((error: unknown) => {
-    throw new Error(`"${path}" cannot be read: ${error instanceof Error ? error.message : String(error)}`, {
+    throw new Error(`"${path}" cannot be read: ${errorMessage(error)}`, {
       cause: error,
     });
   });

@@ -2,6 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { errorMessage } from '../api/core/errors.js';
 
 /** A certificate or key, and what people call it. */
 export interface Pem {
@@ -22,7 +23,7 @@ export function readPem(path: string, called: string): Pem {
     return { called, text: readFileSync(path, 'utf8') };
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    const why = isMissing ? 'there is no such file' : (error as Error).message;
+    const why = isMissing ? 'there is no such file' : errorMessage(error);
     throw new Error(`${called} cannot be read: ${why}; mount it, or correct the path`, { cause: error });
   }
 }

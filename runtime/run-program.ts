@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { errorMessage } from '../api/core/errors.js';
 import { createLog } from './log.js';
 import type { Option, OptionTable, OptionValues, Program } from './options/option.js';
 import { readOptions } from './options/read-options.js';
@@ -79,7 +80,7 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
   const code = await run({ config: read.values, log, tracing, stopped }).then(
     () => 0,
     (error: unknown) => {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       log.fatal({ err: error }, `${component} cannot go on: ${message}`);
       return 1;
     },

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { errorMessage } from '../api/core/errors.js';
 import { readEntries } from './entries-file.js';
 import { openRing } from './ring.js';
 import type { Ring } from './ring.js';
@@ -23,7 +24,7 @@ export function openSealRing<T>(options: {
     read: async () => parse(await (file === undefined ? secret() : readEntries(file))),
     onWait: (error) => {
       log.warn({ err: error }, 'the keys of seals cannot be read; trying again');
-      onWait(`keys of seals: ${error instanceof Error ? error.message : String(error)}`);
+      onWait(`keys of seals: ${errorMessage(error)}`);
     },
     onFault: (error) => {
       log.error({ err: error }, 'the keys of seals cannot be read again: those read before stay in use');

@@ -4,6 +4,7 @@
  */
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
+import { errorMessage } from '../api/core/errors.js';
 import { packageRoot } from '../runtime/package-root.js';
 import { buildSite } from './site/build.js';
 
@@ -14,7 +15,7 @@ try {
   const { pages, sections } = await buildSite(values.to);
   console.log(`${pages} pages, ${sections} sections that search finds: ${join(values.to, 'index.html')}`);
 } catch (error) {
-  console.error(`error: ${error instanceof Error ? error.message : String(error)}`);
+  console.error(`error: ${errorMessage(error)}`);
   console.error(`${relative('.', values.to)} is not complete`);
   process.exitCode = 1;
 }

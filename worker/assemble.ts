@@ -60,7 +60,11 @@ export async function assemble(
     site: config.site,
     activities: createActivities(
       {
-        ...{ kube, egress, log, sealer, controllerIdentity },
+        kube,
+        egress,
+        log,
+        sealer,
+        controllerIdentity,
         traceRequest: traceRequests(tracing),
         notes: createNotes(client),
         acceptUnsealedUntil: config['accept-unsealed-until'],
@@ -69,7 +73,10 @@ export async function assemble(
         migration: { kube, controllerIdentity, namespace, account: config['migration-service-account'] },
         terraform: iac?.deps,
         placement: {
-          ...{ kube, controllerIdentity, sealer, log },
+          kube,
+          controllerIdentity,
+          sealer,
+          log,
           confirmIdentity: createIdentityCheck(),
           firstRunOf: firstRunsIn(client),
           share: createSharedReads(),

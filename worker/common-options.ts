@@ -29,7 +29,9 @@ export function commonOptions(
 ): CommonOptions {
   const graceMs = config['shutdown-grace-seconds'] * 1000;
   return {
-    ...{ connection, namespace, dataConverter },
+    connection,
+    namespace,
+    dataConverter,
     // A cancel reaches an activity only with the answer to a heartbeat; how often to send them is up to the activity.
     maxHeartbeatThrottleInterval: '300ms',
     defaultHeartbeatThrottleInterval: '300ms',

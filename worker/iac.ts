@@ -40,7 +40,10 @@ export async function openIac(
   const runsEngines = config['iac-local-execution'] || config['iac-pool'] !== undefined;
   if (!runsEngines || workDir === undefined) return { deps };
   const host = await openHost({
-    ...{ workDir, env, log, passEnvironment: config['iac-pass-env'] },
+    workDir,
+    env,
+    log,
+    passEnvironment: config['iac-pass-env'],
     maxOperations: config['iac-max-operations'] ?? operationsHere(),
     ...(cliConfigFile !== undefined && { cliConfigFile }),
   });

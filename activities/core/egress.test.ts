@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os';
 import type { AddressInfo } from 'node:net';
 import { Client } from 'undici';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { errorMessage } from '../../api/core/errors.js';
 import { createEgressPolicy } from './egress.js';
 import type { EgressOptions } from './egress-rules.js';
 import type { Resolve } from './addresses.js';
@@ -33,7 +34,7 @@ async function reach(host: string, resolve: Resolve, options: EgressOptions = {}
     const response = await client.request({ method: 'GET', path: '/' });
     return await response.body.text();
   } catch (error) {
-    return `${(error as Error).name}: ${(error as Error).message}`;
+    return `${(error as Error).name}: ${errorMessage(error)}`;
   } finally {
     await client.destroy();
   }

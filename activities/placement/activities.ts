@@ -65,8 +65,11 @@ function storeAnswer(newest: Awaited<ReturnType<typeof newestPrimary>>): StoreAn
       const token = annotations[PLACEMENT_ANNOTATIONS.token];
       const { lastGroupSyncTime, lastUpdateTime = '' } = vrg.status ?? {};
       return {
-        ...{ kind: 'Found', cluster: annotations[RAMEN_ANNOTATIONS.destinationCluster] ?? '' },
-        ...{ at: lastUpdateTime, action: vrg.spec.action ?? '', failoverIds: failoverIdsOf(vrg) },
+        kind: 'Found',
+        cluster: annotations[RAMEN_ANNOTATIONS.destinationCluster] ?? '',
+        at: lastUpdateTime,
+        action: vrg.spec.action ?? '',
+        failoverIds: failoverIdsOf(vrg),
         ...(drpcUid !== undefined && { drpcUid }),
         ...(token !== undefined && { token }),
         ...(lastGroupSyncTime !== undefined && { lastGroupSyncTime }),

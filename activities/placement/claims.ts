@@ -114,14 +114,19 @@ async function releaseOne(
 
 /** The view by which a DRCluster sees a mode. */
 export const modeView = (cluster: string, replicationId: string): KubeObject => ({
-  ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+  apiVersion: OCM_APIS.view,
+  kind: 'ManagedClusterView',
   metadata: {
-    ...{ name: maintenanceViewName(replicationId), namespace: cluster },
+    name: maintenanceViewName(replicationId),
+    namespace: cluster,
     labels: { [RAMEN_LABELS.maintenanceModes]: '', [RAMEN_LABELS.excludeFromBackup]: 'true' },
   },
   spec: {
     scope: {
-      ...{ apiGroup: RAMEN_GROUP, version: 'v1alpha1', kind: 'MaintenanceMode', name: replicationId },
+      apiGroup: RAMEN_GROUP,
+      version: 'v1alpha1',
+      kind: 'MaintenanceMode',
+      name: replicationId,
       updateIntervalSeconds: 1,
     },
   },
@@ -133,9 +138,11 @@ const modeWork = ({
   replicationId,
   storageProvisioner,
 }: { cluster: string; uid: string } & ReplicationId): KubeObject => ({
-  ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+  apiVersion: OCM_APIS.work,
+  kind: 'ManifestWork',
   metadata: {
-    ...{ name: maintenanceWorkName(replicationId), namespace: cluster },
+    name: maintenanceWorkName(replicationId),
+    namespace: cluster,
     labels: { [RAMEN_LABELS.maintenanceModes]: '', [RAMEN_LABELS.createdByRamen]: 'true' },
     annotations: { [claimOf(uid)]: '' },
   },
@@ -143,7 +150,8 @@ const modeWork = ({
     workload: {
       manifests: [
         {
-          ...{ apiVersion: RAMEN_API, kind: 'MaintenanceMode' },
+          apiVersion: RAMEN_API,
+          kind: 'MaintenanceMode',
           metadata: { name: replicationId, labels: { [RAMEN_LABELS.createdByRamen]: 'true' } },
           spec: { storageProvisioner, targetID: replicationId, modes: ['Failover'] },
         },

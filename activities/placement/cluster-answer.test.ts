@@ -21,7 +21,10 @@ const VRG = {
 };
 const GOT: RamenCondition = { type: 'Processing', status: 'True', reason: 'GetResourceProcessing' };
 const failed = (message: string): RamenCondition => ({
-  ...{ type: 'Processing', status: 'False', reason: 'GetResourceFailed', message },
+  type: 'Processing',
+  status: 'False',
+  reason: 'GetResourceFailed',
+  message,
 });
 const view = (conditions?: RamenCondition[], result?: unknown): ManagedClusterView => ({
   metadata: { name: 'v' },

@@ -24,7 +24,9 @@ export function answerOf(
     reason: Extract<ClusterAnswer, { kind: 'Unknown' }>['reason'],
     message: string,
   ): ClusterAnswer => ({
-    ...{ kind: 'Unknown', reason, message },
+    kind: 'Unknown',
+    reason,
+    message,
     ...(vrg !== undefined && { last: vrg }),
     ...when,
   });

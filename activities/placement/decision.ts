@@ -140,15 +140,20 @@ const emptyDecision = (
   place: { namespace: string; name: string },
   token: string,
 ): TypedObject => ({
-  ...{ apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
+  apiVersion: OCM_APIS.placement,
+  kind: 'PlacementDecision',
   metadata: {
-    ...{ name: decisionName(place.name), namespace: place.namespace },
+    name: decisionName(place.name),
+    namespace: place.namespace,
     labels: { [RAMEN_LABELS.placement]: place.name, [RAMEN_LABELS.excludeFromBackup]: 'true' },
     annotations: { [PLACEMENT_ANNOTATIONS.token]: token },
     ownerReferences: [
       {
-        ...{ apiVersion: OCM_APIS.placement, kind: 'Placement', controller: true },
-        ...{ name: place.name, uid: placement.metadata.uid ?? '' },
+        apiVersion: OCM_APIS.placement,
+        kind: 'Placement',
+        controller: true,
+        name: place.name,
+        uid: placement.metadata.uid ?? '',
       },
     ],
   },

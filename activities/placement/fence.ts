@@ -44,7 +44,10 @@ export function fenceSpec(
   return {
     ok: true,
     spec: {
-      ...{ driver, fenceState, cidrs: spec.cidrs, parameters: { clusterID } },
+      driver,
+      fenceState,
+      cidrs: spec.cidrs,
+      parameters: { clusterID },
       ...(secret !== '' && { secret: { name: secret, namespace } }),
     },
   };
@@ -68,21 +71,28 @@ export async function writeFence(
   const fence = fenceSpec(drCluster, state);
   if (!fence.ok) return { kind: 'Invalid', message: fence.message };
   await ensureView(hub, {
-    ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+    apiVersion: OCM_APIS.view,
+    kind: 'ManagedClusterView',
     metadata: {
-      ...{ name: fenceViewName(cluster), namespace: peer },
+      name: fenceViewName(cluster),
+      namespace: peer,
       labels: { [RAMEN_LABELS.excludeFromBackup]: 'true' },
     },
     spec: {
       scope: {
-        ...{ apiGroup: 'csiaddons.openshift.io', version: 'v1alpha1', kind: 'NetworkFence' },
-        ...{ name: fenceName(cluster), updateIntervalSeconds: 1 },
+        apiGroup: 'csiaddons.openshift.io',
+        version: 'v1alpha1',
+        kind: 'NetworkFence',
+        name: fenceName(cluster),
+        updateIntervalSeconds: 1,
       },
     },
   });
   const manifest = {
-    ...{ apiVersion: FENCE_API, kind: 'NetworkFence' },
-    ...{ metadata: { name: fenceName(cluster) }, spec: fence.spec },
+    apiVersion: FENCE_API,
+    kind: 'NetworkFence',
+    metadata: { name: fenceName(cluster) },
+    spec: fence.spec,
   };
   return putWork(hub, { namespace: peer, name: fenceWorkName(cluster, peer), manifests: [manifest] });
 }
@@ -101,14 +111,16 @@ export const writeClusterWork = (hub: Hub, cluster: string): Promise<WriteResult
   });
 
 const agentRole = (name: string, group: string, resource: string): object => ({
-  ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole' },
+  apiVersion: 'rbac.authorization.k8s.io/v1',
+  kind: 'ClusterRole',
   metadata: {
     name: `open-cluster-management:klusterlet-work-sa:agent:${name}`,
     labels: { 'open-cluster-management.io/aggregate-to-work': 'true' },
   },
   rules: [
     {
-      ...{ apiGroups: [group], resources: [resource] },
+      apiGroups: [group],
+      resources: [resource],
       verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
     },
   ],
@@ -128,7 +140,8 @@ function putWork(
     const found = await hub.work(namespace, name);
     if (found === undefined) {
       const work: KubeObject = {
-        ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+        apiVersion: OCM_APIS.work,
+        kind: 'ManifestWork',
         metadata: { name, namespace, labels: { [RAMEN_LABELS.createdByRamen]: 'true' } },
         spec: { workload: { manifests } },
       };

@@ -60,24 +60,32 @@ export interface Hub {
 /** Keys of hub objects. */
 export const KEYS = {
   drpc: (place: { namespace: string; name: string }): ObjectKey => ({
-    ...{ apiVersion: RAMEN_API, kind: 'DRPlacementControl' },
+    apiVersion: RAMEN_API,
+    kind: 'DRPlacementControl',
     ...place,
   }),
   work: (cluster: string, name: string): ObjectKey => ({
-    ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
-    ...{ namespace: cluster, name },
+    apiVersion: OCM_APIS.work,
+    kind: 'ManifestWork',
+    namespace: cluster,
+    name,
   }),
   view: (cluster: string, name: string): ObjectKey => ({
-    ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
-    ...{ namespace: cluster, name },
+    apiVersion: OCM_APIS.view,
+    kind: 'ManagedClusterView',
+    namespace: cluster,
+    name,
   }),
   placement: (place: { namespace: string; name: string }): ObjectKey => ({
-    ...{ apiVersion: OCM_APIS.placement, kind: 'Placement' },
+    apiVersion: OCM_APIS.placement,
+    kind: 'Placement',
     ...place,
   }),
   decision: (placement: { namespace: string; name: string }): ObjectKey => ({
-    ...{ apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
-    ...{ namespace: placement.namespace, name: decisionName(placement.name) },
+    apiVersion: OCM_APIS.placement,
+    kind: 'PlacementDecision',
+    namespace: placement.namespace,
+    name: decisionName(placement.name),
   }),
 };
 
@@ -92,7 +100,8 @@ export interface Names {
 
 /** The names of the hub objects of a DRPlacementControl (P1.6). */
 export const namesOf = (drpc: { namespace: string; name: string }, vrgNamespace: string): Names => ({
-  ...{ drpc, vrgNamespace },
+  drpc,
+  vrgNamespace,
   work: workName(drpc.name, vrgNamespace),
   namespaceWork: namespaceWorkName(drpc.name, vrgNamespace),
   view: viewName(drpc.name, vrgNamespace),
@@ -124,7 +133,11 @@ export function openHub(
   };
   const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
   return {
-    ...{ kube, get, list, ramenNamespace: deps.ramenNamespace, gitopsNamespaces: deps.gitopsNamespaces },
+    kube,
+    get,
+    list,
+    ramenNamespace: deps.ramenNamespace,
+    gitopsNamespaces: deps.gitopsNamespaces,
     drpc(place) {
       const key = `${place.namespace}/${place.name}`;
       const control = controls.get(key) ?? get<DRPlacementControl>(KEYS.drpc(place));
@@ -145,7 +158,8 @@ export function openHub(
       const all = await list<PlacementDecision>(
         { apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
         {
-          ...{ namespace: place.namespace, labelSelector: `${RAMEN_LABELS.placement}=${place.name}` },
+          namespace: place.namespace,
+          labelSelector: `${RAMEN_LABELS.placement}=${place.name}`,
           ...(resourceVersion !== undefined && { resourceVersion, resourceVersionMatch: 'NotOlderThan' }),
         },
       );

@@ -47,11 +47,18 @@ export async function judge(
     opsNamespaceOf(hub),
   ]);
   const findings = judgeSpec(drpc, {
-    ...{ isDeployed: deployed, vrgNamespace: names.vrgNamespace, isMetro, drClusters, untrustedDestination },
+    isDeployed: deployed,
+    vrgNamespace: names.vrgNamespace,
+    isMetro,
+    drClusters,
+    untrustedDestination,
     ...(home !== undefined && { home }),
     ...(policy !== undefined && { policy }),
     ...(placement !== undefined && { placement }),
-    ...{ hasPlacementRule, decisions, neighbours, opsNamespace },
+    hasPlacementRule,
+    decisions,
+    neighbours,
+    opsNamespace,
     works: works.filter((work) => work !== undefined),
     unsupported: unsupportedIn(answers),
   });
@@ -69,7 +76,8 @@ export async function judge(
   const awaited = findings.find(({ kind }) => kind === 'awaited');
   if (awaited !== undefined) return { kind: 'Awaited', generation, message: awaited.message };
   return {
-    ...{ kind: 'Accepted', generation },
+    kind: 'Accepted',
+    generation,
     warnings: findings
       .filter((finding) => finding.kind === 'warning')
       .map(({ reason, message }) => ({ reason, message })),
@@ -78,8 +86,10 @@ export async function judge(
 
 async function isPlacementRule(hub: Hub, { metadata, spec }: DRPlacementControl): Promise<boolean> {
   const found = await hub.get({
-    ...{ apiVersion: 'apps.open-cluster-management.io/v1', kind: 'PlacementRule' },
-    ...{ namespace: metadata.namespace ?? '', name: spec.placementRef.name ?? '' },
+    apiVersion: 'apps.open-cluster-management.io/v1',
+    kind: 'PlacementRule',
+    namespace: metadata.namespace ?? '',
+    name: spec.placementRef.name ?? '',
   });
   return found !== undefined;
 }

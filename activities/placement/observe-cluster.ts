@@ -51,7 +51,10 @@ export async function observeCluster(
   const drpcs = modes.length > 0 || fence !== undefined ? await hub.list<DRPlacementControl>(DRPC) : [];
   const heldBy = fence === undefined ? undefined : await holderOf(hub, name, drpcs);
   return {
-    ...{ at, leaseHeld, peers, policies: own.map(({ metadata }) => metadata.name).sort() },
+    at,
+    leaseHeld,
+    peers,
+    policies: own.map(({ metadata }) => metadata.name).sort(),
     ...(drCluster !== undefined && {
       deleting: drCluster.metadata.deletionTimestamp !== undefined,
       generation: drCluster.metadata.generation ?? 0,
@@ -110,7 +113,9 @@ async function fenceOf(
     ]);
     const shown = isHeard(managed) ? shownFence(view, fenceStateIn(work)) : {};
     return {
-      ...{ peer, uid: work.metadata.uid ?? '', deleting: work.metadata.deletionTimestamp !== undefined },
+      peer,
+      uid: work.metadata.uid ?? '',
+      deleting: work.metadata.deletionTimestamp !== undefined,
       state: fenceStateIn(work),
       ...shown,
     };
@@ -181,7 +186,10 @@ async function modesOf(
         : {};
       const claims = claimantsOf(work);
       return {
-        ...{ storageProvisioner, targetID, state, claims },
+        storageProvisioner,
+        targetID,
+        state,
+        claims,
         conditions: conditions.map(({ type, status, reason, message = '' }) => ({
           type,
           status,

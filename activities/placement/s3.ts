@@ -43,7 +43,10 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
       ? undefined
       : Buffer.from(profile.caCertificates, 'base64').toString();
   const client: S3Client = new S3Client({
-    ...{ endpoint, credentials, forcePathStyle: true, maxAttempts: 1 },
+    endpoint,
+    credentials,
+    forcePathStyle: true,
+    maxAttempts: 1,
     region: profile.s3Region || 'us-east-1',
     // Stores of other makes know none of the newer checksums.
     requestChecksumCalculation: 'WHEN_REQUIRED',

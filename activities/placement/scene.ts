@@ -48,7 +48,11 @@ export async function readScene(
       ? { vrgNamespace: site.vrgNamespace ?? place.namespace }
       : await findNamespace(hub, drpc, clusters);
   return {
-    ...{ drpc, policy, drClusters, clusters: [...clusters], untrustedDestination },
+    drpc,
+    policy,
+    drClusters,
+    clusters: [...clusters],
+    untrustedDestination,
     names: namesOf(place, vrgNamespace),
     isMetro: metro,
   };

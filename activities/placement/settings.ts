@@ -14,8 +14,10 @@ export async function readSettings(hub: Hub): Promise<ReadSettings> {
   const { ramenNamespace: namespace } = hub;
   const where = `ConfigMap ${namespace}/${RAMEN_SETTINGS.configMap}`;
   const found = await hub.get<KubeObject & { data?: Record<string, string> }>({
-    ...{ apiVersion: 'v1', kind: 'ConfigMap' },
-    ...{ namespace, name: RAMEN_SETTINGS.configMap },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    namespace,
+    name: RAMEN_SETTINGS.configMap,
   });
   if (found === undefined) return { kind: 'bad', message: `${where} does not exist; create it` };
   const text = found.data?.[RAMEN_SETTINGS.key];

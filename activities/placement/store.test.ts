@@ -27,7 +27,8 @@ describe('the newest primary of all stores', () => {
   it('is none only when all stores say so [P3.7]', () => {
     expect(newestOf([NONE, NONE].map((answer) => ({ name: 's', answer })))).toEqual({ kind: 'none' });
     expect(newestOf([NONE, UNKNOWN].map((answer) => ({ name: 's', answer })))).toEqual({
-      ...{ kind: 'unknown', message: 's: no answer in time' },
+      kind: 'unknown',
+      message: 's: no answer in time',
     });
   });
 
@@ -55,7 +56,10 @@ describe('what a store has', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const profile = {
-      ...{ s3ProfileName: 'p', s3Bucket: 'bucket', s3Region: '', s3SecretRef: { name: 'n' } },
+      s3ProfileName: 'p',
+      s3Bucket: 'bucket',
+      s3Region: '',
+      s3SecretRef: { name: 'n' },
       s3CompatibleEndpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     };
     store = await openS3(profile, { accessKeyId: 'a', secretAccessKey: 'b' });
@@ -89,7 +93,10 @@ describe('what a store has', () => {
 
   it('is unknown when the store is not there [P3.7]', async () => {
     const profile = {
-      ...{ s3ProfileName: 'p', s3Bucket: 'bucket', s3Region: '', s3SecretRef: { name: 'n' } },
+      s3ProfileName: 'p',
+      s3Bucket: 'bucket',
+      s3Region: '',
+      s3SecretRef: { name: 'n' },
       s3CompatibleEndpoint: 'http://127.0.0.1:1',
     };
     const gone = await openS3(profile, { accessKeyId: 'a', secretAccessKey: 'b' });

@@ -30,8 +30,10 @@ export async function openProfile(
   const { name, namespace = hub.ramenNamespace } = profile.s3SecretRef;
   const where = `Secret ${namespace}/${name} of profile ${profile.s3ProfileName}`;
   const secret = await hub.get<KubeObject & { data?: Record<string, string> }>({
-    ...{ apiVersion: 'v1', kind: 'Secret' },
-    ...{ namespace, name },
+    apiVersion: 'v1',
+    kind: 'Secret',
+    namespace,
+    name,
   });
   if (secret === undefined) return { kind: 'failed', message: `${where} does not exist` };
   const [accessKeyId, secretAccessKey] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].map((key) =>

@@ -18,15 +18,21 @@ export type Pace = keyof typeof UPDATE_SECONDS;
 
 /** A view of the VRG of a DRPlacementControl. */
 export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject => ({
-  ...{ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' },
+  apiVersion: OCM_APIS.view,
+  kind: 'ManagedClusterView',
   metadata: {
-    ...{ name: names.view, namespace: cluster, annotations: markOf(names.drpc) },
+    name: names.view,
+    namespace: cluster,
+    annotations: markOf(names.drpc),
     labels: { [RAMEN_LABELS.createdByRamen]: 'true', [RAMEN_LABELS.excludeFromBackup]: 'true' },
   },
   spec: {
     scope: {
-      ...{ apiGroup: RAMEN_GROUP, version: 'v1alpha1', kind: 'VolumeReplicationGroup' },
-      ...{ name: names.drpc.name, namespace: names.vrgNamespace },
+      apiGroup: RAMEN_GROUP,
+      version: 'v1alpha1',
+      kind: 'VolumeReplicationGroup',
+      name: names.drpc.name,
+      namespace: names.vrgNamespace,
       updateIntervalSeconds: UPDATE_SECONDS[pace],
     },
   },

@@ -46,8 +46,13 @@ export function rebuilt(options: {
   if (scene.drpc === undefined) return undefined;
   const built = buildVrg(
     {
-      ...{ drpc: scene.drpc, policy: scene.policy, drClusters: scene.drClusters },
-      ...{ vrgNamespace: scene.names.vrgNamespace, cluster, before, usedClasses },
+      drpc: scene.drpc,
+      policy: scene.policy,
+      drClusters: scene.drClusters,
+      vrgNamespace: scene.names.vrgNamespace,
+      cluster,
+      before,
+      usedClasses,
       ...(peer !== undefined && { peer }),
     },
     wantOf(before),
@@ -61,8 +66,11 @@ export const isSameManifest = (a: VolumeReplicationGroup, b: VolumeReplicationGr
   canonicalJson(contentOf(a)) === canonicalJson(contentOf(b));
 
 const contentOf = ({ metadata, spec }: VolumeReplicationGroup): unknown => ({
-  ...{ name: metadata.name, namespace: metadata.namespace },
-  ...{ labels: metadata.labels ?? {}, annotations: withoutEmpty(metadata.annotations), spec },
+  name: metadata.name,
+  namespace: metadata.namespace,
+  labels: metadata.labels ?? {},
+  annotations: withoutEmpty(metadata.annotations),
+  spec,
 });
 
 const withoutEmpty = (annotations: Record<string, string> = {}): Record<string, string> =>

@@ -42,7 +42,7 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     conditions: Object.fromEntries(
       conditions.map(({ type, status: is, reason, message = '', observedGeneration = -1 }) => [
         type,
-        { ...{ status: is, reason, observedGeneration }, message: message.slice(0, MAX_MESSAGE) },
+        { status: is, reason, observedGeneration, message: message.slice(0, MAX_MESSAGE) },
       ]),
     ),
     protected: protectedOf(vrg, { isAsync }),

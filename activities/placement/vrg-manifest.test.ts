@@ -12,7 +12,9 @@ import { buildVrg, type ManifestSources } from './vrg-manifest.js';
 const OWN = 'drplacementcontrol.ramendr.openshift.io';
 const drpc: DRPlacementControl = {
   metadata: {
-    ...{ name: 'shop', namespace: 'apps', uid: 'drpc-uid' },
+    name: 'shop',
+    namespace: 'apps',
+    uid: 'drpc-uid',
     annotations: { [`${OWN}/is-cg-enabled`]: 'true', [`${OWN}/last-action`]: 'Failover' },
   },
   spec: {
@@ -24,7 +26,9 @@ const drpc: DRPlacementControl = {
   },
 };
 const peerClass = (storageClassName: string, replicationID = 'r1'): PeerClass => ({
-  ...{ storageClassName, replicationID, clusterIDs: ['e', 'w'] },
+  storageClassName,
+  replicationID,
+  clusterIDs: ['e', 'w'],
 });
 const policy = (classes: PeerClass[] = [peerClass('rbd')]): DRPolicy => ({
   metadata: { name: 'policy' },
@@ -36,12 +40,19 @@ const drCluster = (name: string, s3ProfileName: string, deletionTimestamp?: stri
   spec: { s3ProfileName },
 });
 const sources = (more: Partial<ManifestSources> = {}): ManifestSources => ({
-  ...{ drpc, vrgNamespace: 'shop-ns', cluster: 'west', policy: policy(), usedClasses: [] },
+  drpc,
+  vrgNamespace: 'shop-ns',
+  cluster: 'west',
+  policy: policy(),
+  usedClasses: [],
   drClusters: [drCluster('west', 's3-w'), drCluster('east', 's3-e')],
   ...more,
 });
 const want = (more: Partial<VrgWant> = {}): VrgWant => ({
-  ...{ replicationState: 'primary', prepareForFinalSync: false, runFinalSync: false, dryRun: false },
+  replicationState: 'primary',
+  prepareForFinalSync: false,
+  runFinalSync: false,
+  dryRun: false,
   ...more,
 });
 function built(from: ManifestSources, wanted = want()): VolumeReplicationGroup {
@@ -66,7 +77,8 @@ describe('the manifest of a VRG', () => {
       apiVersion: 'ramendr.openshift.io/v1alpha1',
       kind: 'VolumeReplicationGroup',
       metadata: {
-        ...{ name: 'shop', namespace: 'shop-ns' },
+        name: 'shop',
+        namespace: 'shop-ns',
         labels: { 'ramendr.openshift.io/created-by-ramen': 'true' },
         annotations: {
           [`${OWN}/destination-cluster`]: 'west',

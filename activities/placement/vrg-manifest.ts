@@ -56,9 +56,11 @@ export function buildVrg(sources: ManifestSources, want: VrgWant, token: string)
   return {
     kind: 'built',
     vrg: {
-      ...{ apiVersion: RAMEN_API, kind: 'VolumeReplicationGroup' },
+      apiVersion: RAMEN_API,
+      kind: 'VolumeReplicationGroup',
       metadata: {
-        ...{ name: drpc.metadata.name, namespace: vrgNamespace },
+        name: drpc.metadata.name,
+        namespace: vrgNamespace,
         labels: { [RAMEN_LABELS.createdByRamen]: 'true' },
         annotations: {
           ...Object.fromEntries(copied),

@@ -26,9 +26,12 @@ const workOf = (options: {
   manifests: object[];
   isOrphan?: boolean;
 }): KubeObject => ({
-  ...{ apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+  apiVersion: OCM_APIS.work,
+  kind: 'ManifestWork',
   metadata: {
-    ...{ name: options.name, namespace: options.cluster, annotations: markOf(options.names.drpc) },
+    name: options.name,
+    namespace: options.cluster,
+    annotations: markOf(options.names.drpc),
     labels: { [RAMEN_LABELS.createdByRamen]: 'true', [RAMEN_LABELS.excludeFromBackup]: 'true' },
   },
   spec: {
@@ -102,7 +105,11 @@ export async function writeVrg(
       shown?.status?.protectedPVCs?.flatMap(({ storageClassName }) => storageClassName ?? []) ?? [];
     const built = buildVrg(
       {
-        ...{ drpc, policy: scene.policy, drClusters: scene.drClusters, cluster, usedClasses },
+        drpc,
+        policy: scene.policy,
+        drClusters: scene.drClusters,
+        cluster,
+        usedClasses,
         vrgNamespace: names.vrgNamespace,
         ...(before !== undefined && { before }),
         ...(peer !== undefined && { peer }),
@@ -138,9 +145,12 @@ export async function adoptVrg(
   if (late !== undefined) return late;
   const { name, namespace, labels, annotations } = vrg.metadata;
   const adopted: VolumeReplicationGroup = {
-    ...{ apiVersion: vrg.apiVersion ?? '', kind: 'VolumeReplicationGroup' },
+    apiVersion: vrg.apiVersion ?? '',
+    kind: 'VolumeReplicationGroup',
     metadata: {
-      ...{ name, namespace: namespace ?? names.vrgNamespace, ...(labels && { labels }) },
+      name,
+      namespace: namespace ?? names.vrgNamespace,
+      ...(labels && { labels }),
       annotations: {
         ...annotations,
         [RAMEN_ANNOTATIONS.drpcUid]: drpc.metadata.uid ?? '',

@@ -1,4 +1,5 @@
 /** Which errors count (F3.5). */
+import { errorMessage } from '../../api/core/errors.js';
 import { failed, TaskError } from '../../api/task-flow/outcomes.js';
 import { KubeError } from '../../kube/error.js';
 import type { FlowReply } from '../../workflows/task-flow/contract.js';
@@ -13,7 +14,7 @@ export const clip = (message: string): string =>
 
 /** What an exception means to the entity. */
 export function replyTo(error: unknown): FlowReply {
-  const message = clip(error instanceof Error ? error.message : String(error));
+  const message = clip(errorMessage(error));
   if (error instanceof TaskError) return { kind: error.kind, reason: error.reason, message };
   if (!(error instanceof KubeError)) return { kind: 'failed', reason: 'Error', message };
   if (error.code === 0) return { kind: 'stalled', reason: 'ApiServerUnavailable', message };

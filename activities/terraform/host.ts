@@ -141,7 +141,12 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   }
 
   return {
-    ...{ id, name: hostname(), has, operations, look, bringHome },
+    id,
+    name: hostname(),
+    has,
+    operations,
+    look,
+    bringHome,
     async engine(wanted) {
       if (known === undefined || known.at < Date.now() - ENGINES_MS)
         known = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
@@ -203,7 +208,12 @@ function orderOf(
   const { operation, token } = prepared;
   if (token === undefined) throw new Error(`the server gave no token for ${operation.id}`);
   return {
-    ...{ operation, server, token: { kind: 'text', text: token }, hostId: id, engine, passEnvironment },
+    operation,
+    server,
+    token: { kind: 'text', text: token },
+    hostId: id,
+    engine,
+    passEnvironment,
     ...(cliConfigFile !== undefined && { cliConfigFile }),
     ...(times !== undefined && { times }),
   };

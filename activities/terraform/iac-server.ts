@@ -69,7 +69,11 @@ const IDLE_MS = 75_000;
  */
 export async function openIacServer(address: ServerAddress, token: ServerToken): Promise<IacServer> {
   const requests = await openServerRequests({
-    ...{ server: address, token, path: '/', digestHeader: DIGEST_HEADER, idleMs: IDLE_MS },
+    server: address,
+    token,
+    path: '/',
+    digestHeader: DIGEST_HEADER,
+    idleMs: IDLE_MS,
   });
   const ofRun = (run: string, path: string): string => `${RUNS_PATH}/${encodeURIComponent(run)}/${path}`;
   const ofOperation = (id: string, path = ''): string =>
@@ -83,7 +87,8 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
     }
   }
   return {
-    ...{ address, requests },
+    address,
+    requests,
     pin: (run) => requests.json('GET', ofRun(run, 'pin')),
     slot: (run) => requests.json('GET', ofRun(run, 'slot')),
     grant: (run, turn) => requests.json('POST', ofRun(run, 'slot'), { turn }),

@@ -35,8 +35,10 @@ const ownerOf = ({
   runName,
   run,
 }: RunPin): NonNullable<KubeObject['metadata']['ownerReferences']>[number] => ({
-  ...{ apiVersion: `${TERRAFORM_GROUP}/v1alpha1`, kind: 'TerraformRun' },
-  ...{ name: runName, uid: run },
+  apiVersion: `${TERRAFORM_GROUP}/v1alpha1`,
+  kind: 'TerraformRun',
+  name: runName,
+  uid: run,
 });
 
 /** The Job of an operation. @throws Refused `InvalidWorkspace` */
@@ -55,16 +57,22 @@ export async function jobOf(pin: RunPin, operation: string, server: JobServer): 
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
-      ...{ name, namespace, labels },
+      name,
+      namespace,
+      labels,
       ...(parseOperationId(operation)?.kind === 'plan' && { ownerReferences: [ownerOf(pin)] }),
     },
     spec: {
       // A second pod would be a second engine.
-      ...{ backoffLimit: 0, completions: 1, parallelism: 1, ttlSecondsAfterFinished: KEPT_SECONDS },
+      backoffLimit: 0,
+      completions: 1,
+      parallelism: 1,
+      ttlSecondsAfterFinished: KEPT_SECONDS,
       template: {
         metadata: { labels },
         spec: {
-          ...{ restartPolicy: 'Never', serviceAccountName },
+          restartPolicy: 'Never',
+          serviceAccountName,
           terminationGracePeriodSeconds: job.terminationGracePeriodSeconds ?? GRACE_SECONDS,
           securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
           containers: [await containerOf(operation, job, server)],
@@ -76,7 +84,9 @@ export async function jobOf(pin: RunPin, operation: string, server: JobServer): 
                 sources: [
                   {
                     serviceAccountToken: {
-                      ...{ audience: SERVER_AUDIENCE, path: 'token', expirationSeconds: TOKEN_SECONDS },
+                      audience: SERVER_AUDIENCE,
+                      path: 'token',
+                      expirationSeconds: TOKEN_SECONDS,
                     },
                   },
                 ],
@@ -102,7 +112,9 @@ async function containerOf(
     ...(times !== undefined && { [POD_VARIABLES.times]: JSON.stringify(times) }),
   };
   return {
-    ...{ name: 'runner', image, command: [...PROGRAM, FOLDER] },
+    name: 'runner',
+    image,
+    command: [...PROGRAM, FOLDER],
     ...(resources !== undefined && { resources }),
     env: Object.entries(variables).map(([name, value]) => ({ name, value })),
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },

@@ -25,7 +25,9 @@ export async function newsOf(
   const hostId = record.state === 'started' ? record.runner.hostId : resultOf(record)?.runner.hostId;
   const end = await endOf(server, view);
   return {
-    ...{ operation: operation.id, revision, state: record.state },
+    operation: operation.id,
+    revision,
+    state: record.state,
     // Ids are for what is in doubt; a row needs none, and they may be long.
     moves: moves.map(({ id: _, ...move }) => move),
     ...(hostId !== undefined && { host: nameOf(hostId) }),

@@ -2,6 +2,7 @@
 import vm from 'node:vm';
 import { Environment, EvaluationError, ParseError, TypeError as CelTypeError } from '@marcbachmann/cel-js';
 import type { ASTNode } from '@marcbachmann/cel-js';
+import { errorMessage } from './errors.js';
 import { nodesOf } from './when-ast.js';
 
 /** Longest condition, in characters. */
@@ -70,7 +71,7 @@ export function celReason(error: unknown): string {
   if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') {
     return `the evaluation took longer than ${TIMEOUT_MS} ms; simplify the condition`;
   }
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** A value that is not true or false, for messages. */

@@ -1,6 +1,7 @@
 /** How every YAML text is read: as kubectl reads it, and within bounds that no object reaches. */
 import { isAlias, isCollection, isNode, isScalar, parseAllDocuments, visit } from 'yaml';
 import type { Document, DocumentOptions, Node, ParseOptions, ScalarTag, SchemaOptions } from 'yaml';
+import { errorMessage } from './errors.js';
 import { isObject } from './json.js';
 
 /** Most expansions of aliases in one document: a few bytes of YAML can stand for gigabytes. */
@@ -110,7 +111,7 @@ export function readYaml(text: string): ReadYaml {
     return excess === undefined ? { ok: true, value } : { ok: false, problem: excess };
   } catch (error) {
     if (error instanceof RangeError) return { ok: false, problem: TOO_DEEP };
-    return { ok: false, problem: firstLine(error instanceof Error ? error.message : String(error)) };
+    return { ok: false, problem: firstLine(errorMessage(error)) };
   }
 }
 

@@ -36,7 +36,10 @@ const retains = (cluster: string): PlacementDecision => ({
   status: { decisions: [{ clusterName: cluster, reason: 'RetainedForFailover' }] },
 });
 const neighbour = (more: Partial<Neighbour> = {}): Neighbour => ({
-  ...{ namespace: 'other', name: 'web', vrgNamespace: 'other', clusters: ['east', 'west'] },
+  namespace: 'other',
+  name: 'web',
+  vrgNamespace: 'other',
+  clusters: ['east', 'west'],
   protectedNamespaces: [],
   ...more,
 });

@@ -354,7 +354,8 @@ function unsupported({ spec }: DRPlacementControl, around: Surroundings): Findin
       ? []
       : [
           {
-            ...{ kind: 'warning' as const, reason: 'RecipeNotChecked' as const },
+            kind: 'warning' as const,
+            reason: 'RecipeNotChecked' as const,
             message: `Recipe "${recipe}" must be on both clusters: nobody checks that it is`,
           },
         ]),
@@ -419,7 +420,8 @@ function ignored({ spec, status }: DRPlacementControl, { isDeployed }: Surroundi
     return [];
   return [
     {
-      ...{ kind: 'warning', reason: 'PreferredClusterIgnored' },
+      kind: 'warning',
+      reason: 'PreferredClusterIgnored',
       message: `spec.preferredCluster "${preferredCluster}" moves nothing without an action; set action: Relocate`,
     },
   ];

@@ -3,7 +3,11 @@ import { protectedOf } from './protected.js';
 import type { RamenCondition, VolumeReplicationGroup } from './types.js';
 
 const condition = (type: string, more: Partial<RamenCondition> = {}): RamenCondition => ({
-  ...{ type, status: 'True', reason: 'Ready', message: '', observedGeneration: 2 },
+  type,
+  status: 'True',
+  reason: 'Ready',
+  message: '',
+  observedGeneration: 2,
   ...more,
 });
 const GOOD = ['ClusterDataReady', 'DataReady', 'NoClusterDataConflict', 'ClusterDataProtected'];
@@ -53,7 +57,8 @@ describe('Protected', () => {
 
   it('does not believe a condition of an older generation [P10.5]', () => {
     expect(protectedOf(vrg({ DataReady: { observedGeneration: 1 } }), REGIONAL)).toEqual({
-      ...{ ok: false, reason: 'Progressing' },
+      ok: false,
+      reason: 'Progressing',
       message: 'DataReady is of generation 1',
     });
   });

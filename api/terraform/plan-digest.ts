@@ -26,9 +26,17 @@ export function planDigest(parts: PlanDigestParts): string {
   const { targets, replace, isDestroy } = parts;
   // Named one by one: a field that is added elsewhere must not change digests that people have written down.
   const value = {
-    ...{ run, planFile, archive, variables, lockFile: lockFile ?? null },
+    run,
+    planFile,
+    archive,
+    variables,
+    lockFile: lockFile ?? null,
     engine: { name: engine.name, version: engine.version, digest: engine.digest },
-    ...{ lineage, serial, targets, replace, isDestroy },
+    lineage,
+    serial,
+    targets,
+    replace,
+    isDestroy,
   };
   return createHash('sha256').update(canonicalJson(value)).digest('hex');
 }

@@ -124,16 +124,14 @@ describe('an apply is judged by what was found [T8.7]', () => {
 describe('a plan is judged by the exit code alone [T6.1]', () => {
   const plan = {
     hasChanges: true,
-    ...{
-      add: 0,
-      change: 0,
-      destroy: 0,
-      resources: [],
-      resourceCount: 0,
-      outputs: ['o'],
-      drifted: [],
-      driftedCount: 0,
-    },
+    add: 0,
+    change: 0,
+    destroy: 0,
+    resources: [],
+    resourceCount: 0,
+    outputs: ['o'],
+    drifted: [],
+    driftedCount: 0,
   };
   it.each([
     ['exit 2 with outputs alone', { end: exited(2), plan }, { phase: 'planned', hasChanges: true }],

@@ -1,5 +1,6 @@
 /** Generates load: plans in advance, then runs, and one watch that sees them end. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Acceptance, PlannedRun, RunPhase, RunShape } from '../peers/peer.js';
 import type { Bench } from './bench.js';
@@ -187,7 +188,7 @@ export async function execute(
     );
   } catch (error) {
     if (options.tolerant !== true) throw error;
-    bench.note((error as Error).message);
+    bench.note(errorMessage(error));
   } finally {
     await watch.close();
   }

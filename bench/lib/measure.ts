@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import { classOf, difference, readApiCounters } from './api-requests.js';
 import type { ApiCounters } from './api-requests.js';
 import type { Bench } from './bench.js';
@@ -81,7 +82,7 @@ async function apiCounters(bench: Bench): Promise<ApiCounters | undefined> {
   try {
     return await readApiCounters(bench.system.kube);
   } catch (error) {
-    bench.note(`API requests are not counted: ${(error as Error).message}`);
+    bench.note(`API requests are not counted: ${errorMessage(error)}`);
     return undefined;
   }
 }

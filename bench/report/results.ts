@@ -1,5 +1,6 @@
 /** What is kept of a measurement. */
 import { readFile, writeFile } from 'node:fs/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import type { Figure } from '../lib/figures.js';
 import type { Load, Machine, Versions } from '../lib/machine.js';
 import { median } from '../lib/statistics.js';
@@ -68,7 +69,7 @@ export async function readResults(path: string): Promise<Results> {
   try {
     value = JSON.parse(await readFile(path, 'utf8')) as Results;
   } catch (error) {
-    throw new Error(`${path} cannot be compared with: ${(error as Error).message}`, { cause: error });
+    throw new Error(`${path} cannot be compared with: ${errorMessage(error)}`, { cause: error });
   }
   if (value?.format !== 1 || !Array.isArray(value.scenarios))
     throw new Error(

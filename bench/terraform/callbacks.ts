@@ -53,8 +53,12 @@ async function startServer(kubeconfig: string): Promise<Server> {
   await writeFile(join(keys, 'k1'), randomBytes(32).toString('base64'));
   const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'drover-server.js')], {
     env: {
-      ...{ PATH: process.env.PATH, DROVER_KUBECONFIG: kubeconfig, DROVER_STORE_KEYS: keys },
-      ...{ DROVER_STORE_DIR: join(folder, 'store'), DROVER_PORT: '0', DROVER_PUBLIC_PORT: '0' },
+      PATH: process.env.PATH,
+      DROVER_KUBECONFIG: kubeconfig,
+      DROVER_STORE_KEYS: keys,
+      DROVER_STORE_DIR: join(folder, 'store'),
+      DROVER_PORT: '0',
+      DROVER_PUBLIC_PORT: '0',
       // Where it is reached by tasks is known once it listens; nobody is called here.
       DROVER_PUBLIC_URL: 'http://127.0.0.1',
     },
@@ -73,11 +77,15 @@ async function startServer(kubeconfig: string): Promise<Server> {
     openServerRequests({
       server: { url: `http://127.0.0.1:${port}` },
       token: { kind: 'text', text: await mintToken(ring, { purpose, id: '' }) },
-      ...{ path: '/', digestHeader: DIGEST_HEADER },
+      path: '/',
+      digestHeader: DIGEST_HEADER,
     });
   const [bridge, worker] = [await as('bridge'), await as('worker')];
   return {
-    ...{ pid: child.pid ?? 0, publicUrl: `http://127.0.0.1:${publicPort}`, bridge, worker },
+    pid: child.pid ?? 0,
+    publicUrl: `http://127.0.0.1:${publicPort}`,
+    bridge,
+    worker,
     async stop() {
       for (const each of [bridge, worker]) each.close();
       child.kill();
@@ -104,14 +112,31 @@ async function callTasks({ bridge, worker }: Server, count: number): Promise<Tas
 }
 
 const pinOf = (run: string, names: readonly string[]): RunPin => ({
-  ...{ run, workspace: randomUUID(), namespace: 'bench', runName: 'run', workspaceName: 'network' },
-  ...{ type: 'plan_and_apply', isDestroy: false, isReconcile: false, targets: [], replace: [] },
-  ...{ engine: { name: 'terraform', version: 'latest' }, workdir: '', executionMode: 'local' },
-  ...{ planTimeoutMs: 60_000, applyTimeoutMs: 60_000 },
+  run,
+  workspace: randomUUID(),
+  namespace: 'bench',
+  runName: 'run',
+  workspaceName: 'network',
+  type: 'plan_and_apply',
+  isDestroy: false,
+  isReconcile: false,
+  targets: [],
+  replace: [],
+  engine: { name: 'terraform', version: 'latest' },
+  workdir: '',
+  executionMode: 'local',
+  planTimeoutMs: 60_000,
+  applyTimeoutMs: 60_000,
   tasks: names.map((name): PinnedRunTask => ({
-    ...{ name, namespace: 'bench', endpointUrl: 'https://task.invalid/', stages: ['pre_plan'] },
-    ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
-    ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+    name,
+    namespace: 'bench',
+    endpointUrl: 'https://task.invalid/',
+    stages: ['pre_plan'],
+    enforcementLevel: 'mandatory',
+    enabled: true,
+    overridable: false,
+    timeoutSeconds: 600,
+    maxRunSeconds: 3600,
   })),
 });
 

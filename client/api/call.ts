@@ -1,4 +1,5 @@
 /** Applies the signal and the timeout of a call, and converts its errors. */
+import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
 import { startTimer } from '../../kube/long-timer.js';
 import { DroverError, type DroverErrorCode } from './errors.js';
@@ -69,7 +70,7 @@ export async function untilAborted<T>(signal: AbortSignal, work: () => Promise<T
 /** Converts any error of a request. */
 export function toDroverError(error: unknown): DroverError {
   if (error instanceof DroverError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   if (!(error instanceof KubeError)) return new DroverError('ApiError', message, { cause: error });
   const reason = error.details?.causes?.[0]?.reason ?? error.reason;
   return new DroverError(classify(error.code, reason), message, { cause: error, reason });

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../api/core/errors.js';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
@@ -25,6 +26,6 @@ export function connect({ kubeconfig, context, namespace }: ClientOptions): Conn
     const current = config.getContextObject(config.getCurrentContext());
     return { kube: createKubeClient(config), namespace: namespace ?? current?.namespace ?? 'default' };
   } catch (error) {
-    throw new DroverError('InvalidConfig', (error as Error).message, { cause: error });
+    throw new DroverError('InvalidConfig', errorMessage(error), { cause: error });
   }
 }

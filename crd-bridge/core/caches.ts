@@ -1,3 +1,4 @@
+import { errorMessage } from '../../api/core/errors.js';
 import { createInformer } from '../../kube/informer.js';
 import type { Cacheable, Informer, InformerOptions } from '../../kube/informer.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -40,7 +41,7 @@ export function createCaches(options: {
     const informer = createInformer<T>({
       ...of,
       onError: (error) => {
-        lastErrors.set(kind, error instanceof Error ? error.message : String(error));
+        lastErrors.set(kind, errorMessage(error));
         metrics.failed(kind);
         log.warn({ kind, err: error }, 'watch failed; trying again');
       },

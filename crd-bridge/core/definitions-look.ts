@@ -1,3 +1,4 @@
+import { errorMessage } from '../../api/core/errors.js';
 import { definitionGaps, lacksOfStatus } from '../../api/core/definition-gap.js';
 import type { DefinitionGap } from '../../api/core/definition-gap.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
@@ -46,10 +47,7 @@ export function definitionsLook(parts: {
       const read = await Promise.all([...new Set(kinds.map(versionOf))].map((one) => openApi.of(one)));
       gaps = read.flatMap((found) => found ?? []);
     } catch (error) {
-      tell(
-        'warn',
-        `cannot tell whether the definitions are those of this release: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      tell('warn', `cannot tell whether the definitions are those of this release: ${errorMessage(error)}`);
       return undefined;
     }
     const lost = named(gaps, lacksOfStatus);

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../api/core/errors.js';
 import type { Log } from './log.js';
 import { pause } from './pause.js';
 
@@ -43,7 +44,7 @@ export function createGate(options: GateOptions): Gate {
     try {
       found = await options.look();
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       if (reason !== message) log.warn({ err: error }, message);
       if (reason !== undefined) reason = message;
       return;

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../api/core/errors.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -26,10 +27,9 @@ export function otherInstallationLook(
       bridges = items.filter(({ spec }) => (spec?.replicas ?? 1) > 0);
     } catch (error) {
       if (error instanceof KubeError && error.code === 403) return undefined;
-      throw new Error(
-        `cannot tell whether another Drover is in this cluster: ${error instanceof Error ? error.message : String(error)}`,
-        { cause: error },
-      );
+      throw new Error(`cannot tell whether another Drover is in this cluster: ${errorMessage(error)}`, {
+        cause: error,
+      });
     }
     const [first] = bridges.sort((a, b) => bornOf(a).localeCompare(bornOf(b)));
     // A bridge without a Deployment, as "drover up" starts one, makes room for any.

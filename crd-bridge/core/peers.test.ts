@@ -29,7 +29,11 @@ function cluster() {
   } as unknown as PeersOptions['kube'];
   const join = (options: Partial<PeersOptions> = {}) => {
     const peers = createPeers({
-      ...{ kube, namespace: () => Promise.resolve('drover-system'), log, renewMs: 5, goneMs: 60 },
+      kube,
+      namespace: () => Promise.resolve('drover-system'),
+      log,
+      renewMs: 5,
+      goneMs: 60,
       ...options,
     });
     const abort = new AbortController();

@@ -19,7 +19,12 @@ const stamp = (
   more: Partial<ReviewRequest> = {},
 ) => {
   const request: ReviewRequest = {
-    ...{ uid: 'r', kind: 'Toy', operation: 'UPDATE', user: 'alice', groups: ['ops'], namespace: 'ns' },
+    uid: 'r',
+    kind: 'Toy',
+    operation: 'UPDATE',
+    user: 'alice',
+    groups: ['ops'],
+    namespace: 'ns',
     object: object(annotations),
     ...(before !== undefined && { oldObject: object(before) }),
     ...more,
@@ -49,7 +54,11 @@ describe('requests [T1.8]', () => {
     expect(requests).toEqual([
       {
         id: expect.stringMatching(/^[0-9a-f-]{36}$/) as string,
-        ...{ verb: 'stop', text: 'now', user: 'alice', groups: ['ops'], at: '2026-11-01T00:00:00.000Z' },
+        verb: 'stop',
+        text: 'now',
+        user: 'alice',
+        groups: ['ops'],
+        at: '2026-11-01T00:00:00.000Z',
       },
     ]);
   });

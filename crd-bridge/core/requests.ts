@@ -98,7 +98,10 @@ export async function stampRequests(
         : await check({ verb, text }, subject);
     if (refusal !== undefined) return refuse(refusal);
     const record: RequestRecord = {
-      ...{ id: randomUUID(), verb, text, user: request.user },
+      id: randomUUID(),
+      verb,
+      text,
+      user: request.user,
       groups: (request.groups ?? []).slice(0, MAX_GROUPS),
       at: now().toISOString(),
     };

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../api/core/errors.js';
 import type { RunDescription } from '../../client/runs/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { ReleaseCause, RunView } from './kind.js';
@@ -55,7 +56,7 @@ export async function removeRun<T extends Cacheable>(
     await kind.blocked(
       object,
       'TemporalUnreachable',
-      `waiting for Temporal to cancel run "${workflowId}": ${error instanceof Error ? error.message : String(error)}`,
+      `waiting for Temporal to cancel run "${workflowId}": ${errorMessage(error)}`,
     );
     throw error;
   }

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../api/core/errors.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
@@ -57,10 +58,9 @@ function takeoverLook(config: BridgeConfig, kube: KubeClient): () => Promise<str
         error instanceof KubeError && error.code === 403
           ? '; grant what deploy/rbac/bridge.yaml in the Drover package lists, or, where no other controller of these kinds was ever installed, set --previous-controller= (DROVER_PREVIOUS_CONTROLLER)'
           : '';
-      throw new Error(
-        `cannot tell whether another controller runs: ${error instanceof Error ? error.message : String(error)}${advice}`,
-        { cause: error },
-      );
+      throw new Error(`cannot tell whether another controller runs: ${errorMessage(error)}${advice}`, {
+        cause: error,
+      });
     }
   };
 }

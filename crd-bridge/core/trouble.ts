@@ -1,5 +1,6 @@
 /** What keeps the bridge from bringing an object forward, in words for its status. */
 import { isGrpcDeadlineError, isGrpcServiceError } from '@temporalio/client';
+import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
 
 /** A stable reason, and a message that contains nothing of an object's content. */
@@ -47,7 +48,7 @@ export function troubleOf(error: unknown): Trouble {
       message: `Temporal ${isAway ? 'does not answer' : 'refuses'}: ${cut(details === undefined || details === '' ? message : details)}; it is tried again`,
     };
   }
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return {
     reason: 'InternalError',
     message: `the bridge could not go on: ${cut(message)}; it is tried again, and its log has the details`,

@@ -99,7 +99,10 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
     async cancel(run, by) {
       const { uid = '' } = run.metadata;
       const request = {
-        ...{ id: `cancel-${uid}`, verb: 'cancel', text: 'true', user: by },
+        id: `cancel-${uid}`,
+        verb: 'cancel',
+        text: 'true',
+        user: by,
         at: deps.now().toISOString(),
       };
       await writer.metadata(caches.runs, refOf(run), ({ metadata, status }) => {

@@ -27,6 +27,10 @@ export interface Webhook {
   name: string;
   clientConfig: { caBundle?: string };
   namespaceSelector?: object;
+  rules?: object[];
+  matchPolicy?: string;
+  sideEffects?: string;
+  admissionReviewVersions?: string[];
 }
 
 /** What a webhook needs to know of a kind. */
@@ -197,16 +201,14 @@ export function webhook(
         : { service: { namespace: reach.namespace, name: reach.name, port: reach.port, path } }),
       ...(caBundle !== undefined && { caBundle: Buffer.from(caBundle).toString('base64') }),
     },
-    ...{
-      rules: rulesFor(kinds, operations),
-      ...(matchConditions.length > 0 && { matchConditions }),
-      namespaceSelector: {
-        matchExpressions: [{ key: LABELS.admission, operator: 'NotIn', values: ['disabled'] }],
-      },
-      matchPolicy: 'Equivalent',
-      sideEffects: 'None',
-      admissionReviewVersions: ['v1'],
+    rules: rulesFor(kinds, operations),
+    ...(matchConditions.length > 0 && { matchConditions }),
+    namespaceSelector: {
+      matchExpressions: [{ key: LABELS.admission, operator: 'NotIn', values: ['disabled'] }],
     },
+    matchPolicy: 'Equivalent',
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
   };
 }
 

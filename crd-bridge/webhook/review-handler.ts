@@ -1,6 +1,7 @@
 /** What happens to one request: it is read, decided by the rules, counted and logged. */
 import type { IncomingMessage } from 'node:http';
 import type { Histogram } from 'prom-client';
+import { errorMessage } from '../../api/core/errors.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { readTraceContext } from '../../api/core/trace-context.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
@@ -160,7 +161,7 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch (error) {
-    throw new HttpError(400, `not JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new HttpError(400, `not JSON: ${errorMessage(error)}`);
   }
 }
 

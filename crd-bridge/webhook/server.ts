@@ -1,6 +1,7 @@
 import { createServer } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { errorMessage } from '../../api/core/errors.js';
 import { listen } from '../../runtime/listen.js';
 import { ANSWER_MS, createReviewHandler, HttpError } from './review-handler.js';
 import type { ReviewFailure, ReviewHandlerOptions } from './review-handler.js';
@@ -44,7 +45,7 @@ export async function serveReviews(options: ServerOptions): Promise<WebhookServe
         if (status >= 500) log.error({ err: error }, 'could not answer an admission review');
         // The rest of a request that is too large or too slow is not read, so nothing can follow it.
         if (status === 413 || status === 503) response.setHeader('connection', 'close');
-        send(status, 'text/plain', `${error instanceof Error ? error.message : String(error)}\n`);
+        send(status, 'text/plain', `${errorMessage(error)}\n`);
       },
     );
   }

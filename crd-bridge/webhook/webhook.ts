@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import type { Log } from '../core/log.js';
 import type { CertificateSource, Serving } from './certificate-source.js';
 import { validityOf } from './certificates.js';
@@ -67,7 +68,7 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
         problem = undefined;
       } catch (error) {
         if (abort.signal.aborted) return;
-        const message = error instanceof Error ? error.message : String(error);
+        const message = errorMessage(error);
         pause = Math.min(RETRY_MS, pause);
         // Once it serves, only the upkeep can fail: reviews are answered all the same, until the certificate has expired.
         const isServed = server !== undefined && problem === undefined && !isExpired(served?.cert);

@@ -1,4 +1,5 @@
 /** Objects in a child cluster, as Clusternet's deployer applies and removes them. */
+import { errorMessage } from '../../api/core/errors.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
@@ -28,7 +29,7 @@ export async function applyObject(
     await createOrChange(child, placed, owner);
     return undefined;
   } catch (error) {
-    return (error as Error).message;
+    return errorMessage(error);
   }
 }
 

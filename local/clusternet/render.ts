@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { parse, stringify } from 'yaml';
+import { errorMessage } from '../../api/core/errors.js';
 import { jsonPatch, mergePatch, readPath, type Json, type PatchOperation } from './json-patch.js';
 import { names } from './labels.js';
 import { selects } from './selector.js';
@@ -150,7 +151,7 @@ function overridden(template: Json, overrides: Override[]): Json {
       try {
         result = changedBy(result, entry, parsed);
       } catch (error) {
-        const text = `failed to apply OverrideConfig ${entry.name ?? ''}: ${(error as Error).message}`;
+        const text = `failed to apply OverrideConfig ${entry.name ?? ''}: ${errorMessage(error)}`;
         throw new OverrideError(override, text, error);
       }
     }
@@ -211,7 +212,7 @@ function parseValue(override: Override, value: string): Json {
   try {
     return parse(value) as Json;
   } catch (error) {
-    const [line = ''] = (error as Error).message.split('\n');
+    const [line = ''] = errorMessage(error).split('\n');
     throw new OverrideError(override, `failed to convert patch ${value} to JSON: ${line}`, error);
   }
 }

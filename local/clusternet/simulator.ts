@@ -4,6 +4,7 @@
  * same fault here.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
@@ -94,7 +95,7 @@ async function follow(options: {
       if (signal.aborted) return;
       // Too old to be followed: what is there now is listed.
       if (error instanceof KubeError && error.code === 410) continue;
-      log(`${resource}: ${(error as Error).message}; looking again in 1 s`);
+      log(`${resource}: ${errorMessage(error)}; looking again in 1 s`);
       await sleep(1000, undefined, { signal }).catch(() => undefined);
     }
   }
@@ -131,7 +132,7 @@ async function perform(options: {
     log(
       failed && isStored(write)
         ? `FAILED ${describe(write)}: ${error.code} ${error.message}`
-        : `${write.op}: ${(error as Error).message}`,
+        : `${write.op}: ${errorMessage(error)}`,
     );
   }
   return 'done';

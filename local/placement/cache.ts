@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -52,7 +53,7 @@ export function createCache<T extends KubeObject = KubeObject>(options: CacheOpt
             await follow(options, objects, ended.signal);
           } catch (error) {
             const isOver = ended.signal.aborted || (error instanceof KubeError && error.code === 410);
-            if (!isOver) log(`${kind} (${apiVersion}): ${(error as Error).message}; looking again`);
+            if (!isOver) log(`${kind} (${apiVersion}): ${errorMessage(error)}; looking again`);
           } finally {
             signal.removeEventListener('abort', stop);
             unlisten?.();

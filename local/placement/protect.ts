@@ -1,5 +1,6 @@
 /** What a VRG does with the claims that it selects: protect, restore, give up. */
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Surroundings } from './agent.js';
@@ -95,7 +96,7 @@ export async function protect(
       await putObject(profile, keys.volumes + volume.metadata.name, pack(volume));
       await putObject(profile, `${keys.claims}${namespace}/${name}`, pack(claim));
     } catch (error) {
-      return `s3 profile ${store}: ${(error as Error).message}`;
+      return `s3 profile ${store}: ${errorMessage(error)}`;
     }
   }
   await own.patch(
@@ -165,7 +166,7 @@ export async function restore(at: Surroundings, vrg: Vrg): Promise<Restored> {
       for (const claim of claims) await create(at, bareClaim(claim));
       return { kind: 'restored', count: volumes.length + claims.length };
     } catch (error) {
-      failures.push(`${name}: ${(error as Error).message}`);
+      failures.push(`${name}: ${errorMessage(error)}`);
     }
   }
   return { kind: 'failed', message: failures.join('; ') };
@@ -238,7 +239,7 @@ export async function archiveVrg(at: Surroundings, vrg: Vrg): Promise<string | u
       if (profile === undefined) return `s3 profile ${name} cannot be reached`;
       return putObject(profile, keysOf(vrg).vrg, pack(vrg)).then(
         () => undefined,
-        (error: unknown) => `s3 profile ${name}: ${(error as Error).message}`,
+        (error: unknown) => `s3 profile ${name}: ${errorMessage(error)}`,
       );
     }),
   );
@@ -250,7 +251,7 @@ export async function emptyStores(at: Surroundings, vrg: Vrg): Promise<void> {
   for (const { name, profile } of storesOf(at, vrg)) {
     if (profile === undefined) continue;
     await deleteAll(profile, keysOf(vrg).root).catch((error: unknown) =>
-      at.log(`s3 profile ${name} keeps ${keysOf(vrg).root}: ${(error as Error).message}`),
+      at.log(`s3 profile ${name} keeps ${keysOf(vrg).root}: ${errorMessage(error)}`),
     );
   }
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 
 /** Keys that are to be looked at: each at most once at a time, several side by side. */
 export interface KeyQueue {
@@ -37,7 +38,7 @@ export function createQueue(options: {
     try {
       after = await handle(key);
     } catch (error) {
-      log(`${name} ${key}: ${(error as Error).message}`);
+      log(`${name} ${key}: ${errorMessage(error)}`);
       after = FAILED_MS;
     }
     busy.delete(key);

@@ -1,5 +1,6 @@
 /** What a process of agents serves: its knobs, for tests, and its storage, for the peer. */
 import { createServer, type IncomingMessage, type Server } from 'node:http';
+import { errorMessage } from '../../api/core/errors.js';
 import type { KnobBoard } from './knobs.js';
 import type { Storage } from './volumes.js';
 
@@ -13,7 +14,7 @@ interface Reply {
 export async function serve(port: number, knobs: KnobBoard, storage?: Storage): Promise<Server> {
   const server = createServer((request, response) => {
     void handle(request, knobs, storage)
-      .catch((error: unknown): Reply => ({ status: 400, body: { error: (error as Error).message } }))
+      .catch((error: unknown): Reply => ({ status: 400, body: { error: errorMessage(error) } }))
       .then(({ status, body }) => {
         response.writeHead(status);
         response.end(Buffer.isBuffer(body) ? body : JSON.stringify(body ?? {}));

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { appendFile, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage } from '../../api/core/errors.js';
 import type { KnobBoard } from './knobs.js';
 
 /** What is known of an image beside its content. */
@@ -153,7 +154,7 @@ export class Storage {
     await this.#change(id, (image) => ({ ...image, mirrorEvery: null, lastSync: null }));
     if (isShared(id)) return;
     await this.#peer(`/storage/${id}`, { method: 'DELETE' }).catch((error: unknown) =>
-      this.#options.log(`the copy of ${id} at the peer stays: ${(error as Error).message}`),
+      this.#options.log(`the copy of ${id} at the peer stays: ${errorMessage(error)}`),
     );
   }
 
@@ -227,7 +228,7 @@ export class Storage {
     try {
       await (image.role === 'secondary' && image.resyncAsked ? this.#pull(image) : this.#push(image));
     } catch (error) {
-      await this.#save({ ...image, problem: (error as Error).message });
+      await this.#save({ ...image, problem: errorMessage(error) });
     }
   }
 

@@ -3,6 +3,7 @@ import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'n
 import { isIP } from 'node:net';
 import type { PayloadCodec } from '@temporalio/common';
 import { z } from 'zod';
+import { errorMessage } from '../../api/core/errors.js';
 import { requestUrl } from '../request-url.js';
 
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
@@ -44,7 +45,7 @@ export interface CodecEndpointOptions {
 export function createCodecEndpoint(options: CodecEndpointOptions): Server {
   const listener: RequestListener = (request, response) => {
     answer(request, response, options).catch((error: unknown) => {
-      refuse(response, 500, error instanceof Error ? error.message : String(error));
+      refuse(response, 500, errorMessage(error));
     });
   };
   return createServer({ requestTimeout: 30_000, headersTimeout: 10_000 }, listener);

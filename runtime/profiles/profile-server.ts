@@ -4,6 +4,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
+import { errorMessage } from '../../api/core/errors.js';
 import { listen } from '../listen.js';
 import { takeHeapSnapshot, takeProfile, threadNames } from './take-profile.js';
 import { requestUrl } from '../request-url.js';
@@ -58,7 +59,7 @@ export async function serveProfiles(options: {
     answer(request, response, { ...options, state }).catch((error: unknown) => {
       log.warn({ err: error }, 'a profile could not be taken');
       if (response.headersSent) response.destroy();
-      else send(response, 500, error instanceof Error ? error.message : String(error));
+      else send(response, 500, errorMessage(error));
     });
   });
   await listen(server, { host: HOST, port: options.port, setting: '--profile-port' });
@@ -107,7 +108,7 @@ async function judge(
   try {
     return await authorize({ token, path });
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     return { kind: 'refused', status: 503, message: `the cluster cannot say whether you may: ${why}` };
   }
 }

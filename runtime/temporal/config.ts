@@ -1,6 +1,7 @@
 /** Where Temporal is, by the standard TEMPORAL_* variables or profile; what is wrong there is said before anybody connects. */
 import { loadClientConfigProfile, toClientOptions } from '@temporalio/envconfig';
 import type { ClientConfigProfile, ClientConnectConfig } from '@temporalio/envconfig';
+import { errorMessage } from '../../api/core/errors.js';
 import { checkAuthorities, checkPair, readPem } from '../pem.js';
 import type { Pem } from '../pem.js';
 
@@ -63,4 +64,4 @@ function read(source: Source, { what, variable }: typeof CA): Pem {
   return { called: `${what} (${variable}_DATA)`, text };
 }
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const reasonOf = (error: unknown): string => errorMessage(error);

@@ -1,5 +1,6 @@
 import { isGrpcServiceError } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
+import { errorMessage } from '../../api/core/errors.js';
 import { readTemporalConfig } from './config.js';
 import type { TemporalConfig } from './config.js';
 import { namespaceTrouble } from './namespace.js';
@@ -34,5 +35,5 @@ export async function connectToTemporal(): Promise<TemporalConfig & { connection
 
 function messageOf(error: unknown): string {
   if (isGrpcServiceError(error)) return error.details;
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

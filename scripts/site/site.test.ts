@@ -34,7 +34,7 @@ describe('places of the site', () => {
 
   it('has pages, what they lead to, and folders with their files', () => {
     expect(places.get('README.md')).toMatchObject({ kind: 'page', output: 'index.html' });
-    expect(places.get('docs/start/cli.md')).toMatchObject({ kind: 'page', output: 'docs/cli.html' });
+    expect(places.get('docs/start/cli.md')).toMatchObject({ kind: 'page', output: 'docs/start/cli.html' });
     expect(places.get('deploy/rbac/users.yaml')).toMatchObject({ output: 'deploy/rbac/users.yaml.html' });
     expect(places.get('examples/minimal')).toMatchObject({ output: 'examples/minimal/index.html' });
     expect(places.get('examples/minimal/plan.yaml')).toMatchObject({ kind: 'listing' });
@@ -45,7 +45,9 @@ describe('places of the site', () => {
 
   it('are led to from each page by relative links with their anchors', () => {
     const at = { source: 'docs/zh/README.md', output: 'docs/zh/index.html' };
-    expect(siteLink(at, '../cli.md#output-and-exit-codes', places)).toBe('../cli.html#output-and-exit-codes');
+    expect(siteLink(at, '../start/cli.md#output-and-exit-codes', places)).toBe(
+      '../start/cli.html#output-and-exit-codes',
+    );
     expect(siteLink(at, '../../README.md', places)).toBe('../../index.html');
     expect(siteLink(at, '#here', places)).toBe('#here');
     expect(siteLink(at, 'https://temporal.io', places)).toBe('https://temporal.io');

@@ -580,7 +580,9 @@ describe('Patch', () => {
       (await bench.kube.get<{ spec: { template: { spec: { containers: never } } } }>(key))?.spec.template.spec
         .containers ?? [];
     const manifest = JSON.stringify({
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name } },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name },
       spec: { template: { spec: { containers: [{ name: 'web', image: 'web:2' }] } } },
     });
     const strategic = life('Patch', manifest, { patchType: 'strategic' });

@@ -1,4 +1,4 @@
-/** The recorded releases. Each is a folder in `releases/`; see docs/compatibility.md. */
+/** The recorded releases. Each is a folder in `releases/`; see docs/operate/compatibility.md. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

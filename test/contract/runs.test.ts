@@ -131,12 +131,10 @@ describe('an execution', () => {
           apiVersion: API_VERSION,
           kind: 'DRPlanExecution',
           metadata: { name: unique('all'), namespace: unreviewed.namespace },
-          ...{
-            spec: {
-              ...Object.fromEntries(names.map((name) => [name, value])),
-              planRef: 'fixed',
-              operationType: 'Execute',
-            },
+          spec: {
+            ...Object.fromEntries(names.map((name) => [name, value])),
+            planRef: 'fixed',
+            operationType: 'Execute',
           },
         },
         { dryRun: true },

@@ -30,7 +30,9 @@ export async function writeReport(
         name: 'test/faults/main.ts',
         status: failed.length > 0 ? 'failed' : 'passed',
         assertionResults: failed.map(({ fullName, why }) => ({
-          ...{ status: 'failed', fullName, failureMessages: [why] },
+          status: 'failed',
+          fullName,
+          failureMessages: [why],
         })),
       },
     ],

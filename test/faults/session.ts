@@ -1,5 +1,6 @@
 /** One session: a system, plans in flight, faults, what came of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import { startEndpoint } from './endpoint.js';
 import { insistOnCreating } from './insist.js';
 import { travel } from './journeys.js';
@@ -99,7 +100,7 @@ export async function runSession(
         log(`VIOLATION ${violations.at(-1)}`);
       };
       await play(piece, stage, report).catch((error: unknown) => {
-        report(error instanceof Error ? error.message : String(error));
+        report(errorMessage(error));
       });
     }
     const end = Date.now() + options.seconds * 1000;
@@ -148,13 +149,11 @@ async function prepare({ kube }: Plant): Promise<void> {
           'apps.clusternet.io/config.namespace': 'faults',
         },
       },
-      ...{
-        template: {
-          apiVersion: 'v1',
-          kind: 'ConfigMap',
-          metadata: { name: 'app', namespace: 'faults' },
-          data: { site: 'a' },
-        },
+      template: {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name: 'app', namespace: 'faults' },
+        data: { site: 'a' },
       },
     }),
   );
@@ -197,7 +196,7 @@ async function goOn(
       id,
       travel(kind, id, stage, report)
         .catch((error: unknown) => {
-          report(error instanceof Error ? error.message : String(error));
+          report(errorMessage(error));
         })
         .finally(() => {
           live.delete(id);

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../api/core/errors.js';
 import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
 import type { ProcessSpec } from '../../local/processes.js';
 import { isAlive } from '../../local/state.js';
@@ -80,7 +81,7 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
       for (const resolve of waiting.splice(0)) resolve();
     } catch (error) {
       // Killed again while it came up, or what it needs is not there yet: once more.
-      if (!isOver) log(`${name} did not come up: ${(error as Error).message}`);
+      if (!isOver) log(`${name} did not come up: ${errorMessage(error)}`);
       await stopProcess(record, 1000);
       expected = true;
       await sleep(500);

@@ -1,5 +1,6 @@
 /** What plans may do: at admission as far as it is written down, and in the worker for what is rendered. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { errorMessage } from '../../api/core/errors.js';
 import { API_VERSION } from '../../api/core/group.js';
 import type { DRPolicySpec } from '../../api/plan/schema/policy.js';
 import type { Action, Parameter } from '../../api/plan/types.js';
@@ -108,7 +109,7 @@ describe('without a policy', () => {
     const actions = escalations.map(([, object], index) => resource(`a${index}`, object));
     const refused = await planOf([...actions, job('job', true)]).then(
       () => 'let in',
-      (error: unknown) => (error as Error).message,
+      (error: unknown) => errorMessage(error),
     );
     for (const [index, [name]] of escalations.entries()) {
       expect(refused).toMatch(

@@ -296,7 +296,9 @@ export async function startScriptedTerraform(address: string, namespace: string)
   };
 
   const common = {
-    ...{ client, cluster, of },
+    client,
+    cluster,
+    of,
     record: (uid: string, event: string) => void of(uid).recording.events.push(event),
   };
   const activities: Activities = {
@@ -339,7 +341,9 @@ export async function startScriptedTerraform(address: string, namespace: string)
   };
 
   return {
-    ...{ client, cluster, stopHost },
+    client,
+    cluster,
+    stopHost,
     startHost: async () => {
       host ??= await startHostWorker();
     },
@@ -368,7 +372,11 @@ export async function startScriptedTerraform(address: string, namespace: string)
       const self: QueuedRun = { run: uid, name: object.name, workflowId, type, isReconcile, createdAt };
       const recording: TfRecording = { events: [], updates: [] };
       const life: Life = {
-        ...{ script, recording, self, workspace, sequence: 0 },
+        script,
+        recording,
+        self,
+        workspace,
+        sequence: 0,
         operations: new Map(),
         tasks: new Map(),
       };
@@ -393,7 +401,10 @@ export async function startScriptedTerraform(address: string, namespace: string)
 
 function scriptedRun(handle: WorkflowHandle, { recording, script, operations, self }: Life): ScriptedTfRun {
   return {
-    ...{ uid: self.run, handle, recording, script },
+    uid: self.run,
+    handle,
+    recording,
+    script,
     result: () => handle.result() as Promise<TfRunResult>,
     request: (id) =>
       handle.executeUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDATE, { args: [{ id }] }),
@@ -679,7 +690,9 @@ function bridgeActivities({
       return Promise.resolve(
         kind === 'closed'
           ? {
-              ...{ kind, type: of(run).self.type, place: { mode: 'local' } },
+              kind,
+              type: of(run).self.type,
+              place: { mode: 'local' },
               ...(workspace.former !== undefined && { former: workspace.former }),
             }
           : { kind },
@@ -722,7 +735,14 @@ function makeWorkspace(options: { client: Client; cluster: string; taskQueue: st
     return handle;
   };
   const workspace: ScriptedWorkspace = {
-    ...{ uid, name, slot: { turn: 0 }, found: {}, runs: new Map(), updates: [], events: [], ends: [] },
+    uid,
+    name,
+    slot: { turn: 0 },
+    found: {},
+    runs: new Map(),
+    updates: [],
+    events: [],
+    ends: [],
     handle: current,
     startEpoch: async (epoch, desired = {}) => {
       const workflowId = `${workspaceIdPrefix(cluster)}test/${name}/${uid.slice(0, 8)}/${epoch}`;
@@ -731,7 +751,8 @@ function makeWorkspace(options: { client: Client; cluster: string; taskQueue: st
         desired: { generation: epoch, spec: spec(desired), seal: 's' },
       };
       const started = await client.workflow.start(TF_WORKFLOWS.workspace, {
-        ...{ workflowId, taskQueue },
+        workflowId,
+        taskQueue,
         args: [input],
       });
       // By its id alone: it continues as new.

@@ -55,7 +55,9 @@ const slowSite = (seconds: number): string =>
 async function workspace(spec: Partial<WorkspaceSpec> = {}, text = SITE): Promise<string> {
   const name = unique('ws');
   await iac.create('Workspace', name, {
-    ...{ serviceAccountName: 'default', driftCheckEnabled: false, autoApply: true },
+    serviceAccountName: 'default',
+    driftCheckEnabled: false,
+    autoApply: true,
     configuration: { files: { 'main.tf': text } },
     ...spec,
   });
@@ -97,8 +99,10 @@ const resourcesOf = async (of: string): Promise<number | undefined> =>
 const cancel = (execution: DRPlanExecution) =>
   stack.kube.patch(
     {
-      ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution' },
-      ...{ namespace: stack.namespace, name: execution.metadata.name },
+      apiVersion: API_VERSION,
+      kind: 'DRPlanExecution',
+      namespace: stack.namespace,
+      name: execution.metadata.name,
     },
     { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
     { kind: 'merge' },
@@ -239,7 +243,10 @@ describe('a preflight', () => {
       lookup: (namespace, name) => ({ metadata: { name, namespace }, spec: { actions } }),
     });
     const [result] = await preflight({
-      ...{ snapshot, namespace: stack.namespace, kube: stack.kube, identity: 'the test' },
+      snapshot,
+      namespace: stack.namespace,
+      kube: stack.kube,
+      identity: 'the test',
       policy: policyFor(stack.namespace, []),
       egress: createEgressPolicy({ never: [], apiServers: [], deny: [] }),
       signal: AbortSignal.timeout(10_000),
@@ -286,7 +293,9 @@ describe('a run of an action', () => {
     const rejected = await execute([builds(of, { variables: [{ key: 'site', value: 'b' }] })]);
     await answer((await runOf(rejected)).metadata.name, 'reject');
     expect(site(await stack.ended(rejected))).toMatchObject({
-      ...{ phase: 'Failed', reason: 'Rejected', effect: 'None' },
+      phase: 'Failed',
+      reason: 'Rejected',
+      effect: 'None',
       message: expect.stringContaining('rejected by drover:admin') as string,
     });
   });
@@ -309,7 +318,8 @@ describe('a run of an action', () => {
     await grant(kube, { namespace, name: user }, rules, { kind: 'User', name: user });
     const refused = await stack.ended(
       await kube.as({ user }).create<DRPlanExecution>({
-        ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution' },
+        apiVersion: API_VERSION,
+        kind: 'DRPlanExecution',
         metadata: { name: unique('run'), namespace },
         spec: { planRef: name, operationType: 'Execute' },
       }),
@@ -317,7 +327,8 @@ describe('a run of an action', () => {
     expect(site(refused)).toMatchObject({ phase: 'Failed', reason: 'NotAuthorized', effect: 'None' });
     expect(site(refused)?.message).toContain(`may not apply workspace "${namespace}/${of}"`);
     const drilled = await kube.as({ user }).create<DRPlanExecution>({
-      ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution' },
+      apiVersion: API_VERSION,
+      kind: 'DRPlanExecution',
       metadata: { name: unique('run'), namespace },
       spec: { planRef: name, operationType: 'Execute', runMode: 'Drill', rerun: 'Allowed' },
     });

@@ -69,7 +69,10 @@ it('carries out the runs of its pool; killed in an apply, the next one of the ho
   const { namespace, kube } = stack;
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'engine', namespace } });
   await create('Workspace', 'network', {
-    ...{ serviceAccountName: 'engine', executionMode: 'agent', agentPool: POOL, autoApply: true },
+    serviceAccountName: 'engine',
+    executionMode: 'agent',
+    agentPool: POOL,
+    autoApply: true,
     configuration: { files: { 'main.tf': firstAndSlow(5) } },
     variables: [{ key: 'SCRATCH', value: folder, variableType: 'environment' }],
   });
@@ -81,7 +84,10 @@ it('carries out the runs of its pool; killed in an apply, the next one of the ho
   const phase = (): Promise<string | undefined> =>
     kube
       .get<KubeObject & { status?: { phase?: string } }>({
-        ...{ apiVersion: API, kind: 'TerraformRun', namespace, name: 'one' },
+        apiVersion: API,
+        kind: 'TerraformRun',
+        namespace,
+        name: 'one',
       })
       .then((found) => found?.status?.phase);
   await until('the end of the run', async () => !['pending', 'running', undefined].includes(await phase()));

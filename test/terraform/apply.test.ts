@@ -243,7 +243,8 @@ describe('before the fence nothing is done [T8.1]', () => {
     if (reason !== 'NoPermit') {
       const { turn } = await rig.server.store.slots.slot(rig.workspace);
       await rig.server.store.slots.release(rig.workspace, {
-        ...{ run: apply.run, turn },
+        run: apply.run,
+        turn,
         judge: () => ({ kind: 'free' }),
       });
     }

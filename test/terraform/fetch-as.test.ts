@@ -44,11 +44,15 @@ beforeAll(async () => {
     ['elsewhere', 'other.example.test'],
   ] as const)
     await kube.create({
-      ...{ apiVersion: 'v1', kind: 'Secret', stringData },
+      apiVersion: 'v1',
+      kind: 'Secret',
+      stringData,
       metadata: { name, namespace, annotations: { [ANNOTATIONS.allowedHosts]: hosts } },
     });
   await kube.create({
-    ...{ apiVersion: 'v1', kind: 'ConfigMap', data: { 'main.tf': FILES.files['main.tf'], size: '3' } },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    data: { 'main.tf': FILES.files['main.tf'], size: '3' },
     metadata: { name: 'config', namespace },
   });
 });
@@ -68,10 +72,21 @@ async function fetch(
   const run = randomUUID();
   const { kube, namespace } = bench;
   const pin: RunPin = {
-    ...{ run, workspace: randomUUID(), namespace, runName: 'one', workspaceName: 'network' },
-    ...{ type: 'plan_only', isDestroy: false, isReconcile: false, targets: [], replace: [] },
-    ...{ engine: { name: 'terraform', version: 'latest' }, workdir: '', executionMode: 'local' },
-    ...{ planTimeoutMs: 60_000, applyTimeoutMs: 60_000 },
+    run,
+    workspace: randomUUID(),
+    namespace,
+    runName: 'one',
+    workspaceName: 'network',
+    type: 'plan_only',
+    isDestroy: false,
+    isReconcile: false,
+    targets: [],
+    replace: [],
+    engine: { name: 'terraform', version: 'latest' },
+    workdir: '',
+    executionMode: 'local',
+    planTimeoutMs: 60_000,
+    applyTimeoutMs: 60_000,
     specs: {
       workspace: { configuration: FILES, serviceAccountName: READER, ...workspace },
       run: { workspaceRef: { name: 'network' } },
@@ -131,7 +146,8 @@ describe('as the account of the workspace', () => {
     ];
     for (const [workspace, reason, text] of cases)
       expect((await fetch(workspace)).answer).toMatchObject({
-        ...{ kind: 'refused', reason },
+        kind: 'refused',
+        reason,
         message: expect.stringContaining(text),
       });
   });

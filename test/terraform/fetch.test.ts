@@ -72,10 +72,21 @@ async function pin(
 ): Promise<string> {
   const run = randomUUID();
   const whole: RunPin = {
-    ...{ run, workspace: randomUUID(), namespace: 'iac', runName: 'one', workspaceName: 'network' },
-    ...{ type: 'plan_only', isDestroy: false, isReconcile: false, targets: [], replace: [] },
-    ...{ engine: { name: 'terraform', version: 'latest' }, workdir: '', executionMode: 'local' },
-    ...{ planTimeoutMs: 60_000, applyTimeoutMs: 60_000 },
+    run,
+    workspace: randomUUID(),
+    namespace: 'iac',
+    runName: 'one',
+    workspaceName: 'network',
+    type: 'plan_only',
+    isDestroy: false,
+    isReconcile: false,
+    targets: [],
+    replace: [],
+    engine: { name: 'terraform', version: 'latest' },
+    workdir: '',
+    executionMode: 'local',
+    planTimeoutMs: 60_000,
+    applyTimeoutMs: 60_000,
     specs: {
       workspace: { configuration, ...more.workspace },
       run: { workspaceRef: { name: 'network' }, ...more.run },
@@ -408,7 +419,9 @@ describe('git', () => {
 
 describe('outputs of other workspaces [T9.4]', () => {
   const named = (dataName: string, workspace?: string): PinnedRemoteData => ({
-    ...{ dataName, namespace: 'n', name: dataName },
+    dataName,
+    namespace: 'n',
+    name: dataName,
     ...(workspace !== undefined && { workspace }),
   });
 

@@ -19,16 +19,28 @@ it('the Job of an apply stays when its run is deleted by force; that of a plan g
   const { kube, namespace } = stack;
   const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name: 'run' };
   const made = await kube.create<KubeObject>({
-    ...{ apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
+    apiVersion: TERRAFORM_API,
+    kind: 'TerraformRun',
     metadata: { name: 'run', namespace, annotations: { [IAC_ANNOTATIONS.forceDelete]: 'true' } },
     spec: { workspaceRef: { name: 'network' } },
   });
   const run = made.metadata.uid ?? '';
   const pin: RunPin = {
-    ...{ run, workspace: randomUUID(), namespace, runName: 'run', workspaceName: 'network' },
-    ...{ type: 'plan_and_apply', isDestroy: false, isReconcile: false, targets: [], replace: [] },
-    ...{ engine: { name: 'terraform', version: 'latest' }, workdir: '', executionMode: 'k8s' },
-    ...{ planTimeoutMs: 60_000, applyTimeoutMs: 60_000 },
+    run,
+    workspace: randomUUID(),
+    namespace,
+    runName: 'run',
+    workspaceName: 'network',
+    type: 'plan_and_apply',
+    isDestroy: false,
+    isReconcile: false,
+    targets: [],
+    replace: [],
+    engine: { name: 'terraform', version: 'latest' },
+    workdir: '',
+    executionMode: 'k8s',
+    planTimeoutMs: 60_000,
+    applyTimeoutMs: 60_000,
     specs: {
       workspace: { configuration: {}, job: { image: 'engine:1' }, serviceAccountName: 'default' },
       run: { workspaceRef: { name: 'network' } },

@@ -60,7 +60,9 @@ beforeAll(async () => {
   await createAccount(kube, { namespace, name: 'nobody' }, []);
   player = await startJobPlayer(kube, namespace);
   jobs = createJobActivities({
-    ...{ server: iac, lookMs: 200, times: { sync: 100, mirror: 20, endSession: 1000 } },
+    server: iac,
+    lookMs: 200,
+    times: { sync: 100, mirror: 20, endSession: 1000 },
     cluster: { kube, confirmIdentity: createIdentityCheck(), controllerIdentity: false },
     log: createLog({ component: 'worker', level: 'fatal' }),
   });
@@ -88,7 +90,8 @@ async function makeK8sRun(
   } as NonNullable<RunPin['specs']>;
   // Without the run that owns it a Job is garbage, and is collected.
   const owner = await bench.kube.create<KubeObject>({
-    ...{ apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
+    apiVersion: TERRAFORM_API,
+    kind: 'TerraformRun',
     metadata: { name: `run-${randomUUID().slice(0, 8)}`, namespace },
     spec: { workspaceRef: { name: 'network' } },
   });
@@ -174,7 +177,11 @@ describe('a Job', () => {
     // What its runner has not told yet nobody knows of, once its folder is gone.
     const before = await until('the server to be told of it', async () => {
       const news = await call(jobs.tfWatchOperation, {
-        ...{ run, operation: apply, revision: 0, place: PLACE, waitMs: 0 },
+        run,
+        operation: apply,
+        revision: 0,
+        place: PLACE,
+        waitMs: 0,
       });
       return news.moves.some(({ address }) => address === 'terraform_data.slow') ? news : undefined;
     });
@@ -207,7 +214,8 @@ describe('a Job', () => {
     await preparePlan(server, run);
     const { kube, namespace } = bench;
     await kube.create({
-      ...{ apiVersion: 'v1', kind: 'Pod' },
+      apiVersion: 'v1',
+      kind: 'Pod',
       metadata: { name: 'pretended', namespace, labels: { [JOB_LABEL]: plan } },
       spec: { nodeName: 'nowhere', containers: [{ name: 'c', image: 'i' }] },
     });
@@ -255,7 +263,9 @@ describe('the token of a pod', () => {
     await start(run, plan);
     const podOf = (name: string): Promise<KubeObject> =>
       kube.create<KubeObject>({
-        ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace } },
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { name, namespace },
         spec: { serviceAccountName: ACCOUNT, containers: [{ name: 'c', image: 'i' }] },
       });
     const statusOf = async (token: string, path = plan): Promise<number> =>
@@ -267,7 +277,8 @@ describe('the token of a pod', () => {
     expect(await statusOf(await player.token(stranger, ACCOUNT))).toBe(403);
     // Of an operation on a host a pod is nobody, whatever it is called.
     const other = await makeRun(server, randomUUID(), {
-      ...{ archive: Buffer.from('a'), variables: Buffer.from('[]') },
+      archive: Buffer.from('a'),
+      variables: Buffer.from('[]'),
       pin: { namespace },
     });
     const named = await podOf(`${jobName(`${other}-plan-1`)}-abcde`);

@@ -101,13 +101,16 @@ beforeAll(async () => {
   url = `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
   const secret = { keys: { hmac: KEY, bot: `${url}/open-apis/bot/v2/hook/canary-of-the-url` } };
   await kube.create({
-    ...{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys', namespace } },
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'keys', namespace },
     stringData: secret.keys,
   });
   requests = await openServerRequests({
     server: { url: server.url },
     token: { kind: 'text', text: await mintToken(server.ring, { purpose: 'worker', id: '' }) },
-    ...{ path: '/', digestHeader: DIGEST_HEADER },
+    path: '/',
+    digestHeader: DIGEST_HEADER,
   });
   deps = {
     server: createTaskServer(requests),
@@ -129,9 +132,15 @@ beforeEach(() => {
 
 const keyIn = (key: string) => ({ name: 'keys', key });
 const taskOf = (more: Partial<PinnedRunTask> = {}): PinnedRunTask => ({
-  ...{ name: 'scan', namespace: bench.namespace, endpointUrl: `${url}/scan?x=1`, stages: ['pre_plan'] },
-  ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
-  ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+  name: 'scan',
+  namespace: bench.namespace,
+  endpointUrl: `${url}/scan?x=1`,
+  stages: ['pre_plan'],
+  enforcementLevel: 'mandatory',
+  enabled: true,
+  overridable: false,
+  timeoutSeconds: 600,
+  maxRunSeconds: 3600,
   ...more,
 });
 const about = {
@@ -177,7 +186,9 @@ async function callBack(body: Record<string, unknown>, attributes: object): Prom
 describe('a request to a task', () => {
   it('has all keys, and is signed over the bytes that are sent, by a key that its account reads [T10.2]', async () => {
     run = await makeTaskRun({
-      ...{ stages: ['post_plan'], hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' },
+      stages: ['post_plan'],
+      hmacKeySecretRef: keyIn('hmac'),
+      serviceAccountName: 'reader',
     });
     await bringPlan(server, run, PLAN_OF_ONE);
     expect(await send('post_plan')).toMatchObject({ name: 'scan', status: 'running' });
@@ -191,22 +202,43 @@ describe('a request to a task', () => {
     const base = `${server.publicUrl}/api/v2/task-results/${said.task_result_id as string}`;
     const pin = await deps.server.pin(run);
     expect(said).toEqual({
-      ...{ payload_version: 1, stage: 'post_plan', access_token: expect.stringMatching(/^drover1\.task\./) },
+      payload_version: 1,
+      stage: 'post_plan',
+      access_token: expect.stringMatching(/^drover1\.task\./),
       capabilities: { outcomes: true },
       configuration_version_download_url: `${base}/configuration`,
-      ...{ configuration_version_id: null, is_speculative: false, organization_name: bench.namespace },
-      ...{ run_app_url: null, run_created_at: about.createdAt, run_created_by: 'ann', run_id: run },
-      ...{ run_message: 'move', task_result_callback_url: `${base}/callback` },
-      ...{ task_result_enforcement_level: 'mandatory' },
+      configuration_version_id: null,
+      is_speculative: false,
+      organization_name: bench.namespace,
+      run_app_url: null,
+      run_created_at: about.createdAt,
+      run_created_by: 'ann',
+      run_id: run,
+      run_message: 'move',
+      task_result_callback_url: `${base}/callback`,
+      task_result_enforcement_level: 'mandatory',
       task_result_id: expect.stringMatching(/^taskrs-[0-9a-f]{32}$/),
-      ...{ vcs_branch: null, vcs_commit_url: null, vcs_pull_request_url: null, vcs_repo_url: null },
-      ...{ workspace_app_url: null, workspace_id: pin.workspace, workspace_name: 'network' },
-      ...{ workspace_working_directory: 'env', plan_json_api_url: `${base}/plan-json` },
-      ...{ plan_changes: { add: 1, change: 0, destroy: 0 } },
+      vcs_branch: null,
+      vcs_commit_url: null,
+      vcs_pull_request_url: null,
+      vcs_repo_url: null,
+      workspace_app_url: null,
+      workspace_id: pin.workspace,
+      workspace_name: 'network',
+      workspace_working_directory: 'env',
+      plan_json_api_url: `${base}/plan-json`,
+      plan_changes: { add: 1, change: 0, destroy: 0 },
       resource_changes_api_url: `${base}/resource-changes`,
-      ...{ task_id: run, task_type: 'plan_and_apply', task_status: 'running', task_description: 'move' },
-      ...{ task_created_at: about.createdAt, task_created_by: 'ann', task_app_url: null },
-      ...{ workspace_workdir: 'env', workspace_terraform_version: 'latest', timeout_seconds: 600 },
+      task_id: run,
+      task_type: 'plan_and_apply',
+      task_status: 'running',
+      task_description: 'move',
+      task_created_at: about.createdAt,
+      task_created_by: 'ann',
+      task_app_url: null,
+      workspace_workdir: 'env',
+      workspace_terraform_version: 'latest',
+      timeout_seconds: 600,
       workspace_execution_mode: 'local',
     });
   });
@@ -350,12 +382,16 @@ describe('workflows', () => {
     native = await NativeConnection.connect({ address });
     client = new Client({ connection: await Connection.connect({ address }), namespace });
     worker = await Worker.create({
-      ...{ connection: native, namespace, taskQueue: taskQueues(cluster).worker },
+      connection: native,
+      namespace,
+      taskQueue: taskQueues(cluster).worker,
       workflowBundle: { codePath: join(packageRoot(), 'dist', 'workflow-bundle.js') },
       activities: createTaskActivities(deps),
     });
     parents = await Worker.create({
-      ...{ connection: native, namespace, taskQueue: `${cluster}-parents` },
+      connection: native,
+      namespace,
+      taskQueue: `${cluster}-parents`,
       workflowsPath: join(packageRoot(), 'test', 'terraform', 'support', 'parent-workflow.ts'),
     });
     running = Promise.all([worker.run(), parents.run()]);
@@ -378,7 +414,8 @@ describe('workflows', () => {
   /** As the bridge does for a RunTask that was made. */
   async function ping(spec: Partial<RunTaskSpec>, change: Partial<ObjectRef> = {}): Promise<PingAnswer> {
     const made = await bench.kube.create<RunTask>({
-      ...{ apiVersion: 'iac.drover.dev/v1alpha1', kind: 'RunTask' },
+      apiVersion: 'iac.drover.dev/v1alpha1',
+      kind: 'RunTask',
       metadata: { name: `task-${randomUUID().slice(0, 8)}`, namespace: bench.namespace },
       spec: { endpointUrl: `${url}/scan`, ...spec },
     });
@@ -417,12 +454,15 @@ describe('workflows', () => {
     const parent = `${cluster}/${run}`;
     const workflowId = child.id(parent);
     const toStart: ChildToStart = {
-      ...{ type: child.type, workflowId },
+      type: child.type,
+      workflowId,
       taskQueue: taskQueues(cluster).worker,
       input: inputOf(parent),
     };
     await client.workflow.start('parentOfTasks', {
-      ...{ workflowId: parent, taskQueue: `${cluster}-parents`, args: [toStart] },
+      workflowId: parent,
+      taskQueue: `${cluster}-parents`,
+      args: [toStart],
     });
     const handle = client.workflow.getHandle(workflowId);
     await expect
@@ -442,7 +482,10 @@ describe('workflows', () => {
       { type: TF_WORKFLOWS.taskStage, id: (parent) => childIds.tasks(parent, 'pre_plan') },
       (parent) =>
         ({
-          ...{ cluster, parent, run, stage: 'pre_plan' },
+          cluster,
+          parent,
+          run,
+          stage: 'pre_plan',
           tasks: [{ name: 'scan', isMandatory: true, timeoutMs: 600_000, maxRunMs: 3_600_000 }],
           times: TF_TIMES,
         }) satisfies TfTaskStageInput,
@@ -475,14 +518,15 @@ describe('workflows', () => {
 
   it('of a notice: all targets are told, each as often as it says [T11.1] [T11.3]', async () => {
     const target: PinnedTarget = {
-      ...{ name: 'ops', namespace: bench.namespace, notificationType: 'webhook', endpointUrl: `${url}/hook` },
-      ...{
-        events: ['task_failed'],
-        enabled: true,
-        retryCount: 1,
-        retryIntervalSeconds: 1,
-        timeoutSeconds: 5,
-      },
+      name: 'ops',
+      namespace: bench.namespace,
+      notificationType: 'webhook',
+      endpointUrl: `${url}/hook`,
+      events: ['task_failed'],
+      enabled: true,
+      retryCount: 1,
+      retryIntervalSeconds: 1,
+      timeoutSeconds: 5,
     };
     const notifications = [target, { ...target, name: 'other', endpointUrl: `${url}/other` }];
     run = await makeTaskRun({}, { notifications });
@@ -491,7 +535,10 @@ describe('workflows', () => {
       { type: TF_WORKFLOWS.notify, id: (parent) => childIds.notify(parent, 'task_failed') },
       (parent) =>
         ({
-          ...{ cluster, parent, run, event: 'task_failed' },
+          cluster,
+          parent,
+          run,
+          event: 'task_failed',
           targets: ['ops', 'other'],
         }) satisfies TfNotifyInput,
     );
@@ -563,14 +610,15 @@ describe('the task of the examples', () => {
 
 describe('a target', () => {
   const targetOf = (more: Partial<PinnedTarget> = {}): PinnedTarget => ({
-    ...{ name: 'ops', namespace: bench.namespace, notificationType: 'webhook', endpointUrl: `${url}/hook` },
-    ...{
-      events: ['approval_required'],
-      enabled: true,
-      retryCount: 2,
-      retryIntervalSeconds: 7,
-      timeoutSeconds: 5,
-    },
+    name: 'ops',
+    namespace: bench.namespace,
+    notificationType: 'webhook',
+    endpointUrl: `${url}/hook`,
+    events: ['approval_required'],
+    enabled: true,
+    retryCount: 2,
+    retryIntervalSeconds: 7,
+    timeoutSeconds: 5,
     ...more,
   });
   const makeTargetRun = async (more: Partial<PinnedTarget> = {}): Promise<void> => {
@@ -580,7 +628,10 @@ describe('a target', () => {
   };
   const tell = (attempt = 1, more: { about?: string; event?: RunEvent } = {}): Promise<DeliveryAnswer> =>
     new MockActivityEnvironment({ attempt }, QUIET).run(createTaskActivities(deps).tfDeliver, {
-      ...{ run, event: 'approval_required' as const, target: 'ops', attempt: 1 },
+      run,
+      event: 'approval_required' as const,
+      target: 'ops',
+      attempt: 1,
       ...more,
     });
   const bot = {
@@ -596,7 +647,8 @@ describe('a target', () => {
 
   it('gets JSON with ids, the event, and a signature over the bytes; nobody else signs in our name [T11.1] [T11.3]', async () => {
     await makeTargetRun({
-      ...{ secretRef: keyIn('hmac'), serviceAccountName: 'reader' },
+      secretRef: keyIn('hmac'),
+      serviceAccountName: 'reader',
       customHeaders: { 'X-Team': 'blue', 'X-IaC-Event': 'forged', 'x-iac-signature': 'forged' },
     });
     await bringPlan(server, run, PLAN_OF_ONE);
@@ -613,13 +665,22 @@ describe('a target', () => {
       event: 'approval_required',
       timestamp: expect.any(String) as string,
       task: {
-        ...{ id: run, name: pin.runName, type: 'plan_and_apply', status: 'apply_pending' },
-        ...{ description: 'move', created_by: 'ann', created_at: about.createdAt, app_url: null },
+        id: run,
+        name: pin.runName,
+        type: 'plan_and_apply',
+        status: 'apply_pending',
+        description: 'move',
+        created_by: 'ann',
+        created_at: about.createdAt,
+        app_url: null,
         plan_changes: { add: 1, change: 0, destroy: 0 },
       },
       workspace: {
-        ...{ id: pin.workspace, name: 'network', namespace: bench.namespace },
-        ...{ terraform_version: 'latest', app_url: null },
+        id: pin.workspace,
+        name: 'network',
+        namespace: bench.namespace,
+        terraform_version: 'latest',
+        app_url: null,
       },
     });
   });

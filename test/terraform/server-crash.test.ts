@@ -69,10 +69,18 @@ async function beginApply(
   await bringPlan(own, run, {
     artefacts: new Map([['planFile', Buffer.from('plan')]]),
     result: {
-      ...{ operation: '', kind: 'plan', runner: RUNNER, engine: ENGINE as never, step: 'saving_plan' },
+      operation: '',
+      kind: 'plan',
+      runner: RUNNER,
+      engine: ENGINE as never,
+      step: 'saving_plan',
       end: { kind: 'engine', end: { kind: 'exited', code: 2 } },
       plan: { ...plan, outputs: [], drifted: [], driftedCount: 0 },
-      ...{ diagnostics: [], moves: [], inDoubt: [], inDoubtCount: 0, leftProcesses: 0 },
+      diagnostics: [],
+      moves: [],
+      inDoubt: [],
+      inDoubtCount: 0,
+      leftProcesses: 0,
     },
   });
   const { operation } = await prepareApply(own, run);
@@ -156,9 +164,15 @@ describe('on files', () => {
     Object.assign(settings, { DROVER_PUBLIC_URL: publicUrl, DROVER_PUBLIC_PORT: '0' });
     const { bridge, worker } = await start();
     const task = {
-      ...{ name: 'scan', namespace: 'iac', endpointUrl: 'http://127.0.0.1:9/', stages: ['pre_plan'] },
-      ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
-      ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+      name: 'scan',
+      namespace: 'iac',
+      endpointUrl: 'http://127.0.0.1:9/',
+      stages: ['pre_plan'],
+      enforcementLevel: 'mandatory',
+      enabled: true,
+      overridable: false,
+      timeoutSeconds: 600,
+      maxRunSeconds: 3600,
     } satisfies PinnedRunTask;
     const inputs = { archive: Buffer.from('a'), variables: Buffer.from('[]'), pin: { tasks: [task] } };
     const run = await makeRun({ bridge, worker } as OwnServer, randomUUID(), inputs);

@@ -46,17 +46,28 @@ const sync = (more: object = {}) => ({ runner: RUNNER, step: 'planning', log: {}
 function planned(more: Partial<OperationResult> = {}): OperationResult {
   const plan = { hasChanges: true, add: 1, change: 0, destroy: 0, resources: [], resourceCount: 0 };
   return {
-    ...{ operation: '', kind: 'plan', runner: RUNNER, engine: ENGINE, step: 'saving_plan' },
+    operation: '',
+    kind: 'plan',
+    runner: RUNNER,
+    engine: ENGINE,
+    step: 'saving_plan',
     end: { kind: 'engine', end: { kind: 'exited', code: 2 } },
     plan: { ...plan, outputs: [], drifted: [], driftedCount: 0 },
-    ...{ diagnostics: [], moves: [], inDoubt: [], inDoubtCount: 0, leftProcesses: 0 },
+    diagnostics: [],
+    moves: [],
+    inDoubt: [],
+    inDoubtCount: 0,
+    leftProcesses: 0,
     ...more,
   };
 }
 const PLAN = { result: planned(), artefacts: new Map([['planFile', Buffer.from('plan')]]) };
 const beginOf = (operation: { lineage: string; serial: number }, engine = ENGINE) => ({
-  ...{ nonce: randomBytes(32).toString('hex'), runner: RUNNER, engine },
-  ...{ lineage: operation.lineage, serial: operation.serial },
+  nonce: randomBytes(32).toString('hex'),
+  runner: RUNNER,
+  engine,
+  lineage: operation.lineage,
+  serial: operation.serial,
 });
 
 /** The result of an apply, as its runner brings it. */
@@ -177,15 +188,13 @@ describe('a run', () => {
     const other = await makeRun(server, workspace, { ...INPUTS, pin });
     const { operation, record } = await preparePlan(server, other);
     expect(operation).toEqual({
-      ...{
-        id: `${other}-plan-1`,
-        run: other,
-        workspace,
-        kind: 'plan',
-        workdir: 'env',
-        lineage: '',
-        serial: 0,
-      },
+      id: `${other}-plan-1`,
+      run: other,
+      workspace,
+      kind: 'plan',
+      workdir: 'env',
+      lineage: '',
+      serial: 0,
       engine: { name: 'terraform', version: 'latest' },
       inputs: { archive: digestOf('archive'), variables: digestOf('[]') },
       plan: { mode: 'destroy', targets: ['a.b'], replace: ['c.d'] },
@@ -442,7 +451,9 @@ describe('outputs of another workspace', () => {
     await storeState(source, state(`"outputs": ${outputs},`));
     await storeState(bare, state(''));
     const named = (dataName: string, of?: string) => ({
-      ...{ dataName, namespace: 'n', name: dataName },
+      dataName,
+      namespace: 'n',
+      name: dataName,
       ...(of !== undefined && { workspace: of }),
     });
     const remoteData = [named('net', source), named('bare', bare), named('none', none), named('closed')];

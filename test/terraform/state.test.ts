@@ -56,11 +56,15 @@ async function tokenOf(name: string, rules: object[], audience = 'drover-server'
   const metadata = { name, namespace };
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata });
   await kube.create({
-    ...{ apiVersion: `${RBAC}/v1`, kind: 'Role', metadata },
+    apiVersion: `${RBAC}/v1`,
+    kind: 'Role',
+    metadata,
     rules: rules.map((rule) => ({ ...rule, resourceNames: ['network'] })),
   });
   await kube.create({
-    ...{ apiVersion: `${RBAC}/v1`, kind: 'RoleBinding', metadata },
+    apiVersion: `${RBAC}/v1`,
+    kind: 'RoleBinding',
+    metadata,
     roleRef: { apiGroup: RBAC, kind: 'Role', name },
     subjects: [{ kind: 'ServiceAccount', name, namespace }],
   });
@@ -93,14 +97,13 @@ async function engineHere(text: string, token = operator) {
   const run = (...args: string[]): Promise<{ code: number; out: string }> =>
     new Promise((resolve) => {
       const env = {
-        ...{
-          PATH: process.env.PATH,
-          HOME: work,
-          TF_IN_AUTOMATION: '1',
-          TF_INPUT: '0',
-          CHECKPOINT_DISABLE: '1',
-        },
-        ...{ TF_HTTP_USERNAME: 'drover', TF_HTTP_PASSWORD: token },
+        PATH: process.env.PATH,
+        HOME: work,
+        TF_IN_AUTOMATION: '1',
+        TF_INPUT: '0',
+        CHECKPOINT_DISABLE: '1',
+        TF_HTTP_USERNAME: 'drover',
+        TF_HTTP_PASSWORD: token,
       };
       execFile(path, args, { cwd: work, env }, (error, stdout, stderr) => {
         resolve({ code: error === null ? 0 : Number(error.code ?? 1), out: stdout + stderr });
@@ -120,7 +123,12 @@ const person = (token = operator): Ask => {
 };
 const stateText = (serial: number, more: object = {}): string =>
   JSON.stringify({
-    ...{ version: 4, terraform_version: '1.11.4', serial, lineage: 'l', outputs: {}, resources: [] },
+    version: 4,
+    terraform_version: '1.11.4',
+    serial,
+    lineage: 'l',
+    outputs: {},
+    resources: [],
     ...more,
   });
 /** Stores a state as an engine does. */
@@ -172,7 +180,9 @@ describe('the engine of a person [T9.2]', () => {
     // The engine passes on no more than the id; who asks the server is told the rest.
     expect(waited.out).toContain('ID=mine');
     expect((await person()('LOCK', '', { ID: 'other' })).body).toMatchObject({
-      ...{ ID: 'mine', Operation: 'thinking', Who: `system:serviceaccount:${namespace}:operator` },
+      ID: 'mine',
+      Operation: 'thinking',
+      Who: `system:serviceaccount:${namespace}:operator`,
     });
     expect((await run('force-unlock', '-force', 'mine')).code).toBe(0);
     expect((await run('apply', '-auto-approve')).code).toBe(0);
@@ -252,7 +262,8 @@ describe('who may do what [T2.1] [T9.2]', () => {
     const { turn } = await slots.slot(workspace);
     await slots.grant(workspace, { run, turn, reconcile: false });
     await slots.release(workspace, {
-      ...{ run, turn: turn + 1 },
+      run,
+      turn: turn + 1,
       judge: () => ({ kind: 'recovery', reason: 'RunnerLost' }),
     });
     expect((await person(planner)('LOCK', '', { ID: 'p' })).body).toMatchObject({

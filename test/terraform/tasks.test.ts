@@ -15,9 +15,15 @@ import { bringPlan, makeRun, prepareApply, preparePlan } from './support/runs.js
 
 const MINUTE_MS = 60_000;
 const taskOf = (name: string, more: Partial<PinnedRunTask> = {}): PinnedRunTask => ({
-  ...{ name, namespace: 'iac', endpointUrl: 'http://127.0.0.1:9/', stages: ['post_plan'] },
-  ...{ enforcementLevel: 'mandatory', enabled: true, overridable: false },
-  ...{ timeoutSeconds: 600, maxRunSeconds: 3600 },
+  name,
+  namespace: 'iac',
+  endpointUrl: 'http://127.0.0.1:9/',
+  stages: ['post_plan'],
+  enforcementLevel: 'mandatory',
+  enabled: true,
+  overridable: false,
+  timeoutSeconds: 600,
+  maxRunSeconds: 3600,
   ...more,
 });
 
@@ -255,7 +261,9 @@ describe('what a task is asked about', () => {
     const request = await call('post_plan', 'scan');
     const read = (url: string | undefined, token = request.token) => ask(url ?? '', { token });
     expect(await read(request.planJsonUrl)).toEqual({
-      ...{ status: 200, text: PLAN_JSON, type: 'application/json' },
+      status: 200,
+      text: PLAN_JSON,
+      type: 'application/json',
     });
     const changes = await read(request.resourceChangesUrl);
     expect(JSON.parse(changes.text)).toMatchObject({
@@ -427,8 +435,11 @@ describe('a mandatory task', () => {
     const begin = () =>
       reasonOf(
         server.as({ purpose: 'operation', id: operation.id })('POST', `/ops/v1/${operation.id}/begin`, {
-          ...{ nonce: randomBytes(32).toString('hex'), runner: RUNNER, engine: ENGINE },
-          ...{ lineage: operation.lineage, serial: operation.serial },
+          nonce: randomBytes(32).toString('hex'),
+          runner: RUNNER,
+          engine: ENGINE,
+          lineage: operation.lineage,
+          serial: operation.serial,
         }),
       );
     expect(await begin()).toBe('done');

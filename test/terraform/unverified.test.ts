@@ -18,7 +18,8 @@ afterAll(() => stack.close());
 async function start(workspace: object, metadata: object = {}, type = 'plan_and_apply'): Promise<string> {
   const [of, name] = [unique('ws'), unique('run')];
   await iac.create('Workspace', of, {
-    ...{ serviceAccountName: 'default', driftCheckEnabled: false },
+    serviceAccountName: 'default',
+    driftCheckEnabled: false,
     configuration: { files: { 'main.tf': 'resource "terraform_data" "a" {}\n' } },
     ...workspace,
   });

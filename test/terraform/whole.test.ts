@@ -74,7 +74,9 @@ it('a run is created, waits, is approved by an annotation, and is applied [T4.1]
   const name = await start(of, { description: 'the first one' });
   const waiting = await reaches(name, 'apply_pending');
   expect(waiting).toMatchObject({
-    ...{ changesAdd: 2, changesChange: 0, changesDestroy: 0 },
+    changesAdd: 2,
+    changesChange: 0,
+    changesDestroy: 0,
     resources: [
       { resourceAddress: 'terraform_data.thing[0]', action: 'create', applyStatus: 'pending' },
       { resourceAddress: 'terraform_data.thing[1]', action: 'create', applyStatus: 'pending' },
@@ -185,7 +187,8 @@ it('who was told of the end of a run is shown with it [T11.1] [T4.2]', async () 
   onTestFinished(() => recorder.close());
   const target = unique('ops');
   await iac.create('NotificationTarget', target, {
-    ...{ notificationType: 'webhook', endpointUrl: `${recorder.url}/told` },
+    notificationType: 'webhook',
+    endpointUrl: `${recorder.url}/told`,
   });
   const of = await workspace({
     autoApply: true,

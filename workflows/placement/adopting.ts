@@ -45,7 +45,10 @@ export async function adoptNow(life: Life): Promise<boolean> {
   const recorded = recordedPlan(life, { uid: life.name.uid, desired: effects.desired(), obs, clusters });
   const own = newest(state.running?.record ?? state.last, recorded);
   const context: AdoptionContext = {
-    ...{ uid: life.name.uid, desired: effects.desired(), obs, clusters },
+    uid: life.name.uid,
+    desired: effects.desired(),
+    obs,
+    clusters,
     ...((own ?? recorded) !== undefined && { plan: own ?? recorded }),
     ...(own !== undefined && {
       written: Object.fromEntries(
@@ -197,7 +200,9 @@ const said = ({
   test,
 }: Said): VrgWant => ({
   replicationState: replicationState === 'primary' ? ('primary' as const) : ('secondary' as const),
-  ...{ dryRun, prepareForFinalSync, runFinalSync },
+  dryRun,
+  prepareForFinalSync,
+  runFinalSync,
   ...((action === 'Failover' || action === 'Relocate' || action === '') && {
     action,
   }),

@@ -340,7 +340,9 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
 const go = (row: AdoptionRow, home: string | undefined): Outcome => ({ kind: 'Continue', row, home });
 const allow = (row: AdoptionRow, message: string): Outcome => ({ kind: 'AllowFailover', row, message });
 const stop = (row: AdoptionRow, message: string, reason?: Paused['reason']): Outcome => ({
-  ...{ kind: 'Stop', row, message },
+  kind: 'Stop',
+  row,
+  message,
   ...(reason !== undefined && { reason }),
 });
 

@@ -99,9 +99,14 @@ const waitForHub = (
   { reason, message }: Extract<Written, { kind: 'failed' }>,
 ): Promise<void> =>
   waitFor(life, {
-    ...{ reason, awaited: 'the hub takes it', seen: message },
-    ...{ since: plan.since, step: stepNameOf(plan) ?? '', plan: plan.record.plan },
-    ...{ bound: 'answer', isFinal: reason === 'Forbidden' },
+    reason,
+    awaited: 'the hub takes it',
+    seen: message,
+    since: plan.since,
+    step: stepNameOf(plan) ?? '',
+    plan: plan.record.plan,
+    bound: 'answer',
+    isFinal: reason === 'Forbidden',
   });
 
 /**
@@ -223,8 +228,14 @@ async function waitStep(
   const since = hasReturned ? life.effects.now() : plan.since;
   if (hasReturned) life.state.running = { ...plan, since };
   await waitFor(life, {
-    ...{ reason: verdict.reason, cluster: verdict.cluster, awaited, seen: verdict.seen },
-    ...{ bound: boundOf(plan), since, step: name ?? '', plan: plan.record.plan },
+    reason: verdict.reason,
+    cluster: verdict.cluster,
+    awaited,
+    seen: verdict.seen,
+    bound: boundOf(plan),
+    since,
+    step: name ?? '',
+    plan: plan.record.plan,
     ...(verdict.endless === true && { endless: true }),
   });
   // What the stores say may have changed by the next look.
@@ -245,9 +256,14 @@ async function holdBack(life: Life, plan: RunningPlan): Promise<void> {
   const { clusters, target, home } = plan.record;
   const old = otherOf(clusters, target);
   await waitFor(life, {
-    ...{ reason: 'ClusterUnreachable', cluster: old, bound: 'none', endless: true },
+    reason: 'ClusterUnreachable',
+    cluster: old,
+    bound: 'none',
+    endless: true,
     awaited: `${home} answers, Secondary or primary, so that it can take over again`,
     seen: life.request?.until ?? 'nothing',
-    ...{ since: plan.since, step: 'F1', plan: plan.record.plan },
+    since: plan.since,
+    step: 'F1',
+    plan: plan.record.plan,
   });
 }

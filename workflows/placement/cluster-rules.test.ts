@@ -6,9 +6,16 @@ import type { DrClusterObservation } from './contract-activities.js';
 
 const FRESH: ClusterMemory = { wasFenced: false, told: [] };
 const observed = (more: Partial<DrClusterObservation> = {}): DrClusterObservation => ({
-  ...{ at: 'now', leaseHeld: false, deleting: false, generation: 3, policies: ['p'], peers: ['west'] },
-  ...{ store: { kind: 'Listed' }, clusterWork: { uid: 'w', deleting: false } },
-  ...{ fenceable: { ok: true }, maintenanceModes: [] },
+  at: 'now',
+  leaseHeld: false,
+  deleting: false,
+  generation: 3,
+  policies: ['p'],
+  peers: ['west'],
+  store: { kind: 'Listed' },
+  clusterWork: { uid: 'w', deleting: false },
+  fenceable: { ok: true },
+  maintenanceModes: [],
   ...more,
 });
 const turn = (
@@ -25,14 +32,12 @@ const turn = (
     memory,
   );
 const mode = (claims: string[], staleClaims: string[] = []) => ({
-  ...{
-    storageProvisioner: 'csi',
-    targetID: 'rep-1',
-    state: 'Completed',
-    conditions: [],
-    claims,
-    staleClaims,
-  },
+  storageProvisioner: 'csi',
+  targetID: 'rep-1',
+  state: 'Completed',
+  conditions: [],
+  claims,
+  staleClaims,
 });
 
 describe('a DRCluster', () => {

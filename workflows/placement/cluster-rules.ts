@@ -67,7 +67,10 @@ export function clusterTurn(
         ...(fencing.clean !== undefined && { Clean: fencing.clean }),
       },
       maintenanceModes: obs.maintenanceModes.map(({ storageProvisioner, targetID, state, conditions }) => ({
-        ...{ storageProvisioner, targetID, state, conditions },
+        storageProvisioner,
+        targetID,
+        state,
+        conditions,
       })),
       ...(events.length > 0 && { events }),
     },
@@ -121,7 +124,11 @@ function retiring(obs: DrClusterObservation, generation: number, memory: Cluster
     ...(obs.clusterWork === undefined ? [] : [{ kind: 'clusterWork' as const, uid: obs.clusterWork.uid }]),
   ];
   return {
-    ...{ writes: [], removes, memory, moves: removes.length > 0, isFree: removes.length === 0 },
+    writes: [],
+    removes,
+    memory,
+    moves: removes.length > 0,
+    isFree: removes.length === 0,
     update: { observedGeneration: generation, conditions: {}, maintenanceModes: [] },
   };
 }
@@ -132,7 +139,10 @@ function validation(
   observedGeneration: number,
 ): PlacementCondition {
   const no = (reason: string, message: string): PlacementCondition => ({
-    ...{ status: 'False', reason, message, observedGeneration },
+    status: 'False',
+    reason,
+    message,
+    observedGeneration,
   });
   if (obs.clusterWork?.notApplied !== undefined)
     return no('DrClustersDeployFailed', obs.clusterWork.notApplied);
@@ -156,19 +166,24 @@ function fence(
   observedGeneration: number,
 ): Fencing {
   const condition = (status: 'True' | 'False', reason: string, message: string): PlacementCondition => ({
-    ...{ status, reason, message, observedGeneration },
+    status,
+    reason,
+    message,
+    observedGeneration,
   });
   const nothing = { writes: [], removes: [], moves: false };
   switch (clusterFence) {
     case 'ManuallyFenced':
       return {
-        ...{ ...nothing, phase: 'Fenced' },
+        ...nothing,
+        phase: 'Fenced',
         fenced: condition('True', 'Fenced', 'a person says that it is fenced'),
         clean: condition('False', 'Fenced', 'it is fenced'),
       };
     case 'ManuallyUnfenced':
       return {
-        ...{ ...nothing, phase: 'Unfenced' },
+        ...nothing,
+        phase: 'Unfenced',
         fenced: condition('False', 'Unfenced', 'a person says that it is not fenced'),
         clean: condition('True', 'Clean', 'a person says that it is clean'),
       };
@@ -185,7 +200,10 @@ type Conditioned = (status: 'True' | 'False', reason: string, message: string) =
 function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
   const [peer] = obs.peers;
   const fail = (message: string): Fencing => ({
-    ...{ phase: 'Fencing', writes: [], removes: [], moves: false },
+    phase: 'Fencing',
+    writes: [],
+    removes: [],
+    moves: false,
     fenced: condition('False', 'FenceError', message),
   });
   if (!obs.fenceable.ok) return fail(obs.fenceable.message);
@@ -193,13 +211,18 @@ function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
   const at = obs.fence;
   if (at?.state === 'Fenced' && at.result === 'Succeeded')
     return {
-      ...{ phase: 'Fenced', writes: [], removes: [], moves: false },
+      phase: 'Fenced',
+      writes: [],
+      removes: [],
+      moves: false,
       fenced: condition('True', 'Fenced', 'fenced'),
       clean: condition('False', 'Fenced', 'it is fenced'),
     };
   const mustWrite = at === undefined || (at.state !== 'Fenced' && !at.deleting);
   return {
-    ...{ phase: 'Fencing', removes: [], moves: true },
+    phase: 'Fencing',
+    removes: [],
+    moves: true,
     writes: mustWrite ? [{ kind: 'fence', state: 'Fenced', peer: at?.peer ?? peer }] : [],
     fenced: condition('False', 'Fencing', at?.message ?? 'it is being fenced'),
   };
@@ -211,7 +234,8 @@ function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced:
     const nothing = { writes: [], removes: [], moves: false };
     if (!wasFenced) return { ...nothing, phase: 'Available' };
     return {
-      ...{ ...nothing, phase: 'Unfenced' },
+      ...nothing,
+      phase: 'Unfenced',
       fenced: condition('False', 'Clean', 'not fenced'),
       clean: condition('True', 'Clean', 'it is clean'),
     };

@@ -61,8 +61,14 @@ const cells = (
   relocateOther: Cell,
   others: Partial<Record<'test' | 'revert' | 'delete', Cell>> = {},
 ): Record<ConflictColumn, Cell> => ({
-  ...{ failoverTarget, failoverOther, relocateTarget, relocateOther },
-  ...{ test: 'after', revert: 'after', delete: 'after', ...others },
+  failoverTarget,
+  failoverOther,
+  relocateTarget,
+  relocateOther,
+  test: 'after',
+  revert: 'after',
+  delete: 'after',
+  ...others,
 });
 const DROPS = { delete: 'dropped' } as const;
 
@@ -80,13 +86,19 @@ export const CONFLICTS: Record<ConflictRow, Record<ConflictColumn, Cell>> = {
   'R7–R8': cells('after', 'gateReadBack', 'same', 'after'),
   RH: cells('after', 'gate', 'same', 'after', DROPS),
   'Test F1–F3': cells('gate', 'refused', 'refused', 'refused', {
-    ...{ test: 'same', revert: 'dropped', delete: 'dropped' },
+    test: 'same',
+    revert: 'dropped',
+    delete: 'dropped',
   }),
   'Test F4–F7': cells('after', 'refused', 'refused', 'refused', {
-    ...{ test: 'same', revert: 'revert', delete: 'revert' },
+    test: 'same',
+    revert: 'revert',
+    delete: 'revert',
   }),
   Test: cells('promote', 'refused', 'refused', 'refused', {
-    ...{ test: 'same', revert: 'revert', delete: 'revert' },
+    test: 'same',
+    revert: 'revert',
+    delete: 'revert',
   }),
   Revert: cells('after', 'after', 'after', 'after'),
 };

@@ -343,7 +343,13 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
 
 /** Events and status of a placement that begins to be looked after. */
 export const openLife = (effects: Effects, name: Life['name'], state: PlacementState): Life => ({
-  ...{ effects, name, state, events: [], ended: [], sent: '', judged: 0 },
+  effects,
+  name,
+  state,
+  events: [],
+  ended: [],
+  sent: '',
+  judged: 0,
   answers: {},
   mustAdopt: state.fence === 0,
 });

@@ -262,12 +262,10 @@ async function holdRequest(
   // A target that has nothing yet is given its copy, as D4 would (F1).
   if (provision === undefined || obs.hub.clusters[provision]?.work !== undefined) return;
   const want = {
-    ...{
-      replicationState: 'secondary' as const,
-      prepareForFinalSync: false,
-      runFinalSync: false,
-      dryRun: false,
-    },
+    replicationState: 'secondary' as const,
+    prepareForFinalSync: false,
+    runFinalSync: false,
+    dryRun: false,
     action: '' as const,
   };
   const summary = `F1 set up ${provision}`;
@@ -309,14 +307,14 @@ async function idle(life: Life, obs: Observation): Promise<void> {
     noteWait(
       life,
       {
-        ...{
-          reason: request.reason,
-          cluster: request.cluster,
-          bound: 'gate',
-          since: request.since,
-          step,
-        },
-        ...{ awaited: `${request.target} may take over`, seen: request.until, plan: state.plan },
+        reason: request.reason,
+        cluster: request.cluster,
+        bound: 'gate',
+        since: request.since,
+        step,
+        awaited: `${request.target} may take over`,
+        seen: request.until,
+        plan: state.plan,
       },
       age,
     );

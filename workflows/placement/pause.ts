@@ -56,7 +56,10 @@ async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
   if (clusters?.includes(wish.to) !== true) return false;
   const obs = await effects.observe(
     {
-      ...{ clusters: 'both', fresh: 'both', awaited: awaitedOf(state, clusters), pace: 'fast' },
+      clusters: 'both',
+      fresh: 'both',
+      awaited: awaitedOf(state, clusters),
+      pace: 'fast',
       judge: { deployed: true },
     },
     `ask ${wish.to}`,
@@ -97,8 +100,12 @@ export function giveWay(life: Life): void {
     return;
   }
   state.paused = {
-    ...{ answer: 'Stop', reason: 'Superseded', message: 'another controller writes under a higher number' },
-    ...{ generation: effects.desired().generation, word: false, since: now },
+    answer: 'Stop',
+    reason: 'Superseded',
+    message: 'another controller writes under a higher number',
+    generation: effects.desired().generation,
+    word: false,
+    since: now,
   };
   if (state.running !== undefined) keep(life, state.running, 'Abandoned');
   delete state.running;

@@ -185,7 +185,8 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
     },
     write(mutation, token, summary) {
       const task: WriteTask = {
-        ...{ ...who(), mutation },
+        ...who(),
+        mutation,
         ...(token !== undefined && { token }),
         ...(lifeOf()?.state.running !== undefined && { mayRecall: true }),
       };

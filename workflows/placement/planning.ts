@@ -40,13 +40,23 @@ export async function begin(
   const plan: RunningPlan = {
     record: {
       ...recordOf(life, wish, now),
-      ...{ sequence, home, target: wish.to, clusters },
+      sequence,
+      home,
+      target: wish.to,
+      clusters,
       before:
         running === undefined || isNew || running.record.before.phase === ''
           ? beforeOf(life, before.shown)
           : running.record.before,
     },
-    ...{ sequence, index: 0, part: 'write', write: 0, since: now, skipped: [], claimed: [], steps: [] },
+    sequence,
+    index: 0,
+    part: 'write',
+    write: 0,
+    since: now,
+    skipped: [],
+    claimed: [],
+    steps: [],
     before,
     ...(base !== undefined && { base }),
   };
@@ -88,7 +98,12 @@ function recordOf(
 ): Omit<RecordedPlan, 'sequence' | 'home' | 'target' | 'clusters' | 'before'> {
   const { fence, plan } = state;
   return {
-    ...{ uid: name.uid, fence, plan, generation: wish.generation, action: wish.action, dryRun: wish.dryRun },
+    uid: name.uid,
+    fence,
+    plan,
+    generation: wish.generation,
+    action: wish.action,
+    dryRun: wish.dryRun,
     decision: obs === undefined ? { current: null, retained: [] } : knownDecision({ state, obs }),
     startedAt: new Date(now).toISOString(),
   };
@@ -151,7 +166,15 @@ export function keep(
 ): void {
   const { fence, plan: number, generation, action, dryRun, home, target, startedAt } = plan.record;
   const view = {
-    ...{ plan: number, fence, generation, action, dryRun, home, target, startedAt, done },
+    plan: number,
+    fence,
+    generation,
+    action,
+    dryRun,
+    home,
+    target,
+    startedAt,
+    done,
     sequence: plan.sequence,
     endedAt: new Date(effects.now()).toISOString(),
     steps: plan.steps.slice(-20),
@@ -175,12 +198,10 @@ export async function drop(life: Life): Promise<boolean> {
   const isFlagged = state.written[home]?.prepareForFinalSync === true || prepared(life, home);
   if (isFlagged && !isDecisionGone(life, running)) {
     const want = {
-      ...{
-        replicationState: 'primary' as const,
-        prepareForFinalSync: false,
-        runFinalSync: false,
-        dryRun: false,
-      },
+      replicationState: 'primary' as const,
+      prepareForFinalSync: false,
+      runFinalSync: false,
+      dryRun: false,
       action: running.record.before.lastAction ?? ('' as const),
     };
     const result = await write(life, { kind: 'vrg', cluster: home, want }, `take the flag off ${home}`);
@@ -277,12 +298,10 @@ export async function goBack(life: Life): Promise<void> {
   );
   if (state.written[home]?.replicationState !== 'secondary') return;
   const want = {
-    ...{
-      replicationState: 'primary' as const,
-      prepareForFinalSync: false,
-      runFinalSync: false,
-      dryRun: false,
-    },
+    replicationState: 'primary' as const,
+    prepareForFinalSync: false,
+    runFinalSync: false,
+    dryRun: false,
     action: 'Failover' as const,
   };
   const result = await write(life, { kind: 'vrg', cluster: home, want }, `promote ${home} again`);
@@ -322,11 +341,17 @@ export function followTest(
     ...running,
     record: {
       ...running.record,
-      ...{ plan: state.plan, fence: state.fence, generation, sequence, dryRun: false },
+      plan: state.plan,
+      fence: state.fence,
+      generation,
+      sequence,
+      dryRun: false,
       startedAt: new Date(now).toISOString(),
       decision: obs === undefined ? running.record.decision : knownDecision({ state, obs }),
     },
-    ...{ sequence, steps: [], skipped: [] },
+    sequence,
+    steps: [],
+    skipped: [],
   };
   delete plan.base;
   if (sequence === 'promote' && wish !== undefined) {

@@ -14,8 +14,10 @@ export function progressOf({ state, request, answers }: Life): PlacementProgress
     past,
     ...(request !== undefined && {
       waiting: {
-        ...{ generation: request.generation, action: request.action },
-        ...{ target: request.target, until: request.until },
+        generation: request.generation,
+        action: request.action,
+        target: request.target,
+        until: request.until,
       },
     }),
     ...(paused !== undefined && { paused: { answer: paused.answer, message: paused.message } }),

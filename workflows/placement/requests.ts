@@ -176,7 +176,10 @@ export function gateFor(context: RequestContext, wish: Wish, home: string): Gate
 function failoverGate({ state, obs }: RequestContext, target: string): GateVerdict {
   const answer = answerOf(obs, target);
   const refuse = (reason: StuckReason, seen = seenOf(answer)): GateVerdict => ({
-    ...{ ok: false, reason, cluster: target, seen },
+    ok: false,
+    reason,
+    cluster: target,
+    seen,
   });
   const { policy, clusters } = obs.hub;
   if (answer.kind === 'Unknown') return refuse('ClusterUnreachable');
@@ -186,7 +189,10 @@ function failoverGate({ state, obs }: RequestContext, target: string): GateVerdi
   if (work?.deleting === true) return refuse('WorkConflict', whyHeld(work));
   if (answer.kind === 'Absent')
     return {
-      ...{ ok: false, reason: 'TargetNotSecondary', cluster: target, seen: seenOf(answer) },
+      ok: false,
+      reason: 'TargetNotSecondary',
+      cluster: target,
+      seen: seenOf(answer),
       ...(answer.fresh && work === undefined && { provision: true as const }),
     };
   if (isSecondaryProven(answer)) return { ok: true };
@@ -203,7 +209,10 @@ function relocateGate({ obs }: RequestContext, home: string, target: string): Ga
   const there = answerOf(obs, target);
   const here = answerOf(obs, home);
   const refuse = (reason: StuckReason, cluster: string, seen: string): GateVerdict => ({
-    ...{ ok: false, reason, cluster, seen },
+    ok: false,
+    reason,
+    cluster,
+    seen,
   });
   if (here.kind === 'Unknown' || !here.fresh)
     return refuse('ClusterUnreachable', home, `${seenOf(here)}: to leave a dead cluster use Failover`);
@@ -278,11 +287,9 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
   const { state, desired } = context;
   const cell = cellOf(state, plan, wish, desired, isCleared(context, plan));
   const waitFor = (seen: string): Decision => ({
-    ...{
-      kind: 'wait',
-      wish,
-      wait: { ok: false, reason: 'WorkNotApplied', cluster: plan.record.target, seen },
-    },
+    kind: 'wait',
+    wish,
+    wait: { ok: false, reason: 'WorkNotApplied', cluster: plan.record.target, seen },
   });
   switch (cell) {
     case 'same':
@@ -304,9 +311,13 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
       return waitFor(`plan ${plan.record.plan} goes on first`);
     case 'afterEvent':
       return {
-        ...{ kind: 'wait', wish, names: 'Failover' },
+        kind: 'wait',
+        wish,
+        names: 'Failover',
         wait: {
-          ...{ ok: false, reason: 'WorkNotApplied', cluster: plan.record.target },
+          ok: false,
+          reason: 'WorkNotApplied',
+          cluster: plan.record.target,
           seen: `plan ${plan.record.plan} goes on first; only a Failover would not wait for it, and that loses what is not synced`,
         },
       };

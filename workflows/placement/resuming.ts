@@ -14,7 +14,10 @@ import { SEQUENCES, type StepName } from './steps.js';
 import type { SequenceName } from './terms.js';
 
 const wishOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Wish => ({
-  ...{ generation, action, to: target, dryRun },
+  generation,
+  action,
+  to: target,
+  dryRun,
 });
 
 /** Whether the object is another than the plan was recorded for: a hub from a backup. Its generations count anew. */
@@ -46,8 +49,15 @@ export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<v
     );
   state.shown = shownOf(life, plan.before.phase === '' ? undefined : plan.before.phase);
   const running: RunningPlan = {
-    ...{ record: own, sequence: plan.sequence, index: 0, part: 'write', write: 0, since: now },
-    ...{ skipped: [], claimed: claimsOf(life), steps: [] },
+    record: own,
+    sequence: plan.sequence,
+    index: 0,
+    part: 'write',
+    write: 0,
+    since: now,
+    skipped: [],
+    claimed: claimsOf(life),
+    steps: [],
     before: { shown: state.shown },
   };
   const lost = lostDecision(plan, name, obs);
@@ -187,10 +197,18 @@ async function settle(life: Life, home: string, phase: string): Promise<void> {
   state.observed = Math.max(state.observed, state.handled);
   const now = new Date(effects.now()).toISOString();
   state.last = {
-    ...{ uid: life.name.uid, fence: state.fence, plan: state.plan, generation, dryRun: false },
+    uid: life.name.uid,
+    fence: state.fence,
+    plan: state.plan,
+    generation,
+    dryRun: false,
     action: phase === 'FailedOver' ? 'Failover' : phase === 'Relocated' ? 'Relocate' : 'Deploy',
     sequence: phase === 'FailedOver' ? 'failover' : phase === 'Relocated' ? 'relocate' : 'deploy',
-    ...{ home, target: home, clusters: state.clusters, startedAt: now, done: 'Completed' },
+    home,
+    target: home,
+    clusters: state.clusters,
+    startedAt: now,
+    done: 'Completed',
     decision: { current: home, retained: [] },
     before: { phase },
   };

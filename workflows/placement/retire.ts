@@ -99,7 +99,10 @@ async function endCopy(life: Life, step: 'X1' | 'X2', cluster: string): Promise<
           : answer.kind === 'Unknown'
             ? 'ClusterUnreachable'
             : 'WorkNotApplied',
-      ...{ cluster, since, step, plan: state.plan },
+      cluster,
+      since,
+      step,
+      plan: state.plan,
       awaited: `the VolumeReplicationGroup on ${cluster} is gone`,
       seen: refused ?? seenOf(answer),
       bound: 'delete',
@@ -144,8 +147,14 @@ async function clearUp(life: Life, clusters: [string, string] | undefined): Prom
     }
     if (refusals.length === 0) return;
     await waitFor(life, {
-      ...{ reason: 'Forbidden', since, step: 'X3', plan: state.plan, bound: 'delete', isFinal: true },
-      ...{ awaited: DELETE_STEPS.X3.words, seen: refusals.join('; ') },
+      reason: 'Forbidden',
+      since,
+      step: 'X3',
+      plan: state.plan,
+      bound: 'delete',
+      isFinal: true,
+      awaited: DELETE_STEPS.X3.words,
+      seen: refusals.join('; '),
     });
   }
 }

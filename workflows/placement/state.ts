@@ -137,7 +137,15 @@ export interface PlacementState {
 
 /** A placement of which nothing is known. */
 export const unknownPlacement = (): PlacementState => ({
-  ...{ fence: 0, plan: 0, writes: 0, handled: 0, observed: 0 },
-  ...{ written: {}, placed: {}, replicationIds: {}, past: [], abandoned: [] },
+  fence: 0,
+  plan: 0,
+  writes: 0,
+  handled: 0,
+  observed: 0,
+  written: {},
+  placed: {},
+  replicationIds: {},
+  past: [],
+  abandoned: [],
   shown: {},
 });

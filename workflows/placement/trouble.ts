@@ -38,8 +38,11 @@ const heldDrift = ({ unmended = [] }: Life): Trouble | undefined =>
   unmended.length === 0
     ? undefined
     : {
-        ...{ reason: 'WorkConflict', bound: 'answer', isFinal: true },
-        ...{ awaited: 'it may be written again', seen: unmended.join('; ') },
+        reason: 'WorkConflict',
+        bound: 'answer',
+        isFinal: true,
+        awaited: 'it may be written again',
+        seen: unmended.join('; '),
       };
 
 function heldWork({ name }: Life, obs: Observation, cluster: string | undefined): Trouble | undefined {
@@ -62,7 +65,10 @@ function peerTrouble(life: Life, obs: Observation): Trouble | undefined {
     return undefined;
   const isInUse = answer.kind === 'Found' && answer.vrg.holdingPvcs.length > 0;
   return {
-    ...{ reason: isInUse ? 'VolumesInUse' : 'TargetNotSecondary', cluster, bound: 'answer' },
-    ...{ awaited: `${cluster} is Secondary again`, seen: seenOf(answer) },
+    reason: isInUse ? 'VolumesInUse' : 'TargetNotSecondary',
+    cluster,
+    bound: 'answer',
+    awaited: `${cluster} is Secondary again`,
+    seen: seenOf(answer),
   };
 }

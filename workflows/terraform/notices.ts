@@ -50,7 +50,11 @@ export function createNotices(
   async function tell(event: RunEvent, about: string | undefined, targets: string[]): Promise<void> {
     const label = about === undefined ? event : `${event}: ${about}`;
     const task: TfNotifyInput = {
-      ...{ cluster: input.cluster, parent: own, run: input.object.uid, event, targets },
+      cluster: input.cluster,
+      parent: own,
+      run: input.object.uid,
+      event,
+      targets,
       ...(about !== undefined && { about }),
     };
     pending += 1;

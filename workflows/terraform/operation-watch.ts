@@ -66,7 +66,9 @@ export async function watchOperation(
     while (found === undefined) {
       const waitMs = waits.next();
       const { tfWatchOperation } = hostActivities(input, {
-        ...{ hostId: from.hostId, waitMs, queueMs: times.hostQueue },
+        hostId: from.hostId,
+        waitMs,
+        queueMs: times.hostQueue,
       });
       try {
         const news = await tfWatchOperation(task(waitMs));

@@ -4,11 +4,21 @@ import type { PlanFacts, PlannedResource } from '../../api/terraform/plan-facts.
 import { movedRows, plannedRows, settledRows } from './resources.js';
 
 const resource = (address: string, action: PlannedResource['action']): PlannedResource => ({
-  ...{ address, action, type: 't', name: 'n' },
+  address,
+  action,
+  type: 't',
+  name: 'n',
 });
 const facts = (resources: PlannedResource[], resourceCount = resources.length): PlanFacts => ({
-  ...{ hasChanges: true, add: 0, change: 0, destroy: 0, outputs: [], drifted: [], driftedCount: 0 },
-  ...{ resources, resourceCount },
+  hasChanges: true,
+  add: 0,
+  change: 0,
+  destroy: 0,
+  outputs: [],
+  drifted: [],
+  driftedCount: 0,
+  resources,
+  resourceCount,
 });
 const rows = plannedRows(
   facts([resource('a', 'create'), resource('b', 'replace'), resource('c', 'delete')], 5),

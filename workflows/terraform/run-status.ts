@@ -137,7 +137,11 @@ export function openStatus(input: TfRunInput): RunStatus {
       place = endAt(place, end);
       const { waiting: _, ...rest } = whole.progress;
       whole.progress = {
-        ...{ ...rest, ...place, reason, message, completionTime: now() },
+        ...rest,
+        ...place,
+        reason,
+        message,
+        completionTime: now(),
         ...(isPartial === true && { partial: true }),
       };
       setCurrentDetails(describe(whole.progress));

@@ -59,9 +59,16 @@ async function resultsOf(run: RunContext, stage: TaskStage, tasks: PinnedTask[])
   const { input, times, forward } = run;
   const own = workflowInfo().workflowId;
   const task: TfTaskStageInput = {
-    ...{ cluster: input.cluster, parent: own, run: input.object.uid, stage, times },
+    cluster: input.cluster,
+    parent: own,
+    run: input.object.uid,
+    stage,
+    times,
     tasks: tasks.map(({ name, enforcementLevel, timeoutMs, maxRunMs }) => ({
-      ...{ name, isMandatory: enforcementLevel === 'mandatory', timeoutMs, maxRunMs },
+      name,
+      isMandatory: enforcementLevel === 'mandatory',
+      timeoutMs,
+      maxRunMs,
     })),
   };
   // What comes after an apply is asked whatever happens.

@@ -38,7 +38,11 @@ async function endOf(input: TfSettleInput, operation: string): Promise<Operation
   const { tfRevoke } = serverActivities(input, `revoke ${operation}`);
   if ((await tfRevoke({ run, operation, reason })).kind === 'revoked') return undefined;
   const task: TfOperationInput = {
-    ...{ cluster, parent: workflowInfo().workflowId, operation, run, times },
+    cluster,
+    parent: workflowInfo().workflowId,
+    operation,
+    run,
+    times,
     place: place ?? { mode: 'local' },
   };
   const ignore = (): void => undefined;

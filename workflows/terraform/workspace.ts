@@ -70,7 +70,13 @@ async function open(
   const found = await bridge.tfLookAtWorkspace(entity.say(null));
   const last = found.lastDriftCheck === undefined ? undefined : Date.parse(found.lastDriftCheck);
   const workspace: Workspace = {
-    ...{ entity, inbox, bridge, found, grants: 0, sending: 0, driftSchedule: '' },
+    entity,
+    inbox,
+    bridge,
+    found,
+    grants: 0,
+    sending: 0,
+    driftSchedule: '',
     queue: carried?.queue ?? rebuilt(found.runs),
     lookedAt: Date.now(),
     settling: new Set(),

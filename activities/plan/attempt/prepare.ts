@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { errorMessage } from '../../../api/core/errors.js';
 import { managesFields } from '../../../api/plan/actions/action-defaults.js';
 import { actionInScope, judgeWhen } from '../../../api/plan/actions/action-scope.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
@@ -242,7 +243,7 @@ export function fromException(error: unknown, task: ActionTask, pulse: Pulse, lo
   return {
     kind: 'retry',
     reason: 'InternalError',
-    message: `unexpected error: ${error instanceof Error ? error.message : String(error)}; the worker's log has the details`,
+    message: `unexpected error: ${errorMessage(error)}; the worker's log has the details`,
     round: pulse.effectBegan ? 'Unclear' : 'Refused',
   };
 }

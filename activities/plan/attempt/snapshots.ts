@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import { errorMessage } from '../../../api/core/errors.js';
 import { snapshotPartName } from '../../../api/plan/naming.js';
 import { decodeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
@@ -59,7 +60,7 @@ export function createSnapshotStore(home: KubeClient): SnapshotStore {
       return decodeSnapshot(parts, ref.digest);
     } catch (error) {
       throw new SnapshotError(
-        `ControllerRevision ${ref.namespace}/${ref.name}: ${error instanceof Error ? error.message : String(error)}; start a new execution`,
+        `ControllerRevision ${ref.namespace}/${ref.name}: ${errorMessage(error)}; start a new execution`,
       );
     }
   }

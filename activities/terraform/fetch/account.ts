@@ -72,7 +72,9 @@ export function readAs(cluster: ClusterReader, pin: RunPin, signal: AbortSignal)
     async secretKey(ref, what, host) {
       const read = await reading(() =>
         readSecretKey(ref, what, {
-          ...{ kube: reader, namespace, signal },
+          kube: reader,
+          namespace,
+          signal,
           ...(host !== undefined && { host }),
         }),
       );

@@ -6,6 +6,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { Client } from 'undici';
+import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_ARCHIVE_BYTES } from '../../../api/terraform/bounds.js';
 import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
 import { Refused } from '../../../components/terraform/runner/refused.js';
@@ -61,7 +62,9 @@ async function get(
   });
   try {
     const { statusCode, headers, body } = await client.request({
-      ...{ method: 'GET', path: url.pathname + url.search, signal },
+      method: 'GET',
+      path: url.pathname + url.search,
+      signal,
     });
     const { location } = headers;
     if (REDIRECTS.has(statusCode) && typeof location === 'string') return { kind: 'redirect', location };
@@ -72,7 +75,7 @@ async function get(
     if (error instanceof Refused || error instanceof NotFetched) throw error;
     signal.throwIfAborted();
     if (error instanceof EgressRefused) throw refusedBy(url, error.message);
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     throw new NotFetched(`${shown(url)} cannot be fetched: ${message}`);
   } finally {
     client.destroy().catch(() => undefined);
@@ -129,7 +132,7 @@ export async function unzipped(file: string): Promise<string> {
     );
   } catch (error) {
     if (error instanceof Refused) throw error;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     throw new Refused({ reason: 'InvalidArchive', message: `the archive cannot be unpacked: ${message}` });
   }
   return tar;

@@ -69,7 +69,9 @@ export async function fetchRun(deps: FetchDeps, run: string, signal: AbortSignal
 }
 
 const fetched = ({ lineage, serial, commit }: RunSnapshot): FetchAnswer => ({
-  ...{ kind: 'fetched', lineage, serial },
+  kind: 'fetched',
+  lineage,
+  serial,
   ...(commit !== undefined && { commit }),
 });
 

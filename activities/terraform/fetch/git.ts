@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { errorMessage } from '../../../api/core/errors.js';
 import { secretsOf } from '../../../api/core/redact.js';
 import { PRIVATE_FILE, makePrivate } from '../../../components/terraform/shared/durable-files.js';
 import { Refused } from '../../../components/terraform/runner/refused.js';
@@ -88,7 +89,7 @@ async function pinnedAddress(url: URL, egress: EgressPolicy): Promise<string | u
     return `${host}:${port}:${texts.join(',')}`;
   } catch (error) {
     if (error instanceof EgressRefused) throw refuse(error.message);
-    throw new NotFetched(`${url.origin}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new NotFetched(`${url.origin}: ${errorMessage(error)}`);
   }
 }
 

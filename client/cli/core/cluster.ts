@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { KubeConfig } from '@kubernetes/client-node';
+import { errorMessage } from '../../../api/core/errors.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { type Endpoints, readEndpoints } from '../../../local/endpoints.js';
 import { type DataPaths, dataPaths } from '../../../local/paths.js';
@@ -166,4 +167,4 @@ function useContext(config: KubeConfig, name: string, file: string): void {
   config.setCurrentContext(name);
 }
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const reasonOf = (error: unknown): string => errorMessage(error);

@@ -1,4 +1,5 @@
 import type { DataConverter } from '@temporalio/common';
+import { errorMessage } from '../../../api/core/errors.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KeySource } from '../../../runtime/encryption/key-ring.js';
 import { CliError } from './cli-error.js';
@@ -65,6 +66,6 @@ export async function clientDataConverter(
     });
   } catch (error) {
     if (error instanceof CliError) throw error;
-    throw new CliError(error instanceof Error ? error.message : String(error), { cause: error });
+    throw new CliError(errorMessage(error), { cause: error });
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../api/core/errors.js';
 import { GROUP } from '../../../api/core/group.js';
 import { KubeError } from '../../../kube/error.js';
 import { CliError } from './cli-error.js';
@@ -36,7 +37,7 @@ export function describeFailure(error: unknown, options: { program: string; verb
     const hints = [...kubeHints(error, program), ...trace];
     return { message: ownRefusal(error) ?? error.message, hints, exitCode: EXIT.error };
   }
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return { message, hints: trace, exitCode: EXIT.error };
 }
 

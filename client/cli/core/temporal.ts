@@ -1,4 +1,5 @@
 import type { Client } from '@temporalio/client';
+import { errorMessage } from '../../../api/core/errors.js';
 import { CliError } from './cli-error.js';
 import type { Cluster } from './cluster.js';
 import type { CommandContext } from './context.js';
@@ -100,7 +101,7 @@ export async function openTemporalOf(
     await connection.close();
     const why =
       (await explainUnreachable({ address, connectionOptions: standard }, CONNECT_TIMEOUT_MS)) ??
-      (error instanceof Error ? error.message : String(error));
+      errorMessage(error);
     throw new CliError(`Temporal at ${address} does not answer: ${why}`, {
       hints: ['check the address, and that it runs ("drover status", "drover doctor")'],
       cause: error,

@@ -1,6 +1,7 @@
 /** A configuration in a folder of this machine. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
+import { errorMessage } from '../../../api/core/errors.js';
 import { CliError } from '../core/cli-error.js';
 
 /** As much as a Workspace or a run may hold. */
@@ -14,7 +15,7 @@ const MAX_FILES = 1000;
  */
 export async function readFolder(folder: string): Promise<Record<string, string>> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch((error: unknown) => {
-    throw new CliError(`${folder} cannot be read: ${(error as Error).message}`, { cause: error });
+    throw new CliError(`${folder} cannot be read: ${errorMessage(error)}`, { cause: error });
   });
   const paths = entries
     .filter((entry) => entry.isFile())

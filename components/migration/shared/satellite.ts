@@ -1,6 +1,7 @@
 /** What the small programs beside an installation share: probes, metrics, and patience with what is not there yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { errorMessage } from '../../../api/core/errors.js';
 import { serveHealth } from '../../../runtime/health-server.js';
 import { installSdk } from '../../../runtime/install-sdk.js';
 import {
@@ -49,7 +50,7 @@ export async function openSatellite(
         try {
           return await open();
         } catch (error) {
-          const problem = `waiting for ${what}: ${error instanceof Error ? error.message : String(error)}`;
+          const problem = `waiting for ${what}: ${errorMessage(error)}`;
           if (problem !== missing[0]) log.warn(problem);
           missing = [problem];
           await sleep(RETRY_MS);

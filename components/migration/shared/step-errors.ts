@@ -1,5 +1,6 @@
 /** Which errors of an API server are worth another attempt, in words that quote nothing of an object. */
 import { LRUCache } from 'lru-cache';
+import { errorMessage } from '../../../api/core/errors.js';
 import { KubeError } from '../../../kube/error.js';
 
 /** What an error means for the step that met it. */
@@ -26,7 +27,7 @@ export function createErrorJudge(options: {
 }): JudgeError {
   const denials = new LRUCache<string, { since: number; count: number }>({ max: 10_000 });
   return (error, key) => {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     if (!(error instanceof KubeError)) return { isFinal: options.isFinal(error), message };
     if ([400, 413, 422].includes(error.code)) {
       // The server's own message repeats the values that it has refused.

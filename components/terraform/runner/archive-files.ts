@@ -4,6 +4,7 @@ import { link, mkdir, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Header } from 'tar-stream';
+import { errorMessage } from '../../../api/core/errors.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { checkArchive, type ArchiveEntry } from '../../../api/terraform/archive.js';
 
@@ -86,7 +87,7 @@ async function eachEntry(
       entry.resume();
     }
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   } finally {
     source.destroy();
   }

@@ -1,6 +1,7 @@
 /** Brings the end of an operation to the server: tried again and again, and nothing interrupts it (T7.3, T8.6). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation-result.js';
 import { ServerRefused } from '../shared/server-requests.js';
 import type { ServerClient } from './server-client.js';
@@ -100,7 +101,7 @@ export async function insist<T>(
       return await ask();
     } catch (error) {
       if (error instanceof NotOurs) throw error;
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = errorMessage(error);
       if (problem !== told) log.warn({ problem }, what);
       told = problem;
       if (Date.now() >= deadline) throw new ServerAway(`${what}: ${problem}`);

@@ -1,5 +1,6 @@
 /** Asks whether the main step may begin: once and for all (T8.2). */
 import { randomBytes } from 'node:crypto';
+import { errorMessage } from '../../../api/core/errors.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
 import type { Context } from './context.js';
 import { readText } from './folder.js';
@@ -37,7 +38,7 @@ export async function begin(
     return record.at;
   } catch (error) {
     if (error instanceof Refused) throw error;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     if (error instanceof ServerRefused) throw new Refused({ reason: error.reason, message });
     throw new Refused({
       reason: 'NotStarted',

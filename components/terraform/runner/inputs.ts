@@ -1,5 +1,6 @@
 /** Brings what an operation reads into its folder (T8.1). */
 import { readFile, rename } from 'node:fs/promises';
+import { errorMessage } from '../../../api/core/errors.js';
 import { secretTexts } from '../../../api/terraform/variables.js';
 import type { ArtefactName, Variable } from '../../../api/terraform/operation-terms.js';
 import type { Context } from './context.js';
@@ -48,7 +49,7 @@ async function fetching<T>(
       isOver: () => interruption.cause() !== undefined,
     });
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     const refused = error instanceof ServerRefused ? `${error.reason}: ` : '';
     throw new Refused({ reason: 'FetchFailed', message: `${what}: ${refused}${message}` });
   }

@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_PLAN_BYTES } from '../../../api/terraform/bounds.js';
 import type { EngineEnd } from '../../../api/terraform/operation-result.js';
 import type { ArtefactName, Digest } from '../../../api/terraform/operation-terms.js';
@@ -112,6 +113,6 @@ async function storeArtefact(context: Context, name: ArtefactName, path: string)
     throw refuse(`digest ${stored} was read back; stored was ${digest}`);
   } catch (error) {
     if (error instanceof Refused) throw error;
-    throw refuse(error instanceof Error ? error.message : String(error));
+    throw refuse(errorMessage(error));
   }
 }

@@ -36,7 +36,10 @@ export async function makePodFolder(folder: string, env: NodeJS.ProcessEnv): Pro
       isOver: () => false,
     });
     const order: RunnerOrder = {
-      ...{ operation, server, token, hostId: jobName(id) },
+      operation,
+      server,
+      token,
+      hostId: jobName(id),
       // A pod's environment is what the account of the workspace gave it.
       passEnvironment: ['*'],
       times,

@@ -26,14 +26,19 @@ it('says at once what the engine begins, and else as often as it is told [T7.3] 
       },
     },
     runner: { hostId: 'h', bootId: 'b', pid: 1, startTime: '1' },
-    ...{ paths, everyMs: EVERY_MS, progress: followEngine(String), redact: secretsOf().redact },
-    ...{ interruption: createInterruption(), onFailure: () => undefined },
+    paths,
+    everyMs: EVERY_MS,
+    progress: followEngine(String),
+    redact: secretsOf().redact,
+    interruption: createInterruption(),
+    onFailure: () => undefined,
   });
   onTestFinished(() => pulse.stop());
   await expect.poll(() => said.length, { timeout: 5000 }).toBe(1);
   const hook = (type: string) =>
     `${JSON.stringify({
-      ...{ '@level': 'info', type },
+      '@level': 'info',
+      type,
       hook: {
         resource: { addr: 'a.b', resource_type: 'a', resource_name: 'b', resource_key: null, module: '' },
         action: 'create',

@@ -11,6 +11,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
 import type { EngineEnd, OperationEnd, OperationResult } from '../../../api/terraform/operation-result.js';
@@ -78,7 +79,7 @@ function endOfError(error: unknown, { isSpawning }: Found): OperationEnd {
   return {
     kind: 'refused',
     reason: 'NotStarted',
-    message: error instanceof Error ? error.message : String(error),
+    message: errorMessage(error),
   };
 }
 

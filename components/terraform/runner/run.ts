@@ -40,7 +40,11 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
   const secrets = secretsOf();
   const progress = followEngine(secrets.redact);
   const pulse = startPulse({
-    ...{ client, runner, paths, progress, interruption },
+    client,
+    runner,
+    paths,
+    progress,
+    interruption,
     redact: (text) => secrets.redact(text),
     everyMs: times.sync,
     onFailure: (error, inARow) => {

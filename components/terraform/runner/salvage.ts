@@ -79,16 +79,30 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
   const redact = await redactorOf(paths);
   const progress = followEngine(redact);
   const pulse = startPulse({
-    ...{ client, runner, paths, progress, redact, interruption },
+    client,
+    runner,
+    paths,
+    progress,
+    redact,
+    interruption,
     everyMs: times.sync,
     onFailure: (error, inARow) => {
       if (inARow === 1) log.warn({ err: error }, 'the server does not answer; it is tried again each second');
     },
   });
   const orphan: Orphan = {
-    ...{ paths, order, times, client, log, runner, content },
+    paths,
+    order,
+    times,
+    client,
+    log,
+    runner,
+    content,
     leader: look.kind === 'orphaned' ? runner.pid : undefined,
-    ...{ pulse, interruption, progress, redact },
+    pulse,
+    interruption,
+    progress,
+    redact,
   };
   try {
     const record = await endOrphan(orphan, proof);

@@ -38,7 +38,11 @@ const factsOf = (text: string) => {
 
 function follow(over: Partial<MirrorOptions> = {}): StateMirror {
   return mirrorState({
-    ...{ file, erroredFile, kept: join(folder, 'kept'), before: undefined, lookMs: 5 },
+    file,
+    erroredFile,
+    kept: join(folder, 'kept'),
+    before: undefined,
+    lookMs: 5,
     store: async (path, digest) => {
       const text = await readFile(path, 'utf8');
       expect(digestOf(text)).toBe(digest);

@@ -7,6 +7,7 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation-result.js';
 import type { Digest } from '../../../api/terraform/operation-terms.js';
 import { refuseState, type StateFacts } from '../../../api/terraform/state.js';
@@ -100,7 +101,7 @@ export function mirrorState(options: MirrorOptions): StateMirror {
   const follow = (async () => {
     while (!over.signal.aborted) {
       await look().catch((error: unknown) => {
-        const problem = error instanceof Error ? error.message : String(error);
+        const problem = errorMessage(error);
         if (problem !== told) onProblem(problem);
         told = problem;
       });

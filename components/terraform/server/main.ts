@@ -156,8 +156,10 @@ async function listenAll(
   );
   if (context.publicUrl === undefined) return [own];
   const place = {
-    ...{ host: config['public-host'], port: config['public-port'] },
-    ...{ cert: config['public-tls-cert'], key: config['public-tls-key'] },
+    host: config['public-host'],
+    port: config['public-port'],
+    cert: config['public-tls-cert'],
+    key: config['public-tls-key'],
   };
   return [own, await listenAt(place, context.log, (tls) => createPublicServer(context, { metrics, ...tls }))];
 }
@@ -171,7 +173,9 @@ async function listenAt(
   const server = create(tls === undefined ? {} : { tls });
   const port = await listen(server, place);
   return {
-    ...{ server, port, tls: tls !== undefined },
+    server,
+    port,
+    tls: tls !== undefined,
     ...(tls !== undefined && { timer: keepCertificate(server as TlsServer, place, log) }),
   };
 }

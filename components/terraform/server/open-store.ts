@@ -1,6 +1,7 @@
 /** The store that the options ask for. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_LOG_BYTES } from '../../../api/terraform/bounds.js';
 import { LOG_STREAMS } from '../../../api/terraform/operation-terms.js';
 import type { KeyRing } from '../../../runtime/encryption/key-ring.js';
@@ -42,7 +43,8 @@ export async function openStore(
       return { backend, lost: backend.lost };
     }
     const backend = await openPostgresBackend({
-      ...{ url, connections },
+      url,
+      connections,
       onTrouble: (error) => log.warn({ err: error }, 'a connection to the database of the store broke'),
     });
     return { backend, lost: new Promise<never>(() => undefined) };
@@ -76,7 +78,7 @@ export function keepSweeping(options: {
       onLook(undefined);
     } catch (error) {
       metrics.storeAnswered(false);
-      onLook(error instanceof Error ? error.message : String(error));
+      onLook(errorMessage(error));
       return;
     }
     if (Date.now() - sweptAt < SWEEP_MS) return;

@@ -6,6 +6,7 @@ import { Agent as HttpAgent, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { pipeline } from 'node:stream/promises';
+import { errorMessage } from '../../../api/core/errors.js';
 import { PRIVATE_FILE } from './durable-files.js';
 
 /** The server has answered, and refuses. Asking again gives the same answer. */
@@ -125,7 +126,7 @@ export async function openServerRequests(options: {
       throw new ServerRefused(status, error.reason, error.message);
     } catch (error) {
       if (error instanceof ServerRefused || error instanceof ServerUnavailable) throw error;
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       throw new ServerUnavailable(`${what.method} ${what.path}: ${message}`, { cause: error });
     }
   }

@@ -144,7 +144,7 @@ export function createOperations(options: {
         if (before === undefined) {
           const turn = await turnOf(documents, run, kind);
           const record: RecordRow = { state: 'prepared', at: at() };
-          const row: OperationRow = { ...{ id, run, kind, spec, record, hostId }, control: {}, revision: 1 };
+          const row: OperationRow = { id, run, kind, spec, record, hostId, control: {}, revision: 1 };
           const made = turn === undefined ? row : { ...row, turn };
           await documents.put(`operation/${id}`, made);
           return stateOf(documents, made);
@@ -185,7 +185,8 @@ export function createOperations(options: {
           for (const stream of streams) {
             const stored = log[stream] ?? 0;
             log[stream] = await appendLog(documents, `${id}/${stream}`, sync.log[stream], {
-              ...{ stored, maxBytes: maxLogBytes },
+              stored,
+              maxBytes: maxLogBytes,
             });
           }
           const beat = nextBeat(before, sync, { at: at(), log });

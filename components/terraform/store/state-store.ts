@@ -71,7 +71,11 @@ export async function openStateStore(options: {
     versions: createVersions(transact, contents, now),
     runs: createRuns({ backend, transact, contents, now }),
     operations: createOperations({
-      ...{ backend, transact, streams, maxLogBytes, now },
+      backend,
+      transact,
+      streams,
+      maxLogBytes,
+      now,
       onChange: (id) => changes.emit(id),
     }),
     tasks: createTasks({ backend, transact, contents, now, onChange: (run) => changes.emit(run) }),

@@ -175,8 +175,15 @@ const isFinal = ({ status }: Pick<TaskRow, 'status'>): boolean =>
   status !== 'pending' && status !== 'running';
 
 const newRow = ({ id, run, stage, task, timeoutMs, maxRunMs }: NewTask, at: string): TaskRow => ({
-  ...{ id, run, stage, task, at, timeoutMs, maxRunMs },
-  ...{ sends: 0, status: 'pending' },
+  id,
+  run,
+  stage,
+  task,
+  at,
+  timeoutMs,
+  maxRunMs,
+  sends: 0,
+  status: 'pending',
 });
 
 async function currentRow(documents: Documents, key: TaskKey, now: Date): Promise<TaskRow | undefined> {
@@ -238,7 +245,9 @@ const unreachable = (row: TaskRow, at: string): TaskRow =>
 
 const ended = (row: TaskRow, status: TaskEnd, message: string, endedAt: string): TaskRow => ({
   ...row,
-  ...{ status, message, endedAt },
+  status,
+  message,
+  endedAt,
 });
 
 /** What comes of a callback; the same row where it says nothing new. */

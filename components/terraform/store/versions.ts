@@ -117,7 +117,9 @@ async function addTemp(
   const isLate = !holdsSlot(row, operation);
   if (!isLate) refuse(state.facts, (await newestOf(documents, row))?.facts);
   const version = await add(documents, row, {
-    ...{ ...state, kind: isLate ? 'late' : 'temp', by: { operation: id } },
+    ...state,
+    kind: isLate ? 'late' : 'temp',
+    by: { operation: id },
     at: now().toISOString(),
   });
   for (const old of own.filter(({ kind }) => kind === version.kind).slice(0, -(MAX_TEMP - 1)))
@@ -201,7 +203,10 @@ async function addByPerson(
       `the state has serial ${state.facts.serial}, as the stored one, and other content`,
     );
   const version = await add(documents, row, {
-    ...{ ...state, kind: 'final', by: { user }, at: now().toISOString() },
+    ...state,
+    kind: 'final',
+    by: { user },
+    at: now().toISOString(),
     ...(rollbackOf !== undefined && { rollbackOf }),
   });
   await trim(documents);

@@ -50,13 +50,18 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
       const { run } = task;
       const { namespace } = run;
       const parent = await kube.get<CachedExecution>({
-        ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name: run.name },
+        apiVersion: API_VERSION,
+        kind: 'DRPlanExecution',
+        namespace,
+        name: run.name,
       });
       const refusal = checkParent(run, parent);
       if (refusal !== undefined || parent === undefined) return refusal ?? gone(run);
       const made = await actionRuns.create(
         {
-          ...{ namespace, name, spec },
+          namespace,
+          name,
+          spec,
           origin: originOf(deps, task, key),
           owner: ownerOf(run),
           labels: { [LABELS.execution]: run.uid, [LABELS.action]: positionLabel(task.at) },
@@ -73,7 +78,8 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
         const message = `action "${task.name}" made run "${name}" of workspace "${spec.workspaceRef.name}"`;
         events.record(parent, {
           ...({ type: 'Normal', reason: 'TerraformRunCreated', action: 'Execute' } as const),
-          ...{ message, key },
+          message,
+          key,
         });
       }
       return made;
@@ -90,8 +96,12 @@ const gone = ({ name }: RunIdentity): Refusal => ({
 });
 
 const ownerOf = ({ name, uid }: RunIdentity) => ({
-  ...{ apiVersion: API_VERSION, kind: 'DRPlanExecution', name, uid },
-  ...{ controller: true, blockOwnerDeletion: true },
+  apiVersion: API_VERSION,
+  kind: 'DRPlanExecution',
+  name,
+  uid,
+  controller: true,
+  blockOwnerDeletion: true,
 });
 
 function originOf(

@@ -15,10 +15,13 @@ type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 /** A run as outputs show it. */
 export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
   return {
-    ...{ apiVersion: TERRAFORM_API, kind: 'TerraformRun', name: metadata.name },
+    apiVersion: TERRAFORM_API,
+    kind: 'TerraformRun',
+    name: metadata.name,
     ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
     ...(metadata.uid !== undefined && { uid: metadata.uid }),
-    ...{ workspace: spec.workspaceRef.name, phase: status?.phase ?? 'pending' },
+    workspace: spec.workspaceRef.name,
+    phase: status?.phase ?? 'pending',
   };
 }
 

@@ -76,7 +76,9 @@ function hasChanged(run: TerraformRun): boolean {
 function destroyOf({ metadata, spec }: TerraformRun): TerraformRunSpec {
   const { workspaceRef, targets, variables } = spec;
   return {
-    ...{ workspaceRef, type: 'plan_and_apply', isDestroy: true },
+    workspaceRef,
+    type: 'plan_and_apply',
+    isDestroy: true,
     ...(targets !== undefined && { targets }),
     ...(variables !== undefined && { variables }),
     description: `takes down what run ${metadata.name} has built`,

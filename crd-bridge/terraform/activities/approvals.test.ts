@@ -9,7 +9,11 @@ import { pendingPlan } from './confirm.js';
 
 const planDigest = 'a1b2c3d4e5f60718'.padEnd(64, '0');
 const plan = (more: Partial<PendingPlan> = {}): PendingPlan => ({
-  ...{ phase: 'apply_pending', planDigest, approval: undefined, requester: 'rita', acks: [] },
+  phase: 'apply_pending',
+  planDigest,
+  approval: undefined,
+  requester: 'rita',
+  acks: [],
   ...more,
 });
 const approve: Extract<IacRequest, { verb: 'approve' }> = {
@@ -87,15 +91,23 @@ it('what is in doubt is read from the workspace, whatever the run says of itself
     get: () => Promise.resolve({ metadata, spec, status: { inDoubt } }),
   } as unknown as KubeClient;
   const pin = {
-    ...{ namespace: 'ns', workspaceName: 'app', workspace: 'w' },
+    namespace: 'ns',
+    workspaceName: 'app',
+    workspace: 'w',
     specs: { workspace: spec },
   } as unknown as RunPin;
   const made = {
     planDigest,
     plan: {
-      ...{ hasChanges: true, add: 1, change: 0, destroy: 0, resourceCount: 1 },
-      ...{ resources: [{ address: 'a.b', type: 'a', name: 'b', action: 'create' as const }] },
-      ...{ outputs: [], drifted: [], driftedCount: 0 },
+      hasChanges: true,
+      add: 1,
+      change: 0,
+      destroy: 0,
+      resourceCount: 1,
+      resources: [{ address: 'a.b', type: 'a', name: 'b', action: 'create' as const }],
+      outputs: [],
+      drifted: [],
+      driftedCount: 0,
     },
   };
   const { acks } = await pendingPlan({ kube }, pin, { made, phase: 'apply_pending', inDoubt: [] });

@@ -142,7 +142,9 @@ async function answer(
   const planDigest = made?.planDigest ?? '';
   const permit = await server.permitOf(uid);
   const plan = await pendingPlan(deps, pin, {
-    ...{ made, phase: context.phase, inDoubt: context.inDoubtCreated ?? [] },
+    made,
+    phase: context.phase,
+    inDoubt: context.inDoubtCreated ?? [],
   });
   const { user, at } = record;
   const refusal = judgeAnswer(request, record, plan);
@@ -190,7 +192,9 @@ export async function pendingPlan(
   const doubted = (now?.status?.inDoubt ?? []).map(({ address }) => address);
   const created = made === undefined ? [] : doubtedCreations(made.plan, doubted);
   return {
-    ...{ phase, planDigest: made?.planDigest ?? '', approval: pinned?.approval },
+    phase,
+    planDigest: made?.planDigest ?? '',
+    approval: pinned?.approval,
     requester: pin?.about?.requester ?? '',
     acks: acksFor({ changed, inDoubt: [...new Set([...inDoubt, ...created])] }),
   };

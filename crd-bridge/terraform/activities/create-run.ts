@@ -61,9 +61,13 @@ export async function createRun(
   });
   try {
     const object = await kube.create<CachedRun>({
-      ...{ apiVersion: TERRAFORM_API, kind: 'TerraformRun', spec },
+      apiVersion: TERRAFORM_API,
+      kind: 'TerraformRun',
+      spec,
       metadata: {
-        ...{ name, namespace, annotations: { ...annotations, [IAC_ANNOTATIONS.admission]: stamp } },
+        name,
+        namespace,
+        annotations: { ...annotations, [IAC_ANNOTATIONS.admission]: stamp },
         ...(labels !== undefined && { labels }),
         ...(owner !== undefined && { ownerReferences: [owner] }),
       },

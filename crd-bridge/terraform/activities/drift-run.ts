@@ -33,7 +33,8 @@ export async function createDriftRun(
     return skipped(why);
   }
   return createRun(deps, {
-    ...{ namespace, name: nameWith(name, suffix) },
+    namespace,
+    name: nameWith(name, suffix),
     spec: { workspaceRef: { name }, type: 'drift_check', description: `check for drift of ${moment}` },
     origin: { kind: 'drift', at: moment },
     requester: DROVER,

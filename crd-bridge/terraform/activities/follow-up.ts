@@ -45,9 +45,12 @@ export async function reconcile(deps: IacDeps, run: CachedRun): Promise<CreatedR
   if (held?.kind !== 'recovery' || held.holder !== uid)
     return skipped({ reason: 'NoRecovery', message: 'the slot is not kept for a recovery of this run' });
   return createRun(deps, {
-    ...{ namespace, name: nameWith(name, '-reconcile') },
+    namespace,
+    name: nameWith(name, '-reconcile'),
     spec: {
-      ...{ workspaceRef, type: 'plan_and_apply', reconcile: true },
+      workspaceRef,
+      type: 'plan_and_apply',
+      reconcile: true,
       ...(isDestroy === true && { isDestroy }),
       description: `finds out what run ${name} has left`,
     },
@@ -96,7 +99,8 @@ async function fire(
     namespace: target.namespace,
     name: nameWith(target.name, `-trg-${digitsOf(uid, pinned.uid)}`),
     spec: {
-      ...{ workspaceRef: { name: target.name }, type: 'plan_and_apply' },
+      workspaceRef: { name: target.name },
+      type: 'plan_and_apply',
       description: `follows run ${namespace}/${run.metadata.name} by trigger ${name}`,
     },
     origin: { kind: 'trigger', run: uid, trigger: pinned.uid, depth },

@@ -9,20 +9,27 @@ export function summaryOf(pin: RunPin): PinSummary {
   const { specs, tasks = [], notifications = [] } = pin;
   const approval = specs?.workspace.approval;
   return {
-    ...{ type: pin.type, isDestroy: pin.isDestroy, isReconcile: pin.isReconcile },
+    type: pin.type,
+    isDestroy: pin.isDestroy,
+    isReconcile: pin.isReconcile,
     requester: pin.about?.requester ?? '',
-    ...{ engine: pin.engine, executionMode: pin.executionMode },
+    engine: pin.engine,
+    executionMode: pin.executionMode,
     ...(pin.agentPool !== undefined && { agentPool: pin.agentPool }),
     autoApply: appliesAlone(pin),
     approval: { quorum: approval?.quorum ?? 1, timeoutMs: msOf(approval?.timeout, '24h') },
-    ...{ planTimeoutMs: pin.planTimeoutMs, applyTimeoutMs: pin.applyTimeoutMs },
+    planTimeoutMs: pin.planTimeoutMs,
+    applyTimeoutMs: pin.applyTimeoutMs,
     lockTimeoutMs: msOf(specs?.workspace.lockTimeout, '10m'),
     tasks: tasks
       .filter(({ enabled }) => enabled)
       .map((task) => ({
-        ...{ name: pinnedName(pin, task), stages: task.stages, enforcementLevel: task.enforcementLevel },
+        name: pinnedName(pin, task),
+        stages: task.stages,
+        enforcementLevel: task.enforcementLevel,
         overridable: task.overridable,
-        ...{ timeoutMs: task.timeoutSeconds * 1000, maxRunMs: task.maxRunSeconds * 1000 },
+        timeoutMs: task.timeoutSeconds * 1000,
+        maxRunMs: task.maxRunSeconds * 1000,
       })),
     notifications: notifications
       .filter(({ enabled }) => enabled)

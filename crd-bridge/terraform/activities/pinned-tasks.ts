@@ -75,7 +75,11 @@ function pinTask(
 ): PinnedRunTask {
   const { endpointUrl, overridable = false, hmacKeySecretRef, serviceAccountName } = spec;
   return {
-    ...{ name: metadata.name, namespace: metadata.namespace ?? '', endpointUrl, ...as, overridable },
+    name: metadata.name,
+    namespace: metadata.namespace ?? '',
+    endpointUrl,
+    ...as,
+    overridable,
     timeoutSeconds: spec.timeoutSeconds ?? TASK.timeoutSeconds,
     maxRunSeconds: spec.maxRunSeconds ?? TASK.maxRunSeconds,
     ...(hmacKeySecretRef !== undefined && { hmacKeySecretRef }),
@@ -108,7 +112,9 @@ function pinTarget(
   const { notificationType, endpointUrl, endpointUrlFrom, secretRef, serviceAccountName, customHeaders } =
     spec;
   return {
-    ...{ name: metadata.name, namespace: metadata.namespace ?? '', notificationType },
+    name: metadata.name,
+    namespace: metadata.namespace ?? '',
+    notificationType,
     ...(endpointUrl !== undefined && { endpointUrl }),
     ...(endpointUrlFrom !== undefined && { endpointUrlFrom }),
     ...(secretRef !== undefined && { secretRef }),

@@ -19,12 +19,15 @@ export async function resolveWorkspace(
   const { uid = '' } = workspace.metadata;
   const { allowUnverified } = deps.settings;
   const { requests } = await readRequests(workspace.metadata, {
-    ...{ rules: WORKSPACE_REQUESTS, sealer: deps.sealer, allowUnverified },
+    rules: WORKSPACE_REQUESTS,
+    sealer: deps.sealer,
+    allowUnverified,
   });
   const asked = requests.find((each) => each.id === id);
   if (asked === undefined)
     return {
-      ...{ kind: 'refused', reason: 'Unverified' },
+      kind: 'refused',
+      reason: 'Unverified',
       message: `nobody has recorded request "${id}" at the workspace: people ask by an annotation, with admission on`,
     };
   const record = await keepUnverified(
@@ -60,7 +63,10 @@ export async function resolveWorkspace(
     ? `the slot was kept for a recovery, and is free: ${read.request.reason}`
     : read.request.reason;
   deps.events.record(workspace, {
-    ...{ type: 'Normal', reason: 'Resolved', action: 'Request', key: id },
+    type: 'Normal',
+    reason: 'Resolved',
+    action: 'Request',
+    key: id,
     message: `${record.user}: ${message}`,
   });
   return { kind: 'done', message, request: 'resolve' };

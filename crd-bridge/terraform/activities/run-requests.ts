@@ -13,7 +13,9 @@ export const readRunRequests = (
   metadata: Pick<KubeMeta, 'uid' | 'annotations'>,
 ): Promise<FoundRequests> =>
   readRequests(metadata, {
-    ...{ rules: RUN_REQUESTS, sealer, allowUnverified: settings.allowUnverified },
+    rules: RUN_REQUESTS,
+    sealer,
+    allowUnverified: settings.allowUnverified,
   });
 
 /**

@@ -190,7 +190,9 @@ async function lookAt(deps: IacDeps, server: IacServer, workspace: Workspace): P
     slot: { turn, ...(held !== undefined && { held }) },
     ...(state !== undefined && {
       state: {
-        ...{ serial: state.serial, lineage: state.lineage, turn: state.turn },
+        serial: state.serial,
+        lineage: state.lineage,
+        turn: state.turn,
         resourceCount: state.resourceCount,
       },
     }),

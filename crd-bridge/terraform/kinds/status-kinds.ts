@@ -1,4 +1,5 @@
 /** Rows of the kinds that are only looked at: run tasks, triggers, notification targets. */
+import { errorMessage } from '../../../api/core/errors.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { Condition } from '../../../api/core/schema.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
@@ -111,7 +112,7 @@ async function checkTask(deps: IacDeps, task: RunTask): Promise<Looked | undefin
       };
     }
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     return { reason: 'ServerUnavailable', message: `drover-server does not answer: ${message}` };
   }
   return ping(deps, task);

@@ -14,7 +14,11 @@ const workspace = (more: Partial<Workspace['spec']> = {}, status?: Workspace['st
   ...(status !== undefined && { status }),
 });
 const state = (serial: number, resourceCount = 3) => ({
-  ...{ version: 1, lineage: 'l', serial, turn: 4, resourceCount },
+  version: 1,
+  lineage: 'l',
+  serial,
+  turn: 4,
+  resourceCount,
 });
 const run = (name: string, status: CachedRun['status'], type?: 'drift_check'): CachedRun => ({
   metadata: { name, namespace: 'ns', uid: name },
@@ -95,7 +99,10 @@ it('its workflow is told of locks and windows, and of nothing that runs are made
     maxConcurrentPlans: 5,
   });
   expect(desiredOf(workspace({ driftCheckInterval: 60 }), USUAL).drift).toEqual({
-    ...{ intervalMs: 3_600_000, startTime: '07:00:00', endTime: '22:00:00', timeZone: 'UTC' },
+    intervalMs: 3_600_000,
+    startTime: '07:00:00',
+    endTime: '22:00:00',
+    timeZone: 'UTC',
   });
   expect(desiredOf(workspace(), { killAfterMs: 5000 }).times).toEqual({ kill: 5000 });
 });

@@ -1,4 +1,5 @@
 /** A look at a workspace before its workflow is looked after: what the server knows of it, and whether it can be used. */
+import { errorMessage } from '../../../api/core/errors.js';
 import { describeProblems } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { SlotView, WorkspaceFacts } from '../../../api/terraform/run-pin.js';
@@ -67,7 +68,7 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
       memory.told = text;
       return { slot };
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       return {
         unready: { reason: 'StateUnavailable', message: `drover-server does not answer: ${message}` },
       };

@@ -65,7 +65,8 @@ export async function checkRunRequest(
       phase: status?.phase ?? 'pending',
       planDigest: status?.planDigest ?? '',
       approval: found?.spec.approval,
-      ...{ requester, acks: [] },
+      requester,
+      acks: [],
     },
   );
 }

@@ -1,4 +1,5 @@
 /** What admission asks about objects of Terraform runs (T1.5 to T1.8, T3.7, T12). */
+import { errorMessage } from '../../../api/core/errors.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
@@ -157,7 +158,7 @@ async function reviewDeletion(deps: IacDeps, workspace: Workspace): Promise<Revi
     (error: unknown) => ({
       unready: {
         reason: 'StateUnavailable',
-        message: error instanceof Error ? error.message : String(error),
+        message: errorMessage(error),
       },
     }),
   );

@@ -27,7 +27,8 @@ export async function stampObject(
       // Judged by what is stored: what comes with a request may claim to be the requester's.
       const run = request.oldObject ?? object;
       const asked = await stampRequests(request, object, {
-        ...{ rules: RUN_REQUESTS, sealer: deps.sealer },
+        rules: RUN_REQUESTS,
+        sealer: deps.sealer,
         check: (one, subject) => checkRunRequest(deps, authority, { run, namespace, asked: one, subject }),
       });
       if (asked.kind === 'refused') return asked.response;
@@ -40,7 +41,8 @@ export async function stampObject(
     case 'Workspace': {
       const { name } = object.metadata;
       const asked = await stampRequests(request, object, {
-        ...{ rules: WORKSPACE_REQUESTS, sealer: deps.sealer },
+        rules: WORKSPACE_REQUESTS,
+        sealer: deps.sealer,
         check: (one, subject) => checkWorkspaceRequest(authority, { name, namespace, asked: one, subject }),
       });
       if (asked.kind === 'refused') return asked.response;

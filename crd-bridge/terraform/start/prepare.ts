@@ -115,9 +115,13 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
   const object = { namespace, name, uid };
   const workflowId = runWorkflowId(cluster, object);
   const input: TfRunInput = {
-    ...{ cluster, object, type: typeOf(run.spec), isReconcile: run.spec.reconcile === true },
+    cluster,
+    object,
+    type: typeOf(run.spec),
+    isReconcile: run.spec.reconcile === true,
     workspace: { name: workspace.metadata.name, uid: workspace.metadata.uid ?? '' },
-    ...{ createdAt: creationTimestamp, mirror: deps.settings.mirror },
+    createdAt: creationTimestamp,
+    mirror: deps.settings.mirror,
     times: { kill: deps.settings.killAfterMs, hostSilent: deps.settings.hostSilenceMs },
   };
   const taskQueue = taskQueues(cluster).worker;
@@ -126,7 +130,10 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     start: () =>
       workflows.start({
         type: TF_WORKFLOWS.run,
-        ...{ workflowId, taskQueue, input, memo: object },
+        workflowId,
+        taskQueue,
+        input,
+        memo: object,
         summary: `run ${namespace}/${name} of ${workspace.metadata.name}`.slice(0, 200),
       }),
     async adopt({ firstRunId }) {
@@ -159,10 +166,13 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
           ? undefined
           : {
               ...status,
-              ...{ phase: status?.phase ?? 'pending', stage: status?.stage ?? 'pending' },
+              phase: status?.phase ?? 'pending',
+              stage: status?.stage ?? 'pending',
               ...(requester !== undefined && { requester }),
               temporal: {
-                ...{ workflowId, runId, namespaceId: temporal.namespaceId },
+                workflowId,
+                runId,
+                namespaceId: temporal.namespaceId,
                 ...(temporal.clusterId !== undefined && { clusterId: temporal.clusterId }),
               },
             },

@@ -20,8 +20,15 @@ const check = (status: TerraformRun['status']) =>
 const plan = (drifted: string[]): StoredPlan => ({
   planDigest: 'd',
   plan: {
-    ...{ hasChanges: drifted.length > 0, add: 0, change: 0, destroy: 0, resources: [], resourceCount: 0 },
-    ...{ outputs: [], drifted, driftedCount: drifted.length },
+    hasChanges: drifted.length > 0,
+    add: 0,
+    change: 0,
+    destroy: 0,
+    resources: [],
+    resourceCount: 0,
+    outputs: [],
+    drifted,
+    driftedCount: drifted.length,
   },
 });
 const driftedOf = (status: WorkspaceStatus | undefined) =>

@@ -77,7 +77,8 @@ export function afterEnd(
   const { checkStatus, lastCheckAt } = drift;
   const cleared = { checkStatus, hasDrift: false, ...(lastCheckAt !== undefined && { lastCheckAt }) };
   return drifted({ ...next, drift: cleared }, 'False', {
-    ...{ reason: 'NoDrift', message: 'a run without targets has ended since' },
+    reason: 'NoDrift',
+    message: 'a run without targets has ended since',
     at: facts.at,
   });
 }
@@ -124,11 +125,13 @@ function withDrift(
   };
   return hasChanges
     ? drifted({ ...status, drift }, 'True', {
-        ...{ reason: 'Drift', message: `${driftedCount} resources differ from the state` },
+        reason: 'Drift',
+        message: `${driftedCount} resources differ from the state`,
         at,
       })
     : drifted({ ...status, drift }, 'False', {
-        ...{ reason: 'NoDrift', message: 'what exists is what the state says' },
+        reason: 'NoDrift',
+        message: 'what exists is what the state says',
         at,
       });
 }

@@ -31,7 +31,8 @@ export async function holdRun(deps: WriteDeps, run: CachedRun, { reason, message
     };
     return {
       ...status,
-      ...{ phase: status?.phase ?? 'pending', stage: status?.stage ?? 'pending' },
+      phase: status?.phase ?? 'pending',
+      stage: status?.stage ?? 'pending',
       conditions: setCondition(status?.conditions, condition, deps.now().toISOString()),
     } satisfies TerraformRunStatus;
   });
@@ -67,7 +68,10 @@ export async function endRun(
   if (written.kind === 'written') {
     deps.events.record(written.object, {
       type: phase === 'cancelled' ? 'Normal' : 'Warning',
-      ...{ reason, action: 'Run', message: `${phase}: ${message}`, key: phase },
+      reason,
+      action: 'Run',
+      message: `${phase}: ${message}`,
+      key: phase,
     });
   }
   return written.object;

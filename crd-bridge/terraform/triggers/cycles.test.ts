@@ -7,7 +7,9 @@ const edge = (uid: string, source: string, target: string, more: Partial<Trigger
   minute += 1;
   return {
     metadata: {
-      ...{ name: uid, namespace: 'ns', uid },
+      name: uid,
+      namespace: 'ns',
+      uid,
       creationTimestamp: `2026-11-01T00:${String(minute).padStart(2, '0')}:00Z`,
       ...more,
     },

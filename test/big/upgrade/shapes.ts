@@ -1,4 +1,5 @@
 /** Runs of all shapes, each long enough that programs are replaced in the middle of it, and each with effects that are counted. */
+import { errorMessage } from '../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Action, DRPlanExecution, DRPlanSpec } from '../../../api/plan/types.js';
 import { PLAN_SIGNALS } from '../../../workflows/plan/contract.js';
@@ -244,7 +245,7 @@ export async function outcomeOf(
   const ended = await Promise.all([stack.ended(execution, timeoutMs), journey.helped]).then(
     ([now]) => now,
     (error: unknown) => {
-      outcome.stuck.push(error instanceof Error ? error.message : String(error));
+      outcome.stuck.push(errorMessage(error));
       return undefined;
     },
   );

@@ -1,5 +1,6 @@
 /** Applications travel, and faults strike them at the steps that each fault has not met yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../../api/core/errors.js';
 import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
 import { conditionOf, isAtRest } from '../../../api/placement/control.js';
 import { planOf } from '../../../api/placement/recorded-plan.js';
@@ -62,7 +63,7 @@ export async function runPlacementSession(
       const app = new Application(stand, 'struck');
       await travel(app, { random, signal, done: (move) => void outcome.moves.push(move) }).catch(
         (error: unknown) => {
-          outcome.violations.push(`${app.namespace}: ${(error as Error).message}`);
+          outcome.violations.push(`${app.namespace}: ${errorMessage(error)}`);
           session.log(`VIOLATION ${outcome.violations.at(-1)}`);
           over.abort();
         },

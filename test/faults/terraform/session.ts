@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../../api/core/errors.js';
 import { STATES_PATH } from '../../../api/terraform/run-pin.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
@@ -62,7 +63,11 @@ export async function runTerraformSession(
       random.shuffle(cells),
     ).flat();
     const striker = createStriker({
-      ...{ site, random, log, runs: () => informer.list(), cells: every.slice(0, session.faults) },
+      site,
+      random,
+      log,
+      runs: () => informer.list(),
+      cells: every.slice(0, session.faults),
     });
     const peace = new AbortController();
     setTimeout(() => peace.abort(), session.seconds * 1000).unref();
@@ -82,7 +87,7 @@ export async function runTerraformSession(
     await Promise.all(
       journeys.map((journey) =>
         travel(site, journey, isOpen).catch((error: unknown) => {
-          violations.push(`${journey.workspace}: ${error instanceof Error ? error.message : String(error)}`);
+          violations.push(`${journey.workspace}: ${errorMessage(error)}`);
         }),
       ),
     );

@@ -41,7 +41,11 @@ export interface Driver {
 export function drive(world: World, options: { ticks?: number } = {}): Driver {
   const driver: Driver = {
     world,
-    ...{ updates: [], events: [], words: [], writes: [], idle: false },
+    updates: [],
+    events: [],
+    words: [],
+    writes: [],
+    idle: false,
     meanwhile: () => {
       for (let n = 0; n < (options.ticks ?? 1); n += 1) tick(world);
     },
@@ -162,19 +166,21 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
 export const describe = ({ life, world, writes, events }: Driver): string =>
   JSON.stringify(
     {
-      ...{
-        running: life.state.running?.record,
-        index: life.state.running?.index,
-        part: life.state.running?.part,
-      },
-      ...{ waiting: life.waiting, request: life.request, paused: life.state.paused, stuck: life.state.stuck },
-      ...{
-        works: world.works,
-        decision: world.decision,
-        clusters: world.clusters,
-        violations: world.violations,
-      },
-      ...{ spec: world.spec, generation: world.generation, handled: life.state.handled, events },
+      running: life.state.running?.record,
+      index: life.state.running?.index,
+      part: life.state.running?.part,
+      waiting: life.waiting,
+      request: life.request,
+      paused: life.state.paused,
+      stuck: life.state.stuck,
+      works: world.works,
+      decision: world.decision,
+      clusters: world.clusters,
+      violations: world.violations,
+      spec: world.spec,
+      generation: world.generation,
+      handled: life.state.handled,
+      events,
       writes: writes.slice(-25),
     },
     undefined,

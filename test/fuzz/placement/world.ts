@@ -96,8 +96,14 @@ export interface World {
 
 export function newWorld(spec: Partial<PlacementDesired> = {}): World {
   const cluster = (name: Name): Cluster => ({
-    ...{ name, alive: true, available: true, lazy: false },
-    ...{ pvc: 'none', workload: false, lines: [], resyncing: false },
+    name,
+    alive: true,
+    available: true,
+    lazy: false,
+    pvc: 'none',
+    workload: false,
+    lines: [],
+    resyncing: false,
   });
   return {
     now: 1_700_000_000_000,
@@ -106,10 +112,22 @@ export function newWorld(spec: Partial<PlacementDesired> = {}): World {
     namespaceWorks: new Set(),
     decision: { retained: [] },
     placementMarked: false,
-    ...{ claims: {}, activated: true, fenced: {}, isMetro: false, annotations: {} },
+    claims: {},
+    activated: true,
+    fenced: {},
+    isMetro: false,
+    annotations: {},
     spec: { preferredCluster: 'east', digest: 'd', ...spec },
-    ...{ generation: 1, deleting: false, released: false, uid: 'uid-1', store: { known: true } },
-    ...{ violations: [], nextLine: 1, uids: 0, plans: [], hasFailedOver: false },
+    generation: 1,
+    deleting: false,
+    released: false,
+    uid: 'uid-1',
+    store: { known: true },
+    violations: [],
+    nextLine: 1,
+    uids: 0,
+    plans: [],
+    hasFailedOver: false,
   };
 }
 
@@ -144,8 +162,14 @@ export function applyWork(world: World, name: Name): void {
     (Object.keys(spec) as (keyof typeof spec)[]).some((key) => before[key] !== spec[key]);
   cluster.vrg = {
     ...(before ?? {
-      ...{ generation: 0, observedGeneration: 0, state: 'Unknown', prepared: false, synced: false },
-      ...{ dataReady: false, dataProtected: false, clusterDataReady: false },
+      generation: 0,
+      observedGeneration: 0,
+      state: 'Unknown',
+      prepared: false,
+      synced: false,
+      dataReady: false,
+      dataProtected: false,
+      clusterDataReady: false,
     }),
     ...spec,
     ...(test !== undefined && { test }),
@@ -275,18 +299,30 @@ export function tick(world: World): void {
 /* --------------------------------------------------------------------- hub */
 
 const condition = (isTrue: boolean, observedGeneration: number) => ({
-  ...{ status: isTrue ? 'True' : 'False', reason: 'Model', message: 'model', observedGeneration },
+  status: isTrue ? 'True' : 'False',
+  reason: 'Model',
+  message: 'model',
+  observedGeneration,
 });
 
 function factsOf(vrg: Vrg, { pvc, isUnsynced }: Cluster): VrgFacts {
   const at = vrg.observedGeneration;
   return {
-    ...{ uid: 'vrg', deleting: false, generation: vrg.generation, observedGeneration: at },
-    ...{ token: vrg.token || undefined, drpcUid: vrg.drpcUid, replicationState: vrg.replicationState },
-    ...{ action: vrg.action ?? '', dryRun: vrg.dryRun, state: vrg.state },
-    ...{ prepareForFinalSync: vrg.prepareForFinalSync, runFinalSync: vrg.runFinalSync },
+    uid: 'vrg',
+    deleting: false,
+    generation: vrg.generation,
+    observedGeneration: at,
+    token: vrg.token || undefined,
+    drpcUid: vrg.drpcUid,
+    replicationState: vrg.replicationState,
+    action: vrg.action ?? '',
+    dryRun: vrg.dryRun,
+    state: vrg.state,
+    prepareForFinalSync: vrg.prepareForFinalSync,
+    runFinalSync: vrg.runFinalSync,
     ...(vrg.test !== undefined && { test: vrg.test }),
-    ...{ prepareForFinalSyncComplete: vrg.prepared, finalSyncComplete: vrg.synced },
+    prepareForFinalSyncComplete: vrg.prepared,
+    finalSyncComplete: vrg.synced,
     conditions: {
       DataReady: condition(vrg.dataReady, at),
       DataProtected: condition(vrg.dataProtected, at),
@@ -337,7 +373,9 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
   return {
     leaseHeld: false,
     drpc: {
-      ...{ generation, deleting: world.deleting, conditions: {} },
+      generation,
+      deleting: world.deleting,
+      conditions: {},
       ...world.status,
       ...(a[ANNOTATIONS.plan] !== undefined && { plan: a[ANNOTATIONS.plan] }),
       ...(a[ANNOTATIONS.lastAction] !== undefined && { lastAction: a[ANNOTATIONS.lastAction] }),
@@ -345,8 +383,11 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
     },
     vrgNamespace: 'app',
     policy: {
-      ...{ deleting: false, validated: true, isMetro: world.isMetro },
-      ...{ clusters: ['east', 'west'], schedulingIntervalMs: 0 },
+      deleting: false,
+      validated: true,
+      isMetro: world.isMetro,
+      clusters: ['east', 'west'],
+      schedulingIntervalMs: 0,
     },
     placement: { uid: 'placement', deleting: false, isMarked: world.placementMarked },
     decision: {
@@ -370,9 +411,15 @@ function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clust
   return {
     ...(work !== undefined && {
       work: {
-        ...{ uid: work.uid, deleting: work.deleting, drpcUid: work.drpcUid, token: work.token || undefined },
-        ...{ replicationState: work.replicationState, action: work.action ?? '', dryRun: work.dryRun },
-        ...{ prepareForFinalSync: work.prepareForFinalSync, runFinalSync: work.runFinalSync },
+        uid: work.uid,
+        deleting: work.deleting,
+        drpcUid: work.drpcUid,
+        token: work.token || undefined,
+        replicationState: work.replicationState,
+        action: work.action ?? '',
+        dryRun: work.dryRun,
+        prepareForFinalSync: work.prepareForFinalSync,
+        runFinalSync: work.runFinalSync,
         ...(work.test !== undefined && { test: work.test }),
         isCurrent: true,
       },
@@ -380,7 +427,8 @@ function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clust
     ...(world.namespaceWorks.has(name) && { namespaceWork: `ns-${name}` }),
     ...((!isBrief || world.isMetro) && {
       drCluster: {
-        ...{ deleting: false, fenced: world.fenced[name] === true },
+        deleting: false,
+        fenced: world.fenced[name] === true,
         activated: world.activated ? claims : [],
       },
     }),
@@ -435,12 +483,13 @@ function writeWork(world: World, name: Name, want: VrgWant, token: Token): Write
   const action = want.action ?? before?.action;
   world.works[name] = {
     uid: before?.uid ?? `work-${world.uids}`,
-    ...{ token, deleting: false, drpcUid: world.uid, replicationState: want.replicationState },
-    ...{
-      prepareForFinalSync: want.prepareForFinalSync,
-      runFinalSync: want.runFinalSync,
-      dryRun: want.dryRun,
-    },
+    token,
+    deleting: false,
+    drpcUid: world.uid,
+    replicationState: want.replicationState,
+    prepareForFinalSync: want.prepareForFinalSync,
+    runFinalSync: want.runFinalSync,
+    dryRun: want.dryRun,
     ...(action !== undefined && { action }),
     ...(test !== undefined && { test }),
   };
@@ -524,7 +573,10 @@ export function askStore({ store }: World): StoreAnswer {
   if (store.primary === undefined) return { kind: 'None' };
   const { cluster, at } = store.primary;
   return {
-    ...{ kind: 'Found', cluster, at, action: '' },
+    kind: 'Found',
+    cluster,
+    at,
+    action: '',
     failoverIds: [{ replicationId: 'rep-1', storageProvisioner: 'csi' }],
   };
 }

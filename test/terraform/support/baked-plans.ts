@@ -9,14 +9,28 @@ export const PLAN_JSON =
   '{"format_version":"1.2","serial":9007199254740993,"resource_changes":[{"change":{"actions":["create"]}}]}';
 
 const RESULT: OperationResult = {
-  ...{ operation: '', kind: 'plan', runner: RUNNER, engine: ENGINE, step: 'saving_plan' },
+  operation: '',
+  kind: 'plan',
+  runner: RUNNER,
+  engine: ENGINE,
+  step: 'saving_plan',
   end: { kind: 'engine', end: { kind: 'exited', code: 2 } },
   plan: {
-    ...{ hasChanges: true, add: 1, change: 0, destroy: 0, resourceCount: 1, outputs: ['o'] },
+    hasChanges: true,
+    add: 1,
+    change: 0,
+    destroy: 0,
+    resourceCount: 1,
+    outputs: ['o'],
     resources: [{ address: 'm.a["x"]', type: 'a', name: 'x', module: 'm', action: 'create' }],
-    ...{ drifted: [], driftedCount: 0 },
+    drifted: [],
+    driftedCount: 0,
   },
-  ...{ diagnostics: [], moves: [], inDoubt: [], inDoubtCount: 0, leftProcesses: 0 },
+  diagnostics: [],
+  moves: [],
+  inDoubt: [],
+  inDoubtCount: 0,
+  leftProcesses: 0,
 };
 
 /** A plan that creates one resource. */

@@ -34,8 +34,13 @@ export async function startGitServer(folder: string): Promise<GitServer> {
   await mkdir(tree, { recursive: true });
   const env = {
     ...process.env,
-    ...{ GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1', HOME: folder },
-    ...{ GIT_AUTHOR_NAME: 'a', GIT_AUTHOR_EMAIL: 'a@b', GIT_COMMITTER_NAME: 'a', GIT_COMMITTER_EMAIL: 'a@b' },
+    GIT_CONFIG_GLOBAL: '/dev/null',
+    GIT_CONFIG_NOSYSTEM: '1',
+    HOME: folder,
+    GIT_AUTHOR_NAME: 'a',
+    GIT_AUTHOR_EMAIL: 'a@b',
+    GIT_COMMITTER_NAME: 'a',
+    GIT_COMMITTER_EMAIL: 'a@b',
   };
   const git = async (...args: string[]): Promise<string> =>
     (await promisify(execFile)('git', args, { cwd: tree, env })).stdout.trim();
@@ -44,13 +49,21 @@ export async function startGitServer(folder: string): Promise<GitServer> {
   const validity = validFor(new Date(), DAY_MS);
   const authority = await makeAuthority('authority of git', validity);
   const { cert, key } = await issueCertificate(authority, {
-    ...{ commonName: 'git', hosts: [GIT_HOST, 'localhost'], usage: ['server'], validity },
+    commonName: 'git',
+    hosts: [GIT_HOST, 'localhost'],
+    usage: ['server'],
+    validity,
   });
   const caFile = join(folder, 'ca.pem');
   await writeFile(caFile, authority.cert);
 
   const server: GitServer = {
-    ...{ url: '', port: 0, caFile, git, instead: undefined, asked: [] },
+    url: '',
+    port: 0,
+    caFile,
+    git,
+    instead: undefined,
+    asked: [],
     async commit(files, names = []) {
       for (const [path, text] of Object.entries(files)) {
         await mkdir(dirname(join(tree, path)), { recursive: true });

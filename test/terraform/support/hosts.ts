@@ -78,11 +78,19 @@ export async function openHostBench(): Promise<HostBench> {
   }
 
   return {
-    ...{ root, server, iac, main, runner },
+    root,
+    server,
+    iac,
+    main,
+    runner,
     async worker(name = 'one', settings = {}) {
       const host = await openHost({
-        ...{ workDir: join(root, name), maxOperations: 4, passEnvironment: [], env: process.env },
-        ...{ log: LOG, times: TIMES },
+        workDir: join(root, name),
+        maxOperations: 4,
+        passEnvironment: [],
+        env: process.env,
+        log: LOG,
+        times: TIMES,
         ...settings,
       });
       const { tfStartOperation, tfWatchOperation } = createHostActivities({ server: iac, log: LOG }, host);
@@ -90,7 +98,8 @@ export async function openHostBench(): Promise<HostBench> {
       const watch: TestWorker['watch'] = (run, operation, revision = 0) =>
         call(tfWatchOperation, { run, operation, revision, place, waitMs: 30_000 });
       return {
-        ...{ host, watch },
+        host,
+        watch,
         start: (run, operation) => call(tfStartOperation, { run, operation, place }),
         async untilOver(run, operation) {
           let news = await watch(run, operation);
@@ -110,8 +119,11 @@ export async function openHostBench(): Promise<HostBench> {
         variables: Buffer.from(
           JSON.stringify([
             {
-              ...{ key: 'SCRATCH', value: root, variableType: 'environment' },
-              ...{ valueFormat: 'string', sensitive: false },
+              key: 'SCRATCH',
+              value: root,
+              variableType: 'environment',
+              valueFormat: 'string',
+              sensitive: false,
             },
           ]),
         ),

@@ -111,7 +111,9 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
         method: 'POST',
         path: `/api/v1/namespaces/${namespace}/pods/${pod.metadata.name}/binding`,
         body: {
-          ...{ apiVersion: 'v1', kind: 'Binding', metadata: { name: pod.metadata.name } },
+          apiVersion: 'v1',
+          kind: 'Binding',
+          metadata: { name: pod.metadata.name },
           target: { apiVersion: 'v1', kind: 'Node', name: node },
         },
       });

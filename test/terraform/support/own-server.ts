@@ -100,7 +100,12 @@ export async function startOwnServer(options: {
   const withToken = (token: string): Ask => askWith(url, () => Promise.resolve(token));
   const as = (bearer: TokenBearer): Ask => askWith(url, () => mintToken(ring, bearer));
   return {
-    ...{ url, publicUrl, store, ring, as, withToken },
+    url,
+    publicUrl,
+    store,
+    ring,
+    as,
+    withToken,
     bridge: as({ purpose: 'bridge', id: '' }),
     worker: as({ purpose: 'worker', id: '' }),
     async close() {

@@ -183,7 +183,11 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
     const record = async (): Promise<OperationRecord> =>
       (await server.store.operations.operation(id)).operation.record as OperationRecord;
     return {
-      ...{ id, run, order, paths, record },
+      id,
+      run,
+      order,
+      paths,
+      record,
       seen: () => proxy.seen(id),
       async control(body) {
         await good(server.bridge('POST', `/ops/v1/${id}/control`, body));
@@ -247,7 +251,9 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
   }
 
   const rig: Rig = {
-    ...{ proxy, server, workspace },
+    proxy,
+    server,
+    workspace,
     scratch: root,
     async plan(given = {}) {
       const made = piece(await preparePlan(server, await runOf(given)), given);

@@ -47,10 +47,21 @@ export async function makeRun(
 ): Promise<string> {
   const path = `/runs/v1/${run}`;
   const whole: RunPin = {
-    ...{ run, workspace, namespace: 'iac', runName: `run-${run}`, workspaceName: 'network' },
-    ...{ type: 'plan_and_apply', isDestroy: false, isReconcile: false, targets: [], replace: [] },
-    ...{ engine: { name: 'terraform', version: 'latest' }, workdir: '', executionMode: 'local' },
-    ...{ planTimeoutMs: 60_000, applyTimeoutMs: 60_000 },
+    run,
+    workspace,
+    namespace: 'iac',
+    runName: `run-${run}`,
+    workspaceName: 'network',
+    type: 'plan_and_apply',
+    isDestroy: false,
+    isReconcile: false,
+    targets: [],
+    replace: [],
+    engine: { name: 'terraform', version: 'latest' },
+    workdir: '',
+    executionMode: 'local',
+    planTimeoutMs: 60_000,
+    applyTimeoutMs: 60_000,
     ...pin,
   };
   await good(server.bridge('PUT', `${path}/pin`, whole));

@@ -13,7 +13,11 @@ afterAll(() => scripted.close());
 
 const said = (answer: 'approve' | 'reject', user: string, permitted: boolean): ConfirmedRequest => ({
   kind: 'answer',
-  ...{ answer, user, at: 'now', comment: 'seen', permitted },
+  answer,
+  user,
+  at: 'now',
+  comment: 'seen',
+  permitted,
 });
 const isPending = (run: ScriptedTfRun) =>
   run.until('it waits for an approval', ({ progress }) => progress?.phase === 'apply_pending');

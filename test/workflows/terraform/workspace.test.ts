@@ -230,7 +230,8 @@ describe.concurrent('a workspace', () => {
     await eventually('its end', () => workspace.ends.length > 0 || undefined);
     expect(workspace.ends).toMatchObject([
       {
-        ...{ phase: 'failed', reason: 'WorkspaceReplaced' },
+        phase: 'failed',
+        reason: 'WorkspaceReplaced',
         message: expect.stringContaining(`uid ${former.uid}`) as string,
       },
     ]);

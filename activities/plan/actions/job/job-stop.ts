@@ -1,4 +1,5 @@
 /** Stops Jobs: after a cancel or a timeout, to settle, and to undo (S3.26). */
+import { errorMessage } from '../../../../api/core/errors.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -109,7 +110,7 @@ async function deleteAndWait(
     deletion = await deleteJob(attempt.kube, job, signal);
     if (deletion === 'unanswered') return { after: NO_ANSWER };
   } catch (error) {
-    return { after: `it could not be deleted: ${error instanceof Error ? error.message : String(error)}` };
+    return { after: `it could not be deleted: ${errorMessage(error)}` };
   }
   const isGone = deletion === 'gone';
   const pods = await podsAfter(job, attempt, { cause, isGone, signal });

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createTransport } from 'nodemailer';
+import { errorMessage } from '../../../../api/core/errors.js';
 import type { Redactor } from '../../../../api/core/redact.js';
 import type { Policy } from '../../../../api/plan/policy.js';
 import { causesOf, codeOf } from '../../../core/causes.js';
@@ -139,7 +140,7 @@ function explain(error: unknown, shown: string, redact: Redactor): AttemptResult
       effect: 'None',
     };
   }
-  const detail = told(error instanceof Error ? error.message : String(error));
+  const detail = told(errorMessage(error));
   if (codes.has('EAUTH')) {
     return {
       kind: 'failed',

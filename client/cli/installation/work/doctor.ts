@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../api/core/errors.js';
 import { API_VERSION } from '../../../../api/core/group.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -65,7 +66,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
             {
               subject,
               level: 'problem',
-              message: error instanceof Error ? error.message : String(error),
+              message: errorMessage(error),
               advice: `apply the definitions: kubectl apply -f ${shippedArgument('deploy/crds')}`,
             },
           ];
@@ -85,7 +86,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
       {
         subject,
         level: 'problem',
-        message: error instanceof Error ? error.message : String(error),
+        message: errorMessage(error),
         advice:
           error instanceof CliError && error.hints.length > 0
             ? error.hints.join('; ')
@@ -127,7 +128,7 @@ async function otherRunsFindings(context: CommandContext): Promise<Finding[]> {
       await access.close();
     }
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     return [{ subject: 'runs of other clusters', level: 'warning', message: `not known: ${message}` }];
   }
 }
@@ -226,7 +227,7 @@ async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
       {
         subject,
         level: 'warning',
-        message: `cannot tell whether it runs: ${error instanceof Error ? error.message : String(error)}`,
+        message: `cannot tell whether it runs: ${errorMessage(error)}`,
         advice: 'look with an account that may list Deployments, Leases and webhook configurations',
       },
     ];

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../api/core/errors.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
@@ -165,9 +166,7 @@ async function endRuns(
       },
     }).catch((error: unknown) => {
       if (options.abandonRuns !== true) throw error;
-      context.terminal.note(
-        `runs: cannot be cancelled: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      context.terminal.note(`runs: cannot be cancelled: ${errorMessage(error)}`);
       return live;
     });
   }

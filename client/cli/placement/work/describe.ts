@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../api/core/errors.js';
 import { annotatedEpoch } from '../../../../api/core/epoch-annotation.js';
 import { conditionOf, homeOf } from '../../../../api/placement/control.js';
 import { moveOf, wordsOf } from '../../../../api/placement/move.js';
@@ -34,10 +35,7 @@ export async function describe(
   // What the hub knows comes first: Temporal may be slow, or away.
   if (output === undefined) for (const line of statusLines(context, control)) terminal.out(line);
   const progress = await progressOf(context, opened).catch((error: unknown) => {
-    const why = [
-      error instanceof Error ? error.message : String(error),
-      ...(error instanceof CliError ? error.hints : []),
-    ];
+    const why = [errorMessage(error), ...(error instanceof CliError ? error.hints : [])];
     terminal.note(`steps and answers of clusters are not shown: ${why.join('; ')}`);
     return undefined;
   });

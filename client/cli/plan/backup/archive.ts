@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { extract } from 'tar-stream';
+import { errorMessage } from '../../../../api/core/errors.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { MANIFEST, readManifest } from './manifest.js';
 import type { EntryRecord, Manifest } from './manifest.js';
@@ -166,4 +167,4 @@ async function readObjects<T>(file: FileHandle, entry: EntryRecord, at: number):
     .map((line) => JSON.parse(line) as T);
 }
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const messageOf = (error: unknown): string => errorMessage(error);

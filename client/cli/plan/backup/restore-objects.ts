@@ -10,6 +10,7 @@
  * | prior state | reverts of some copies say what is missing | what is missing is made |
  * | history of plans | plans that may be executed again too early | as above |
  */
+import { errorMessage } from '../../../../api/core/errors.js';
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
@@ -119,7 +120,7 @@ async function create<T extends KubeObject>({ kube }: RestoreDeps, object: T): P
 
 function stopped(object: KubeObject, error: unknown): CliError {
   const { kind = '' } = object;
-  const why = error instanceof Error ? error.message : String(error);
+  const why = errorMessage(error);
   return new CliError(`the restore has stopped at ${describeKey({ ...object.metadata, kind })}: ${why}`, {
     hints: [
       'mend the cause, then run the same command again with --merge: what is restored already stays as it is',

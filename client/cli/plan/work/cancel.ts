@@ -1,4 +1,5 @@
 import { userInfo } from 'node:os';
+import { errorMessage } from '../../../../api/core/errors.js';
 import type { CancelAsked } from '../../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
@@ -150,7 +151,7 @@ async function signal(
   } catch (error) {
     // An annotation cannot force; without a reason, cancelling still does what was asked for.
     if (options.force === true) throw error;
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     context.terminal.note(context.terminal.noteStyle.warn(`the reason is not recorded: ${why}`));
   }
 }

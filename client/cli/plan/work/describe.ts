@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../api/core/errors.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
@@ -143,6 +144,6 @@ async function stateInTemporal(
       await temporal.close();
     }
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { Cluster } from '../../core/cluster.js';
@@ -80,7 +81,7 @@ function createSources(context: CommandContext, cluster: Cluster): Sources {
     try {
       return await work();
     } catch (error) {
-      const text = `without ${what}: ${error instanceof Error ? error.message : String(error)}`;
+      const text = `without ${what}: ${errorMessage(error)}`;
       if (!complaints.has(what)) context.terminal.note(context.terminal.noteStyle.warn(text));
       complaints.add(what);
       return [];

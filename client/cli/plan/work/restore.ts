@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../api/core/errors.js';
 import { KINDS } from '../../../../api/kinds.js';
 import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-words.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -337,7 +338,7 @@ async function tellRuns({ context, cluster, archive, found }: Restore): Promise<
       await access.close();
     }
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     terminal.note(`runs of other clusters are not known: ${why}`);
   }
 }

@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { errorMessage } from '../../../../api/core/errors.js';
 import type { Operator } from '../../../../api/task-flow/operator.js';
 import { operatorFiles } from '../../../../components/task-flow/kit/generate/files.js';
 import { CliError } from '../../core/cli-error.js';
@@ -14,10 +15,7 @@ export async function generate(
   folder: string,
 ): Promise<number> {
   const { default: operator } = (await import(pathToFileURL(module).href).catch((cause: unknown) => {
-    throw new CliError(
-      `${module} cannot be loaded: ${cause instanceof Error ? cause.message : String(cause)}`,
-      { cause },
-    );
+    throw new CliError(`${module} cannot be loaded: ${errorMessage(cause)}`, { cause });
   })) as { default?: Operator };
   if (operator?.definitions === undefined)
     throw new CliError(`${module} exports no operator`, {

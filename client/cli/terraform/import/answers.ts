@@ -62,7 +62,10 @@ export function readAnswers({ file, bytes }: AnswerFile): Answer[] | undefined {
     // A state that was downloaded is the whole file.
     const state = path.length === 0 && fields.version === 4 ? bytes : states.get(path.join('\n'));
     return {
-      ...{ file, path, fields, model: modelOf(fields) },
+      file,
+      path,
+      fields,
+      model: modelOf(fields),
       ...(state !== undefined && { stateBytes: state }),
     };
   });

@@ -114,14 +114,15 @@ describe('saved answers', () => {
 
   it('carry over what workspaces say, their variables, tasks, targets and data', () => {
     expect(specOf('Workspace', 'network-prod')).toMatchObject({
-      ...{ executionMode: 'agent', agentPool: 'pool-7', terraformVersion: '1.11.4' },
-      ...{
-        workdir: 'live',
-        outputsSharing: 'specific',
-        outputsAllowed: ['app'],
-        serviceAccountName: 'infra',
-      },
-      ...{ driftCheckEnabled: true, driftCheckInterval: 15 },
+      executionMode: 'agent',
+      agentPool: 'pool-7',
+      terraformVersion: '1.11.4',
+      workdir: 'live',
+      outputsSharing: 'specific',
+      outputsAllowed: ['app'],
+      serviceAccountName: 'infra',
+      driftCheckEnabled: true,
+      driftCheckInterval: 15,
       runTasks: [{ name: 'cost', stages: ['pre_plan', 'post_plan'], enforcementLevel: 'mandatory' }],
       variables: [
         { key: 'region', value: 'x' },

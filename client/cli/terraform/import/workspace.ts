@@ -177,7 +177,9 @@ function runTasksOf(conversion: Conversion, about: string, workspace: Fields): R
     });
   }
   return [...entries].map(([name, { stages, level, enabled }]) => ({
-    ...{ name, stages, enforcementLevel: level },
+    name,
+    stages,
+    enforcementLevel: level,
     ...(!enabled && { enabled }),
   }));
 }

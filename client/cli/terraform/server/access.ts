@@ -1,5 +1,6 @@
 /** Where `drover-server` is, and a token of the person for it. */
 import { readFile } from 'node:fs/promises';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { SERVER_AUDIENCE } from '../../../../api/terraform/run-pin.js';
 import { KubeError } from '../../../../kube/error.js';
 import { CliError } from '../../core/cli-error.js';
@@ -156,6 +157,6 @@ async function readText(path: string, option: string): Promise<string> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {
-    throw new CliError(`${option} ${path} cannot be read: ${(error as Error).message}`, { cause: error });
+    throw new CliError(`${option} ${path} cannot be read: ${errorMessage(error)}`, { cause: error });
   }
 }

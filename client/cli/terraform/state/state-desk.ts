@@ -57,8 +57,13 @@ export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): Sta
     async locked(operation, work) {
       const id = randomUUID();
       const info = {
-        ...{ ID: id, Operation: operation, Info: 'drover tf state', Version: '', Path: '' },
-        ...{ Who: `${userInfo().username}@${hostname()}`, Created: new Date().toISOString() },
+        ID: id,
+        Operation: operation,
+        Info: 'drover tf state',
+        Version: '',
+        Path: '',
+        Who: `${userInfo().username}@${hostname()}`,
+        Created: new Date().toISOString(),
       };
       const taken = await desk.ask('LOCK', path, { json: info });
       if (taken.status === 423) {

@@ -40,6 +40,9 @@ export const conditionIs = (
   reason: string,
   message: string,
 ): NonNullable<NonNullable<TerraformRun['status']>['conditions']>[number] => ({
-  ...{ type, status, reason, message },
+  type,
+  status,
+  reason,
+  message,
   lastTransitionTime: '2026-11-30T10:00:00Z',
 });

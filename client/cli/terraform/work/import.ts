@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -71,14 +72,14 @@ async function filesOf(path: string): Promise<string[]> {
       .map((entry) => join(entry.parentPath, entry.name))
       .sort();
   } catch (error) {
-    throw new CliError(`${path} cannot be read: ${(error as Error).message}`, { cause: error });
+    throw new CliError(`${path} cannot be read: ${errorMessage(error)}`, { cause: error });
   }
 }
 
 async function readConfigurations(folder: string | undefined): Promise<Map<string, Record<string, string>>> {
   if (folder === undefined) return new Map();
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
-    throw new CliError(`--configurations ${folder} cannot be read: ${(error as Error).message}`, {
+    throw new CliError(`--configurations ${folder} cannot be read: ${errorMessage(error)}`, {
       cause: error,
     });
   });

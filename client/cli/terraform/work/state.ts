@@ -1,4 +1,5 @@
 import { readFile, writeFile } from 'node:fs/promises';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
 import { confirmIntent } from '../../core/confirm.js';
@@ -76,7 +77,7 @@ async function push(work: Work): Promise<void> {
   const { context, states, options } = work;
   const file = options.file ?? '';
   const bytes = await readFile(file).catch((error: unknown) => {
-    throw new CliError(`${file} cannot be read: ${(error as Error).message}`, { cause: error });
+    throw new CliError(`${file} cannot be read: ${errorMessage(error)}`, { cause: error });
   });
   const changes = diffStates((await states.read()).toString('utf8'), bytes.toString('utf8'));
   if (changes === undefined) throw new CliError(`${file} is no state: JSON with "version": 4`);

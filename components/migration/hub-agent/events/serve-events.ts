@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { protocolOf, type EventFields } from '../../../../api/migration/event-codecs.js';
 import { GLOBAL_HUB } from '../../../../api/migration/messages.js';
 import { orderTopic, statusTopic } from '../../../../api/migration/topics.js';
@@ -30,7 +31,7 @@ export async function serveEvents(
         await (await opening).send(String(fields.subject), event);
         return log.info({ to: fields.subject, stage: fields.migrationstage }, 'event sent');
       } catch (error) {
-        log.warn(`cannot send an event: ${(error as Error).message}`);
+        log.warn(`cannot send an event: ${errorMessage(error)}`);
         if (error instanceof SendRefused) return;
         await sleep(RETRY_MS);
       }

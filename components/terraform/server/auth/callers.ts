@@ -37,7 +37,11 @@ export const reviewPersonBy =
     review(token, {
       access: {
         resourceAttributes: {
-          ...{ group: TERRAFORM_GROUP, resource, verb, namespace, name },
+          group: TERRAFORM_GROUP,
+          resource,
+          verb,
+          namespace,
+          name,
           ...(subresource !== undefined && { subresource }),
         },
       },

@@ -220,7 +220,11 @@ async function begin({ store }: ServerContext, { id, run, kind, caller, request 
   const isOther = made !== undefined && made.engine.digest !== engine.digest;
   const gates = gatesBefore((await pinnedRun(store, run)).pin, kind);
   const state = await store.operations.begin(id, {
-    ...{ nonce, runner, lineage, serial, gates },
+    nonce,
+    runner,
+    lineage,
+    serial,
+    gates,
     ...(made !== undefined && !isOther && { planDigest: made.digest }),
   });
   return json({ record: recordOf(state) });
@@ -280,7 +284,11 @@ async function readLog({ store, reviewPerson }: ServerContext, asked: AskedOfRun
   if (caller.purpose === 'person') {
     const { namespace, runName } = pin;
     const review = await reviewPerson(caller.token, {
-      ...{ verb: 'get', resource: 'terraformruns', subresource: 'log', namespace, name: runName },
+      verb: 'get',
+      resource: 'terraformruns',
+      subresource: 'log',
+      namespace,
+      name: runName,
     });
     if (review.kind === 'refused')
       throw new Refusal(review.status === 401 ? 'Unauthenticated' : 'Forbidden', review.message);

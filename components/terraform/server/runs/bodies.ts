@@ -29,17 +29,22 @@ const seconds = z.int().min(0);
 const key = z.object({ name, key: name });
 
 const runTask = z.object({
-  ...{ name, namespace: name, endpointUrl: text },
+  name,
+  namespace: name,
+  endpointUrl: text,
   stages: z.array(z.enum(TASK_STAGES)).max(TASK_STAGES.length),
   enforcementLevel: z.enum(ENFORCEMENT_LEVELS),
-  ...{ enabled: z.boolean(), overridable: z.boolean() },
-  ...{ timeoutSeconds: seconds.min(1), maxRunSeconds: seconds.min(1) },
+  enabled: z.boolean(),
+  overridable: z.boolean(),
+  timeoutSeconds: seconds.min(1),
+  maxRunSeconds: seconds.min(1),
   hmacKeySecretRef: key.optional(),
   serviceAccountName: name.optional(),
 });
 
 const target = z.object({
-  ...{ name, namespace: name },
+  name,
+  namespace: name,
   notificationType: z.enum(['webhook', 'lark_robot']),
   endpointUrl: text.optional(),
   endpointUrlFrom: key.optional(),
@@ -48,7 +53,9 @@ const target = z.object({
   customHeaders: z.record(z.string(), text).optional(),
   events: z.array(name).max(MAX_TASKS),
   enabled: z.boolean(),
-  ...{ retryCount: seconds, retryIntervalSeconds: seconds.min(1), timeoutSeconds: seconds.min(1) },
+  retryCount: seconds,
+  retryIntervalSeconds: seconds.min(1),
+  timeoutSeconds: seconds.min(1),
 });
 
 /** Body of `PUT pin`. */

@@ -61,9 +61,17 @@ export async function madePlan(store: StateStore, run: string): Promise<MadePlan
   const { archive, lineage, serial } = snapshot;
   const { targets, replace, isDestroy } = pin;
   const digest = planDigest({
-    ...{ run, planFile: planFile.digest, archive, variables: variables.keyed },
+    run,
+    planFile: planFile.digest,
+    archive,
+    variables: variables.keyed,
     ...(lockFile !== undefined && { lockFile }),
-    ...{ engine: result.engine, lineage, serial, targets, replace, isDestroy },
+    engine: result.engine,
+    lineage,
+    serial,
+    targets,
+    replace,
+    isDestroy,
   });
   return { digest, facts: result.plan, engine: result.engine };
 }
@@ -90,7 +98,8 @@ export async function operationOf(
     throw new Refusal('UnknownOperation', `run ${run} has no snapshot: nothing was fetched for it`);
   const { archive, variables, lockFile, lineage, serial } = snapshot;
   const inputs: Partial<Record<ArtefactName, Digest>> = {
-    ...{ archive, variables },
+    archive,
+    variables,
     ...(lockFile !== undefined && { lockFile }),
   };
   const { engine, workdir, targets, replace } = pin;

@@ -166,7 +166,11 @@ async function postSnapshot({ store }: ServerContext, asked: Asked): Promise<Ans
   const newest = await store.versions.newest(workspace);
   const { lineage = '', serial = 0 } = newest?.facts ?? {};
   const snapshot: RunSnapshot = {
-    ...{ archive, variables, lineage, serial, at: new Date().toISOString() },
+    archive,
+    variables,
+    lineage,
+    serial,
+    at: new Date().toISOString(),
     ...(lockFile !== undefined && { lockFile }),
     ...(commit !== undefined && { commit }),
   };

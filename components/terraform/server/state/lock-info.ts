@@ -36,13 +36,22 @@ export function holderOf({ held, locked }: Pick<WorkspaceRow, 'held' | 'locked'>
       return info({ ID: held.holder, Operation: 'run', Who: `run ${held.holder}`, Created: held.since });
     case 'recovery':
       return info({
-        ...{ ID: held.holder, Operation: 'recovery', Info: held.reason },
-        ...{ Who: `recovery of run ${held.holder}`, Created: held.since },
+        ID: held.holder,
+        Operation: 'recovery',
+        Info: held.reason,
+        Who: `recovery of run ${held.holder}`,
+        Created: held.since,
       });
   }
 }
 
 const info = (known: Partial<LockInfo>): LockInfo => ({
-  ...{ ID: '', Operation: '', Info: '', Who: '', Version: '', Created: '', Path: '' },
+  ID: '',
+  Operation: '',
+  Info: '',
+  Who: '',
+  Version: '',
+  Created: '',
+  Path: '',
   ...known,
 });

@@ -103,7 +103,9 @@ async function allowPerson(
   if (object === undefined)
     throw new Refusal('UnknownOperation', 'the server knows no workspace of this uid: it has had no run yet');
   const review = await reviewPerson(caller.token, {
-    ...{ verb, resource: 'workspaces', ...object },
+    verb,
+    resource: 'workspaces',
+    ...object,
     ...(verb !== 'unlock' && { subresource: 'state' }),
   });
   if (review.kind === 'allowed') return review.user;
@@ -139,17 +141,15 @@ async function versionOf({ store }: ServerContext, workspace: string, n: number)
 
 /** A version as it is listed. */
 const versionView = ({ n, kind, content, facts, resourceCount, at, turn, by, rollbackOf }: VersionRow) => ({
-  ...{
-    version: n,
-    kind,
-    digest: content.digest,
-    sizeBytes: content.bytes,
-    ...facts,
-    resourceCount,
-    at,
-    turn,
-    by,
-  },
+  version: n,
+  kind,
+  digest: content.digest,
+  sizeBytes: content.bytes,
+  ...facts,
+  resourceCount,
+  at,
+  turn,
+  by,
   ...(rollbackOf !== undefined && { rollbackOf }),
 });
 
@@ -186,7 +186,10 @@ async function lock(context: ServerContext, asked: Asked): Promise<Answer> {
   const body = await readJson(request, { schema: lockBody, maxBytes: MAX_SMALL_BYTES });
   const mayMend = row.held?.kind === 'recovery' && (await mayPerson(context, asked, 'unlock'));
   const taken = await context.store.slots.lock(workspace, {
-    ...{ id: body.ID, info: JSON.stringify(body), user, mayMend },
+    id: body.ID,
+    info: JSON.stringify(body),
+    user,
+    mayMend,
   });
   return taken.kind === 'locked' ? json({}) : json(holderOf(taken.row), 423);
 }

@@ -65,7 +65,10 @@ export function resultView(
   if (row === undefined) return { name, stage, enforcementLevel, status: 'pending' };
   const { status, message, url, at, endedAt, override } = row;
   return {
-    ...{ name, stage, enforcementLevel, status: override === undefined ? status : 'overridden' },
+    name,
+    stage,
+    enforcementLevel,
+    status: override === undefined ? status : 'overridden',
     ...(message !== undefined && { message }),
     ...(url !== undefined && { url }),
     startedAt: at,

@@ -70,8 +70,11 @@ export function publicRoutes(context: ServerContext): Route[] {
         plan_changes: { add, change, destroy },
         resource_count: resourceCount,
         resource_changes: resources.map(({ address, type, name, module = '', action }) => ({
-          ...{ resource_address: address, resource_type: type, resource_name: name },
-          ...{ module_address: module, action },
+          resource_address: address,
+          resource_type: type,
+          resource_name: name,
+          module_address: module,
+          action,
         })),
         output_changes: outputs,
       });

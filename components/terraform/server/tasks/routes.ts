@@ -52,7 +52,9 @@ export function taskRoutes(context: ServerContext): Route[] {
     async handle(request) {
       const [run = '', stage, ...parts] = request.parts;
       return handle({
-        ...{ ...request, parts, stage: stage as TaskStageName },
+        ...request,
+        parts,
+        stage: stage as TaskStageName,
         ...(await pinnedRun(store, run)),
       });
     },

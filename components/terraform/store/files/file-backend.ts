@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { PRIVATE_FILE, syncFolder, writeOnce } from '../../shared/durable-files.js';
 import { BlobMissing, StoreUnavailable, type Backend, type Records } from '../backend.js';
 import { holdFolder, type Hold, type HoldTimes } from './hold.js';
@@ -131,7 +132,7 @@ function asUnavailable(error: unknown): unknown {
   return ['open', 'write', 'fsync', 'rename', 'mkdir', 'read', 'link', 'unlink', 'scandir'].includes(
     syscall,
   ) && code !== 'ECONNRESET'
-    ? new StoreUnavailable(`the folder of the store: ${(error as Error).message}`, { cause: error })
+    ? new StoreUnavailable(`the folder of the store: ${errorMessage(error)}`, { cause: error })
     : error;
 }
 

@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { BlobMissing, StoreUnavailable, type Backend, type Records } from '../backend.js';
 import { MIGRATIONS, MIGRATION_LOCK } from './schema.js';
 
@@ -217,7 +218,7 @@ async function guarded<T>(work: () => Promise<T>): Promise<T> {
     return await work();
   } catch (error) {
     throw isTrouble(error)
-      ? new StoreUnavailable(`the database of the store: ${(error as Error).message}`, { cause: error })
+      ? new StoreUnavailable(`the database of the store: ${errorMessage(error)}`, { cause: error })
       : error;
   }
 }

@@ -121,7 +121,9 @@ export function describeOperations(rig: StoreRig): void {
       const { apply } = await rig.startedApply();
       const sync = (offset: number, text: string, pid = 1) =>
         rig.store.operations.sync(apply, {
-          ...{ runner: runner(pid), step: 'applying', moves: [] },
+          runner: runner(pid),
+          step: 'applying',
+          moves: [],
           log: { out: { offset, text }, err: undefined },
         });
       expect((await sync(0, 'one\n')).log).toEqual({ out: 4, err: 0 });

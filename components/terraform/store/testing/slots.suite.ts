@@ -72,7 +72,8 @@ export function describeSlots(rig: StoreRig): void {
     it('goes where the judge says who sees the operations of its run, in the same transaction [T3.4] [T8.8]', async () => {
       const { run, apply, turn } = await rig.startedApply();
       const kept = rig.store.slots.release(rig.workspace, {
-        ...{ run, turn },
+        run,
+        turn,
         judge: (operations) => ({ kind: 'kept', message: operations.map(({ id }) => id).join() }),
       });
       await expect(kept).rejects.toThrow(apply);
@@ -81,7 +82,8 @@ export function describeSlots(rig: StoreRig): void {
       const other = randomUUID();
       await rig.store.slots.grant(rig.workspace, { run: other, turn, reconcile: true });
       await rig.store.slots.release(rig.workspace, {
-        ...{ run: other, turn: turn + 1 },
+        run: other,
+        turn: turn + 1,
         judge: (_, over) => (over === undefined ? { kind: 'free' } : { kind: 'back', to: over }),
       });
       expect((await rig.store.slots.slot(rig.workspace)).held).toMatchObject({
