@@ -95,7 +95,7 @@ export interface HubsOptions {
   /** How their agents are reached (default `native`). */
   transport?: 'native' | 'kafka' | 'http';
   /** Layout of CloudEvents (default `current`). */
-  protocol?: 'current' | 'seed';
+  protocol?: 'current' | 'directional' | 'seed';
 }
 
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */

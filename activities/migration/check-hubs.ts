@@ -1,7 +1,7 @@
 import { urlOf } from '../../api/migration/bootstrap-kubeconfig.js';
 import { isHubKey } from '../../api/migration/hub-key.js';
 import { HUB_KINDS, isAvailable, isHub, type ManagedCluster } from '../../api/migration/hub-kinds.js';
-import { EVENT_PROTOCOLS, linkOf, TRANSPORTS } from '../../api/migration/hub-link.js';
+import { linkOf, PROTOCOL_NAMES, TRANSPORTS } from '../../api/migration/hub-link.js';
 import { HUB_ANNOTATIONS } from '../../api/migration/names.js';
 import type { Objection } from '../../workflows/migration/contract-steps.js';
 import { readAccountAddon, type GlobalContext } from './global-hub.js';
@@ -34,7 +34,7 @@ function* objectionsTo(name: string, hub: ManagedCluster | undefined): Generator
   const link = linkOf(hub);
   for (const [field, allowed] of [
     ['transport', TRANSPORTS],
-    ['protocol', EVENT_PROTOCOLS],
+    ['protocol', PROTOCOL_NAMES],
   ] as const)
     if (!allowed.some((value) => value === link[field]))
       yield `annotation ${HUB_ANNOTATIONS[field]} of hub ${name} is "${link[field]}"; allowed: ${allowed.join(', ')}`;

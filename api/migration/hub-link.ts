@@ -9,6 +9,9 @@ export const EVENT_PROTOCOLS = ['current', 'seed'] as const;
 /** One of {@link EVENT_PROTOCOLS}. */
 export type EventProtocol = (typeof EVENT_PROTOCOLS)[number];
 
+/** Values that the protocol annotation accepts. `directional` is stored and signed as its older name, `seed`. */
+export const PROTOCOL_NAMES = [...EVENT_PROTOCOLS, 'directional'] as const;
+
 /** The annotations with their defaults. They are checked in Validating. */
 export function linkOf(hub: HubObject | undefined): { transport: string; protocol: string; key: string } {
   const annotations = hub?.metadata.annotations ?? {};
@@ -34,6 +37,6 @@ export function linksOf(hubs: readonly (HubObject | undefined)[]): Links {
   const { transport } = source;
   if (transport !== 'kafka' && transport !== 'http') return { keys };
   const protocolOf = ({ protocol }: typeof source): EventProtocol =>
-    protocol === 'seed' ? 'seed' : 'current';
+    protocol === 'directional' || protocol === 'seed' ? 'seed' : 'current';
   return { keys, events: { transport, source: protocolOf(source), target: protocolOf(target) } };
 }

@@ -24,7 +24,7 @@ const isOn = (cluster: string, hub: string | null) =>
 describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
   beforeAll(async () => {
     stand = await openStand(await mkdtemp(join(tmpdir(), 'events-')), {
-      hubs: { transport: 'http', protocol: 'seed' },
+      hubs: { transport: 'http', protocol: 'directional' },
     });
   }, 600_000);
   afterAll(() => stand.close());
