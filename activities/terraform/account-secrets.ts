@@ -1,4 +1,7 @@
-/** Secrets of run tasks and notification targets: read as the account that their object names, in its namespace. */
+/**
+ * Reads the Secrets of run tasks and notification targets, as the service account that the owning object names and in
+ * that object's namespace.
+ */
 import { accountUser, isAccountName } from '../../api/core/service-account.js';
 import type { PinnedKey } from '../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -7,32 +10,32 @@ import { confirmed, type ConfirmIdentity } from '../core/identity.js';
 import { fromKubeError } from '../core/kube-errors.js';
 import { readSecretKey } from '../core/secrets.js';
 
-/** The cluster, and how it is made sure as whom it is read. */
+/** The cluster client, and the check that impersonation is in effect. */
 export interface SecretAccess {
-  /** As the controller. */
+  /** Authenticated as the controller. */
   kube: KubeClient;
   confirmIdentity: ConfirmIdentity;
-  /** Whether what names no account is read as the controller (S1.5). */
+  /** Whether to read as the controller when the object names no service account (S1.5). */
   controllerIdentity: boolean;
 }
 
-/** An object that names Secrets. */
+/** An object that references Secrets. */
 export interface SecretOwner {
   namespace: string;
   name: string;
   serviceAccountName?: string;
 }
 
-/** A value, or why there is none. */
+/** The value of a Secret key, or the reason why it cannot be read. */
 export type ReadSecret =
   | { kind: 'value'; text: string }
   | { kind: 'refused'; reason: string; message: string };
 
 /**
- * Reads a key.
+ * Reads one key of a Secret.
  *
- * @param what what it is for, for messages: "which requests are signed with"
- * @throws KubeError where another try may help
+ * @param what the key's purpose, for messages: "which requests are signed with"
+ * @throws KubeError if a retry may help
  */
 export async function readAccountSecret(
   { kube, confirmIdentity, controllerIdentity }: SecretAccess,
@@ -42,10 +45,10 @@ export async function readAccountSecret(
   if (account === undefined && !controllerIdentity)
     return refused(
       'NoServiceAccount',
-      `${namespace}/${name} names no service account that reads Secret ${namespace}/${key.name}; set spec.serviceAccountName`,
+      `${namespace}/${name} has no service account to read Secret ${namespace}/${key.name}; set spec.serviceAccountName`,
     );
   if (account !== undefined && !isAccountName(account))
-    return refused('NoServiceAccount', `${JSON.stringify(account)} is no name of a service account`);
+    return refused('NoServiceAccount', `${JSON.stringify(account)} is not a valid service account name`);
   const user = account === undefined ? undefined : accountUser(namespace, account);
   const reader =
     user === undefined ? kube : confirmed(kube.as({ user }), user, { confirm: confirmIdentity, signal });

@@ -1,4 +1,4 @@
-/** The activities of Terraform runs, by the queue that they are on (T17.1). */
+/** The activities of Terraform runs, grouped by task queue (T17.1). */
 import type {
   TfExecutingActivities,
   TfHostActivities,
@@ -17,10 +17,10 @@ import { createTaskActivities } from './tasks/activities.js';
 import { createTaskServer } from './tasks/task-server.js';
 import { watchOperation, withHeartbeats } from './watch.js';
 
-/** Those of the main queue. */
+/** The activities on the main task queue. */
 export type TerraformActivities = TfMainActivities & TfExecutingActivities & TfHostActivities;
 
-/** Those of the main queue. */
+/** Creates the activities for the main task queue. */
 export function createTerraformActivities(
   { server, env, log }: TerraformDeps,
   {
@@ -45,7 +45,7 @@ export function createTerraformActivities(
   };
 }
 
-/** Each gives signs of life: one whose worker has died is handed to another within seconds. */
+/** Makes every activity heartbeat, so that it is retried on another worker within seconds if its worker dies. */
 const livingAll = <A extends Record<keyof A, (task: never) => Promise<unknown>>>(activities: A): A =>
   Object.fromEntries(
     Object.entries<(task: never) => Promise<unknown>>(activities).map(([name, carryOut]) => [
@@ -54,7 +54,7 @@ const livingAll = <A extends Record<keyof A, (task: never) => Promise<unknown>>>
     ]),
   ) as A;
 
-/** Those of a host: it starts engines and watches them. */
+/** Creates the activities for a host's task queue, which start and watch engines. */
 export function createHostActivities(
   { server, log }: Pick<TerraformDeps, 'server' | 'log'>,
   host: Host,
@@ -65,10 +65,10 @@ export function createHostActivities(
       watchOperation(server, task, {
         nameOf: (hostId) => (hostId === host.id ? host.name : hostId),
         look: async ({ operation, record }) => {
-          // Another has it.
+          // The operation is running on another host.
           if (record.state === 'started' && record.runner.hostId !== host.id) return;
           await host.lookAfter(operation.id).catch((error: unknown) => {
-            log.warn({ err: error, operation: operation.id }, 'the runner cannot be looked after');
+            log.warn({ err: error, operation: operation.id }, 'cannot supervise the runner');
           });
         },
       }),

@@ -1,10 +1,10 @@
 import type { Logger } from 'pino';
 import type { IacServer } from './iac-server.js';
 
-/** What activities of Terraform runs are made with. */
+/** Dependencies of the Terraform activities. */
 export interface TerraformDeps {
   server: IacServer;
   log: Logger;
-  /** The worker's own variables: of them PATH and certificates are passed on to git. */
+  /** The worker's environment. Only PATH and the certificate variables are passed on to git. */
   env: NodeJS.ProcessEnv;
 }

@@ -1,4 +1,7 @@
-/** A machine that runs engines: its folder, the runners in it, and what dead ones have left (T2.5, T7.2, T7.4). */
+/**
+ * A host is a machine that runs engines. This module manages its work directory and its runners, and recovers the data
+ * of crashed runners (T2.5, T7.2, T7.4).
+ */
 import { randomUUID } from 'node:crypto';
 import { readFile, readdir, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -20,70 +23,70 @@ import { createServerClient } from '../../components/terraform/runner/server-cli
 import { startRunner, writeOrder } from '../../components/terraform/runner/start.js';
 import { createWaitingLine, type Patience } from './waiting-line.js';
 
-/** How a host runs engines. */
 export interface HostSettings {
-  /** Where operations have their folders, and the host its name. */
+  /** Holds the operation directories and the host ID. */
   workDir: string;
-  /** Engines that it runs at once. */
+  /** The maximum number of concurrent engines. */
   maxOperations: number;
-  /** Of its own variables, those that engines get. */
+  /** Names of the host's environment variables that are passed on to engines. */
   passEnvironment: string[];
-  /** A configuration for engines, such as one that names a mirror of providers. */
+  /** A CLI configuration file for the engines, for example to set a provider mirror. */
   cliConfigFile?: string;
   env: NodeJS.ProcessEnv;
   log: Logger;
-  /** Default: the usual ones. */
+  /** Overrides for the runner's default timings. */
   times?: Partial<RunnerTimes>;
-  /** Default: the one of the build. */
+  /** Path of the runner script. Default: the one in this build. */
   program?: string;
 }
 
-/** A host. */
 export interface Host {
-  /** Of the work folder: the same as long as that is there. */
+  /** Identifies the work directory, and is stable for as long as that exists. */
   readonly id: string;
-  /** For a person. */
+  /** Display name. */
   readonly name: string;
-  /** Whether an operation has its folder here, with its order. */
+  /** Whether the operation's directory and order file exist on this host. */
   has(operation: string): Promise<boolean>;
-  /** The engine that fits, of those that this host has. */
+  /** Selects a matching engine from those installed on this host. */
   engine(wanted: { name: EngineName; version: string }): Promise<{ engine: FoundEngine } | Refusal>;
   /**
-   * Hands an operation to a runner, unless the host has as many as it may have. One that it has already it goes on with.
+   * Starts a runner for an operation, unless the host is at capacity. An operation that is already on this host is
+   * resumed.
    *
-   * @param prepare asks the server for it, once there is room
+   * @param prepare prepares the operation on the server; called once the host has capacity
    */
   start(
     operation: string,
     prepare: () => Promise<Start | undefined>,
     patience: Patience,
   ): Promise<'started' | 'full' | 'none'>;
-  /** Starts a runner where there is none yet, and brings home in the background what a dead one has left. */
+  /**
+   * Starts the operation's runner if it has none yet. If the runner has crashed, recovers its data in the background.
+   */
   lookAfter(operation: string): Promise<void>;
-  /** Operations that have a folder here. */
+  /** Lists the operations that have a directory on this host. */
   operations(): Promise<string[]>;
-  /** What has become of the runner of an operation. */
   look(operation: string): Promise<RunnerLook['kind']>;
-  /** Brings home what a dead runner has left, and waits for that. */
+  /** Uploads what a crashed runner left in its directory, and waits for the upload. */
   bringHome(operation: string): Promise<void>;
   remove(operation: string): Promise<void>;
 }
 
-/** What an order is made from. */
+/** The inputs for a runner's order file. */
 export interface Start {
   prepared: PreparedOperation;
   engine: FoundEngine;
   server: ServerAddress;
 }
 
-/** Two runners that are asked for within this time are one: the second would find the folder taken. */
+/** Do not start another runner within this time after the last one: it would find the directory already claimed. */
 const AGAIN_MS = 5000;
-/** How long it is believed which engines there are. */
+/** How long the list of installed engines is cached. */
 const ENGINES_MS = 60_000;
-/** How long another worker of the host is waited for; then Temporal repeats the start. */
+/** How long to wait for another worker on this host. After that, Temporal retries the start. */
 const LOCK_MS = 20_000;
 
-/** Opens the work folder of this host, and gives the host its name where it has none. */
+/** Opens this host's work directory, and assigns a host ID if there is none yet. */
 export async function openHost(settings: HostSettings): Promise<Host> {
   const { workDir, maxOperations, env, log } = settings;
   const ops = join(workDir, 'ops');
@@ -91,15 +94,18 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   const id = await hostIdIn(workDir);
   const alone = oneAtATime(join(workDir, 'start.lock'));
   const waitInLine = createWaitingLine();
-  /** Folders stay while their plans wait for approvals, and to prove a death takes a look at all processes: once is enough. */
+  /**
+   * Operations whose runners are known to be dead. Directories remain while plans await approval, and proving that a
+   * runner is dead requires a scan of all processes, so the result is cached.
+   */
   const dead = new Set<string>();
   const startedAt = new Map<string, number>();
   const salvaging = new Set<string>();
   let known: { at: number; engines: Promise<FoundEngine[]> } | undefined;
 
   const folderOf = (operation: string): string => {
-    // It becomes a path.
-    if (parseOperationId(operation) === undefined) throw new Error(`${operation} is no operation`);
+    // The ID becomes part of a path, so validate it.
+    if (parseOperationId(operation) === undefined) throw new Error(`${operation} is not a valid operation ID`);
     return join(ops, operation);
   };
   const look = async (operation: string): Promise<RunnerLook['kind']> =>
@@ -113,7 +119,7 @@ export async function openHost(settings: HostSettings): Promise<Host> {
     if (dead.has(operation)) return false;
     const kind = await look(operation);
     if (kind === 'dead') dead.add(operation);
-    // Its runner may be about to take it.
+    // A runner may be about to claim the directory.
     return kind === 'free' ? has(operation) : kind !== 'dead';
   }
 
@@ -135,7 +141,7 @@ export async function openHost(settings: HostSettings): Promise<Host> {
     salvaging.add(operation);
     bringHome(operation)
       .catch((error: unknown) =>
-        log.warn({ err: error, operation }, 'what a dead runner has left is not brought home yet'),
+        log.warn({ err: error, operation }, 'cannot recover the data of a crashed runner yet'),
       )
       .finally(() => salvaging.delete(operation));
   }
@@ -185,7 +191,10 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   };
 }
 
-/** Takes turns with all workers that share the work folder, so that no two of them give away the same room. */
+/**
+ * Serializes work across all workers that share the work directory, so that two workers never hand out the same
+ * capacity.
+ */
 function oneAtATime(lockFile: string): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {
@@ -206,7 +215,7 @@ function orderOf(
   { id, passEnvironment, cliConfigFile, times }: HostSettings & { id: string },
 ): RunnerOrder {
   const { operation, token } = prepared;
-  if (token === undefined) throw new Error(`the server gave no token for ${operation.id}`);
+  if (token === undefined) throw new Error(`the server returned no token for ${operation.id}`);
   return {
     operation,
     server,
@@ -219,7 +228,7 @@ function orderOf(
   };
 }
 
-/** With the token that is in the folder: whoever brings it home needs no more rights than its runner had. */
+/** Uses the token in the directory, so recovery needs no more permissions than the runner had. */
 async function salvageFolder(folder: string, log: Logger): Promise<void> {
   const client = await createServerClient(await readOrder(folderPaths(folder)));
   try {

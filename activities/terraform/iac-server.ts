@@ -1,4 +1,4 @@
-/** What activities ask of `drover-server`, about runs and operations. */
+/** The client that activities use for the run and operation endpoints of `drover-server`. */
 import { DIGEST_HEADER, OPERATIONS_PATH } from '../../api/terraform/operation.js';
 import type {
   OperationQuery,
@@ -27,45 +27,53 @@ import {
   type ServerToken,
 } from '../../components/terraform/shared/server-requests.js';
 
-/** The server, for activities. Each method throws `ServerRefused` or `ServerUnavailable`. */
+/** Every method may throw `ServerRefused` or `ServerUnavailable`. */
 export interface IacServer {
-  /** For those that are told where it is. */
+  /** The address to pass on to runners. */
   readonly address: ServerAddress;
-  /** For what else is asked, with paths from its root. */
+  /** Access to other endpoints. Paths are relative to the server root. */
   readonly requests: Pick<ServerRequests, 'json'>;
   pin(run: string): Promise<RunPin>;
   slot(run: string): Promise<SlotView>;
-  /** @param turn as it was read before */
+  /** @param turn the turn from the previous read of the slot */
   grant(run: string, turn: number): Promise<SlotView>;
   release(run: string, turn: number): Promise<SlotView>;
   snapshot(run: string): Promise<RunSnapshot | undefined>;
-  /** Stores what was fetched: the first counts. @returns the digest that is stored */
+  /**
+   * Stores the fetched archive. The first write wins.
+   *
+   * @returns the digest of the stored archive
+   */
   storeArchive(run: string, file: string): Promise<{ digest: string; isOurs: boolean }>;
   storeVariables(run: string, bytes: Buffer): Promise<string>;
   makeSnapshot(run: string, snapshot: SnapshotRequest): Promise<RunSnapshot>;
   plan(run: string): Promise<StoredPlan | undefined>;
-  /** JSON of the outputs of another workspace; undefined where that has no state. */
+  /** Returns another workspace's outputs as JSON, or undefined if that workspace has no state. */
   remoteOutputs(run: string, dataName: string): Promise<Buffer | undefined>;
   prepare(operation: string, request: PrepareRequest): Promise<PreparedOperation>;
-  /** Waits for a revision after the one that is known, in seconds. */
+  /** Long-polls for a revision newer than `query.after`, for up to `query.wait` seconds. */
   operation(id: string, query?: Required<OperationQuery>): Promise<OperationView>;
   revoke(id: string, reason: string): Promise<RecordAnswer>;
-  /** Its runner is dead, as its pods show. */
+  /** Marks the operation as lost, because its pods show that the runner is dead. */
   lose(id: string, job: string): Promise<RecordAnswer>;
-  /** Writes the newest final state into a file. @returns whether there is one */
+  /**
+   * Writes the latest final state to a file.
+   *
+   * @returns whether such a state exists
+   */
   fetchState(id: string, file: string): Promise<boolean>;
-  /** With their values. */
+  /** Returns the variables, including their values. */
   variables(id: string): Promise<Variable[]>;
   close(): void;
 }
 
-/** An answer may take as long as it is waited for. */
+/** Must be longer than the longest long poll. */
 const IDLE_MS = 75_000;
 
 /**
- * Opens the server.
+ * Creates a client for the server.
  *
- * @throws Error where the address is of no use, or its certificates cannot be read
+ * @throws Error if the address is invalid or its certificates cannot be read
  */
 export async function openIacServer(address: ServerAddress, token: ServerToken): Promise<IacServer> {
   const requests = await openServerRequests({
@@ -123,7 +131,6 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
   };
 }
 
-/** What is not stored is no fault. */
 async function orNone<T>(asked: Promise<T>): Promise<T | undefined> {
   try {
     return await asked;

@@ -1,4 +1,4 @@
-/** Starts Jobs of operations and looks after them, from the main queue (T7.2, T7.5). */
+/** Starts and supervises the Jobs of operations, from the main task queue (T7.2, T7.5). */
 import type { Logger } from 'pino';
 import type { OperationView } from '../../api/terraform/operation.js';
 import { jobName } from '../../api/terraform/operation-terms.js';
@@ -22,14 +22,13 @@ import { askServer, refused } from './refusals.js';
 import { ENDS, type StartTask } from './start.js';
 import { refuseForeign, watchOperation, withHeartbeats } from './watch.js';
 
-/** What Jobs are made with. */
 export interface JobDeps {
   server: IacServer;
   cluster: ClusterReader;
   log: Logger;
-  /** Default: the usual ones. */
+  /** Overrides for the runner's default timings. */
   times?: JobServer['times'];
-  /** Between two looks at the pods of an operation, in milliseconds. */
+  /** Interval between polls of an operation's pods, in milliseconds. */
   lookMs?: number;
 }
 
@@ -46,14 +45,15 @@ export function createJobActivities(deps: JobDeps): TfExecutingActivities & TfHo
       const news = await watchOperation(server, task, {
         nameOf: (job) => `Job ${pin.namespace}/${job}`,
         look: async (view) => {
-          // What hosts carry out has no pods, whoever asks by this name: pods would prove nothing.
+          // An operation that runs on a host has no pods, even if a caller uses this activity for it, so pods would
+          // prove nothing.
           if (pin.executionMode !== 'k8s' || Date.now() < lookedAt + lookMs) return;
           lookedAt = Date.now();
-          // Whether it goes on is told by the server, also while the pods cannot be looked at.
+          // The server reports the operation's progress even while the pods cannot be read.
           await endDead(deps, pin, view).catch((error: unknown) => {
             deps.log.warn(
               { err: error, operation: task.operation },
-              'the pods of an operation are not looked at',
+              'cannot check the pods of an operation',
             );
           });
         },
@@ -65,12 +65,12 @@ export function createJobActivities(deps: JobDeps): TfExecutingActivities & TfHo
   };
 }
 
-/** Makes the Job of an operation; one that is there already is it. Refusals are answers. */
+/** Creates the operation's Job, or adopts it if it already exists. Rejections are returned, not thrown. */
 async function startJob(deps: JobDeps, { run, operation, place }: StartTask): Promise<StartAnswer> {
   refuseForeign(run, operation);
   const { server, times } = deps;
   if (place.mode !== 'k8s')
-    return refused('BadRequest', `executionMode ${place.mode} is not carried out from this queue`);
+    return refused('BadRequest', `executionMode ${place.mode} does not run on this task queue`);
   const job = jobName(operation);
   try {
     const pin = await server.pin(run);
@@ -105,8 +105,8 @@ async function create(
 }
 
 /**
- * Deletes the Job of an operation that never begins, such as one whose pod waits for an image that does not come: nobody else
- * would. Where the account may not, it stays until somebody deletes it; it does nothing.
+ * Deletes the Job of an operation that will never start, for example because its image cannot be pulled. Nothing else
+ * would delete it. If the service account lacks permission, the Job remains, harmlessly, until a user deletes it.
  */
 async function removeRevoked({ cluster, log }: JobDeps, pin: RunPin, operation: string): Promise<void> {
   const { namespace } = pin;
@@ -116,15 +116,15 @@ async function removeRevoked({ cluster, log }: JobDeps, pin: RunPin, operation: 
     const key = { apiVersion: 'batch/v1', kind: 'Job', namespace, name };
     await kube.delete(key, { propagationPolicy: 'Background' });
   } catch (error) {
-    log.info({ err: error, operation, job: `${namespace}/${name}` }, 'the Job of a revoked operation stays');
+    log.info({ err: error, operation, job: `${namespace}/${name}` }, 'cannot delete the Job of a revoked operation');
   }
 }
 
 type Pod = KubeObject & { status?: { phase?: string } };
 
 /**
- * Ends an operation whose pods have all ended without a result. Pods that are gone prove nothing: their node may not have
- * heard of it (T7.5).
+ * Ends an operation whose pods have all terminated without a result. Missing pods prove nothing, because their node may
+ * not know that they were deleted (T7.5).
  */
 async function endDead(
   { server, cluster }: JobDeps,
@@ -140,9 +140,9 @@ async function endDead(
   );
   const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
   if (items.length === 0 || !items.every(hasEnded)) return;
-  // What was said meanwhile counts: the server takes the first.
+  // A result reported in the meantime takes precedence, because the server keeps the first outcome.
   try {
-    await server.revoke(id, 'its Job ended before it began');
+    await server.revoke(id, 'its Job ended before the operation started');
   } catch (error) {
     if (!(error instanceof ServerRefused) || error.reason !== 'Begun') throw error;
     await server.lose(id, jobName(id));

@@ -1,4 +1,6 @@
-/** Operations of executionMode `k8s`: a Job for each, made as the account of the workspace (T7.2). */
+/**
+ * Builds the Job for an operation in executionMode `k8s`. The Job is created as the workspace's service account (T7.2).
+ */
 import { readFile } from 'node:fs/promises';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import { jobName, parseOperationId } from '../../api/terraform/operation-terms.js';
@@ -10,26 +12,26 @@ import type { KubeObject } from '../../kube/object.js';
 import { Refused } from '../../components/terraform/runner/refused.js';
 import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
 
-/** Where the image of Drover has node and the runner; images with an engine are made from it. */
+/** The paths of node and the runner in the Drover image, which is the base of all engine images. */
 const PROGRAM = ['/nodejs/bin/node', '--max-semi-space-size=1', '/app/dist/programs/runner.js'];
 const FOLDER = '/drover';
 const TOKENS = '/var/run/secrets/drover';
 const GRACE_SECONDS = 3600;
 const TOKEN_SECONDS = 3600;
-/** The pods show how a runner has ended: for a while after it has. */
+/** Finished Jobs are kept for a while, because their pods show how the runner ended. */
 const KEPT_SECONDS = 86_400;
-/** Of a Job and its pods. */
+/** Set on a Job and its pods. */
 export const JOB_LABEL = 'iac.drover.dev/operation';
 
-/** What a Job is told of the server. */
+/** The server settings that are passed to a Job. */
 export interface JobServer {
   address: ServerAddress;
   times?: Partial<RunnerTimes>;
 }
 
 /**
- * A plan goes with its run. An apply does not: whoever deletes the run by force, and with it what is collected after it, would
- * interrupt an engine. Its Job goes a while after its end, or once it was revoked.
+ * A plan's Job is owned by its run and is garbage-collected with it. An apply's Job is not, because force-deleting the
+ * run would then interrupt the engine. It is deleted some time after it finishes, or when the operation is revoked.
  */
 const ownerOf = ({
   runName,
@@ -41,7 +43,7 @@ const ownerOf = ({
   uid: run,
 });
 
-/** The Job of an operation. @throws Refused `InvalidWorkspace` */
+/** @throws Refused `InvalidWorkspace` */
 export async function jobOf(pin: RunPin, operation: string, server: JobServer): Promise<KubeObject> {
   const { namespace, specs } = pin;
   const { job } = specs?.workspace ?? {};
@@ -63,7 +65,7 @@ export async function jobOf(pin: RunPin, operation: string, server: JobServer): 
       ...(parseOperationId(operation)?.kind === 'plan' && { ownerReferences: [ownerOf(pin)] }),
     },
     spec: {
-      // A second pod would be a second engine.
+      // A second pod would start a second engine.
       backoffLimit: 0,
       completions: 1,
       parallelism: 1,

@@ -1,4 +1,4 @@
-/** Operations as their workflows see them: small facts, no contents (T17.2). */
+/** Builds the operation updates that workflows receive. They hold small facts, never file contents (T17.2). */
 import { doubtsAfterLoss, gatherInstances } from '../../api/terraform/apply-progress.js';
 import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
 import type { InDoubt, OperationResult } from '../../api/terraform/operation-result.js';
@@ -8,13 +8,13 @@ import type { IacServer } from './iac-server.js';
 import { readStateInstances } from '../../components/terraform/runner/state-file.js';
 import { readingState, shownOutputs } from './outputs.js';
 
-/** Whether nothing more will come of an operation. */
+/** Whether an operation has reached a final state. */
 export const isOver = ({ state }: OperationRecord): boolean => state !== 'prepared' && state !== 'started';
 
 /**
- * What is told of an operation.
+ * Builds the update for an operation.
  *
- * @param nameOf what a person calls a host
+ * @param nameOf returns the display name of a host
  */
 export async function newsOf(
   server: IacServer,
@@ -28,7 +28,7 @@ export async function newsOf(
     operation: operation.id,
     revision,
     state: record.state,
-    // Ids are for what is in doubt; a row needs none, and they may be long.
+    // Resource IDs are needed only for in-doubt resources. Status rows do not need them, and they may be long.
     moves: moves.map(({ id: _, ...move }) => move),
     ...(hostId !== undefined && { host: nameOf(hostId) }),
     ...(step !== undefined && { step }),
@@ -72,7 +72,7 @@ async function endOf(
   }
   const { state } = await server.slot(run);
   const outputs = await shownOutputs(server, id);
-  // Nobody has looked into its folder: what its runner told last is all that is known.
+  // The runner's directory has not been inspected, so its last report is all that is known.
   const lost = result === undefined ? await doubtsOf(server, id, moves) : undefined;
   return {
     verdict: { kind: 'apply', verdict: applyVerdict(result, heartbeatAt) },
@@ -96,18 +96,18 @@ async function doubtsOf(
 
 const planVerdict = (result: OperationResult | undefined): PlanVerdict =>
   result === undefined
-    ? { phase: 'lost', message: 'the runner of the plan was lost without a result' }
+    ? { phase: 'lost', message: 'the plan\'s runner was lost without reporting a result' }
     : judgePlan(result);
 
 function applyVerdict(result: OperationResult | undefined, heardAt: string | undefined): ApplyVerdict {
   if (result !== undefined) return judgeApply(result);
   const last =
     heardAt === undefined
-      ? 'its runner was never heard: nothing of the plan is named as in doubt, and all of it is'
-      : `its runner was last heard at ${heardAt}: what it has begun after that is not named as in doubt`;
+      ? 'its runner never sent a heartbeat, so the whole plan is in doubt although no resources are listed'
+      : `its runner's last heartbeat was at ${heardAt}; changes started after that are not listed as in doubt`;
   return {
     phase: 'apply_unknown',
     reason: 'RunnerLost',
-    message: `nobody has seen how the apply ended; ${last}`,
+    message: `the outcome of the apply is unknown; ${last}`,
   };
 }

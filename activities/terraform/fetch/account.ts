@@ -1,4 +1,4 @@
-/** What is read of a cluster for a run: as the account of its workspace, and in its namespace (T5.1). */
+/** Cluster reads for a run. They impersonate the workspace's service account and stay in its namespace (T5.1). */
 import { accountUser, isAccountName, isNamespaceName } from '../../../api/core/service-account.js';
 import { accountIn } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
@@ -10,25 +10,25 @@ import { confirmed, type ConfirmIdentity } from '../../core/identity.js';
 import { fromKubeError } from '../../core/kube-errors.js';
 import { readSecretKey } from '../../core/secrets.js';
 
-/** The cluster, and as whom it is read. */
+/** The cluster client and its impersonation settings. */
 export interface ClusterReader {
-  /** As the controller. */
+  /** Authenticated as the controller. */
   kube: KubeClient;
   confirmIdentity: ConfirmIdentity;
-  /** Whether a workspace without an account is read for as the controller (S1.5). */
+  /** Whether to read as the controller when a workspace has no service account (S1.5). */
   controllerIdentity: boolean;
 }
 
-/** Reads as an account. What it may not read is refused; what may be over soon is thrown. */
+/** Reads as a service account. Permanent failures such as Forbidden throw `Refused`; transient errors are rethrown. */
 export interface AccountReader {
-  /** @param host that the value is sent to; absent: it stays in the run */
+  /** @param host the host that the value will be sent to; omit it if the value stays within the run */
   secretKey(ref: { name: string; key: string }, what: string, host?: string): Promise<string>;
-  /** The files of a ConfigMap. */
+  /** Returns the entries of a ConfigMap as files. */
   configMap(name: string, what: string): Promise<Map<string, Buffer>>;
 }
 
 /**
- * The cluster as the account of a workspace.
+ * Returns a cluster client that impersonates the workspace's service account.
  *
  * @throws Refused `NoServiceAccount`
  */
@@ -42,12 +42,12 @@ export function accountKube(
   if (account === undefined && !controllerIdentity)
     throw new Refused({
       reason: 'NoServiceAccount',
-      message: `${where} names no service account to act as; set spec.serviceAccountName`,
+      message: `${where} has no service account to impersonate; set spec.serviceAccountName`,
     });
   if ((account !== undefined && !isAccountName(account)) || !isNamespaceName(namespace))
     throw new Refused({
       reason: 'NoServiceAccount',
-      message: `${where} names the service account ${JSON.stringify(account)}, which is no valid name`,
+      message: `${where} has an invalid service account name: ${JSON.stringify(account)}`,
     });
   if (account === undefined) return { kube, user: 'the controller' };
   const user = accountUser(namespace, account);

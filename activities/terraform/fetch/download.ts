@@ -1,4 +1,4 @@
-/** Downloads an archive: bounded, from addresses that may be reached, with the digest that it must have (T5.2). */
+/** Downloads an archive from an allowed address, enforcing a size limit and the expected digest (T5.2). */
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -15,17 +15,18 @@ import { NotFetched } from './not-fetched.js';
 
 const MAX_REDIRECTS = 5;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
-/** Answers that may be others in a moment. */
+/** Whether an HTTP status indicates a transient failure. */
 const isPassing = (status: number): boolean =>
   status === 408 || status === 425 || status === 429 || status >= 500;
-/** Of a tar file, beyond the files in it: a header and filling for each. */
+/** The archive limit plus tar overhead: a header and padding for each file. */
 const MAX_TAR_BYTES = MAX_ARCHIVE_BYTES + 16 * 1024 ** 2;
 
 /**
- * Downloads into a file.
+ * Downloads an archive to a file.
  *
- * @throws Refused `InvalidArchive` for another digest, `TooLarge`, `EgressRefused`, `FetchFailed` for what stays refused;
- *   NotFetched where another try may help
+ * @throws Refused `InvalidArchive` for a digest mismatch, `TooLarge`, `EgressRefused`, or `FetchFailed` for a permanent
+ *   failure
+ * @throws NotFetched if a retry may help
  */
 export async function download(
   { url, sha256 }: { url: string; sha256: string },
@@ -68,8 +69,8 @@ async function get(
     });
     const { location } = headers;
     if (REDIRECTS.has(statusCode) && typeof location === 'string') return { kind: 'redirect', location };
-    if (isPassing(statusCode)) throw new NotFetched(`${shown(url)} answered ${statusCode}`);
-    if (statusCode !== 200) throw failed(`${shown(url)} answered ${statusCode}`);
+    if (isPassing(statusCode)) throw new NotFetched(`${shown(url)} returned HTTP ${statusCode}`);
+    if (statusCode !== 200) throw failed(`${shown(url)} returned HTTP ${statusCode}`);
     return { kind: 'written', digest: await write(body, file) };
   } catch (error) {
     if (error instanceof Refused || error instanceof NotFetched) throw error;
@@ -86,7 +87,7 @@ const refusedBy = (url: URL, why: string): Refused =>
   new Refused({ reason: 'EgressRefused', message: `${shown(url)} is not allowed: ${why}` });
 
 function follow(from: URL, location: string): URL {
-  if (!URL.canParse(location, from.href)) throw failed(`${shown(from)} was redirected to what is no URL`);
+  if (!URL.canParse(location, from.href)) throw failed(`${shown(from)} was redirected to an invalid URL`);
   const to = new URL(location, from.href);
   if (from.protocol === 'https:' && to.protocol !== 'https:')
     throw failed(`${shown(from)} was redirected to ${to.origin}, which is not encrypted`);
@@ -103,7 +104,7 @@ async function write(body: Readable, file: string): Promise<string> {
   return hash.digest('hex');
 }
 
-/** Passes on so many bytes. */
+/** A pipeline stage that fails when more than `maxBytes` pass through it. */
 const bounded = (maxBytes: number, see: (chunk: Buffer) => void = () => undefined) =>
   async function* (source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
     let bytes = 0;
@@ -116,7 +117,11 @@ const bounded = (maxBytes: number, see: (chunk: Buffer) => void = () => undefine
     }
   };
 
-/** The tar file in an archive, which may be compressed. @throws Refused `InvalidArchive`, `TooLarge` */
+/**
+ * Returns the path of the tar file, after decompressing it if it is gzipped.
+ *
+ * @throws Refused `InvalidArchive`, `TooLarge`
+ */
 export async function unzipped(file: string): Promise<string> {
   const handle = await open(file, 'r');
   const { buffer } = await handle.read(Buffer.alloc(2), 0, 2, 0);

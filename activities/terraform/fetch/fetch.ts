@@ -1,6 +1,7 @@
 /**
- * Reads what a run works from: its configuration, the outputs of others that it sees, and its variables with their values
- * (T5.1). It may be repeated: what is stored first counts, and without a snapshot nothing of it does.
+ * Fetches the inputs of a run: its configuration, the outputs that other workspaces share with it, and its resolved
+ * variables (T5.1). It is safe to repeat: the first stored copy wins, and nothing takes effect until the snapshot
+ * exists.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,30 +26,29 @@ import { remoteDataFiles } from './remote-data.js';
 import { fileOf, filesIn, type SourceEntry } from './source.js';
 import { variablesOf } from './variables.js';
 
-/** What is fetched with. */
 export interface FetchDeps {
   server: IacServer;
   cluster: ClusterReader;
   egress: EgressPolicy;
-  /** The worker's own variables: of them PATH and certificates are passed on to git. */
+  /** The worker's environment. Only PATH and the certificate variables are passed on to git. */
   env: NodeJS.ProcessEnv;
-  /** Before the second try to reach something; default a second. */
+  /** Delay before the first retry of a download. Default: one second. */
   pauseMs?: number;
 }
 
-/** What one fetching works with. */
+/** The context of a single fetch. */
 interface Fetching extends FetchDeps {
   pin: RunPin;
   specs: PinnedSpecs;
   reader: AccountReader;
-  /** For what is only needed meanwhile. */
+  /** Temporary directory, removed after the fetch. */
   folder: string;
   signal: AbortSignal;
 }
 
 const PAUSE_MS = 1000;
 
-/** Fetches for a run, once. Refusals are answers. */
+/** Fetches the inputs of a run, unless it already has a snapshot. Rejections are returned, not thrown. */
 export async function fetchRun(deps: FetchDeps, run: string, signal: AbortSignal): Promise<FetchAnswer> {
   const { server } = deps;
   const pin = await askServer(server.pin(run));
@@ -83,30 +83,29 @@ async function fetchAll(fetching: Fetching): Promise<RunSnapshot> {
   const remote = await remoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
   const archive = join(folder, 'archive.tar');
   await packArchive([...entries, ...remote], { workdir, file: archive });
-  // Never on a disk here: they are secrets.
+  // Variables are never written to disk here, because they may be secrets.
   const variables = await variablesOf(specs.workspace.variables ?? [], specs.run.variables ?? [], reader);
   const { digest, isOurs } = await server.storeArchive(run, archive);
   return server.makeSnapshot(run, {
     archive: digest,
     variables: await server.storeVariables(run, variables),
-    // An earlier try may have stored another archive: then its commit is not this one.
+    // An earlier attempt may have stored a different archive, which this commit would not describe.
     ...(commit !== undefined && isOurs && { commit }),
   });
 }
 
 type Source = NonNullable<WorkspaceSpec['configuration']>;
 
-/** A run that changes nothing may bring a configuration of its own (T1.3). */
+/** Only a plan-only run may supply its own configuration (T1.3). */
 function sourceOf({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
   if (run.configuration === undefined) return workspace.configuration;
   if (type === 'plan_only') return run.configuration;
   throw new Refused({
     reason: 'InvalidConfiguration',
-    message: `a ${type} uses the configuration of its workspace; only plan_only may bring its own`,
+    message: `a ${type} run uses its workspace's configuration; only a plan_only run may supply its own`,
   });
 }
 
-/** Brings the files of a configuration. */
 async function bring(
   { files, configMapRef, git, archive }: Source,
   fetching: Fetching,
@@ -115,7 +114,7 @@ async function bring(
   if (files !== undefined)
     return { entries: Object.entries(files).map(([path, text]) => fileOf(path, text)) };
   if (configMapRef !== undefined) {
-    const found = await reader.configMap(configMapRef.name, 'which the configuration comes from');
+    const found = await reader.configMap(configMapRef.name, 'which holds the configuration');
     return { entries: [...found].map(([path, bytes]) => fileOf(path, bytes)) };
   }
   if (archive !== undefined) {
@@ -126,7 +125,7 @@ async function bring(
   if (git === undefined)
     throw new Refused({
       reason: 'InvalidConfiguration',
-      message: 'configuration has none of files, configMapRef, git and archive',
+      message: 'configuration must set one of files, configMapRef, git or archive',
     });
   const credentials = await credentialsOf(git, reader);
   const { commit, tar } = await insistent(
@@ -149,7 +148,7 @@ async function credentialsOf(
   const { hostname } = new URL(url);
   const { name } = credentialsSecretRef;
   const read = (key: string): Promise<string> =>
-    reader.secretKey({ name, key }, 'which git is authenticated with', hostname);
+    reader.secretKey({ name, key }, 'which holds the git credentials', hostname);
   return { username: await read('username'), password: await read('password') };
 }
 
@@ -163,7 +162,7 @@ async function unpacked(tar: string, folder: string): Promise<SourceEntry[]> {
   if (bytes > MAX_ARCHIVE_BYTES)
     throw new Refused({
       reason: 'TooLarge',
-      message: `the configuration has ${bytes} bytes; allowed are ${MAX_ARCHIVE_BYTES}`,
+      message: `the configuration is ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`,
     });
   return entries;
 }

@@ -1,6 +1,6 @@
 /**
- * Fetches a commit with the system's git (T5.2): over https, from addresses that were checked, and with nothing of the
- * repository, the user or the machine having a say in it. Credentials are in files that only this process and git read.
+ * Fetches a commit with the system's git (T5.2). It uses HTTPS, connects only to checked addresses, and ignores all
+ * repository, user and system configuration. Credentials are kept in files that only this process and git read.
  */
 import { spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -14,25 +14,23 @@ import { portOf } from '../../core/addresses.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { NotFetched } from './not-fetched.js';
 
-/** Where from, and as whom. */
 export interface GitSource {
   url: string;
   ref: string;
   credentials?: { username: string; password: string };
 }
 
-/** What git is called with. */
 export interface GitOptions {
   egress: EgressPolicy;
-  /** An empty folder. */
+  /** An empty directory. */
   folder: string;
-  /** Of it PATH and certificates are passed on. */
+  /** Only PATH and the certificate variables are passed on. */
   env: NodeJS.ProcessEnv;
   signal: AbortSignal;
 }
 
 const MAX_TEXT = 4000;
-/** Refusals that another try does not change. */
+/** Errors that a retry cannot fix. */
 const FINAL =
   /couldn't find remote ref|Authentication failed|could not read (Username|Password)|not found|not our ref/i;
 const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
@@ -40,7 +38,8 @@ const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
 /**
  * Fetches a commit as a tar file.
  *
- * @throws Refused `EgressRefused`, `FetchFailed`; NotFetched where another try may help
+ * @throws Refused `EgressRefused`, `FetchFailed`
+ * @throws NotFetched if a retry may help
  */
 export async function fetchCommit(
   source: GitSource,
@@ -54,7 +53,7 @@ export async function fetchCommit(
   const tar = join(folder, 'commit.tar');
   const inside = [`--git-dir=${repository}`];
   await git(['init', '--quiet', '--bare', '--template=', repository]);
-  // Whatever a repository says of itself: all files, as they are.
+  // Override the repository's attributes, so that every file is exported unmodified.
   await mkdir(join(repository, 'info'), { recursive: true });
   await writeFile(
     join(repository, 'info', 'attributes'),
@@ -73,11 +72,14 @@ export async function fetchCommit(
   return { commit, tar };
 }
 
-/** The addresses that git is to connect to, as libcurl takes them; undefined where the URL names one. */
+/**
+ * Returns the addresses that git must connect to, in libcurl's resolve format, or undefined if the URL contains an IP
+ * address.
+ */
 async function pinnedAddress(url: URL, egress: EgressPolicy): Promise<string | undefined> {
   const refuse = (why: string): Refused =>
     new Refused({ reason: 'EgressRefused', message: `${url.origin} is not allowed: ${why}` });
-  if (url.protocol !== 'https:') throw refuse('git is fetched over https alone');
+  if (url.protocol !== 'https:') throw refuse('git repositories can be fetched only over https');
   const why = egress.refuse(url);
   if (why !== undefined) throw refuse(why);
   const host = url.hostname.replace(/^\[|\]$/g, '');
@@ -105,7 +107,8 @@ async function gitFor(
     secrets.add(credentials.password);
     await writeFile(join(home, 'username'), credentials.username, { mode: PRIVATE_FILE });
     await writeFile(join(home, 'password'), credentials.password, { mode: PRIVATE_FILE });
-    // It is told where the answers are, and never the answers: neither arguments nor variables have them.
+    // git reads the credentials from files through this script, so they never appear in arguments or environment
+    // variables.
     const ask =
       '#!/bin/sh\ncase "$1" in Username*) cat "$HOME/username" ;; *) cat "$HOME/password" ;; esac\n';
     await writeFile(join(home, 'ask'), ask, { mode: 0o700 });
@@ -132,13 +135,13 @@ async function gitFor(
     const { code, out, err } = await run('git', [...settings, ...args], { env: own, folder: home, signal });
     if (code === 0) return out;
     const said = secrets.redact(err).trim().split('\n').at(-1) ?? '';
-    const message = `${url}: git ended with ${code}: ${said.slice(0, MAX_TEXT)}`;
+    const message = `${url}: git exited with code ${code}: ${said.slice(0, MAX_TEXT)}`;
     if (FINAL.test(err)) throw new Refused({ reason: 'FetchFailed', message });
     throw new NotFetched(message);
   };
 }
 
-/** Runs a program to its end; a signal ends it with all that it has started. */
+/** Runs a process to completion. Aborting the signal kills its whole process group. */
 async function run(
   program: string,
   args: string[],
@@ -153,7 +156,7 @@ async function run(
     try {
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
     } catch {
-      // It has just ended.
+      // The process has already exited.
     }
   };
   signal.addEventListener('abort', end, { once: true });

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Refused } from '../../../components/terraform/runner/refused.js';
 
-/** What was to be fetched did not come; another try may help. */
+/** A fetch failed, and a retry may help. */
 export class NotFetched extends Error {
   override readonly name = 'NotFetched';
 }
@@ -9,10 +9,10 @@ export class NotFetched extends Error {
 const MAX_ATTEMPTS = 4;
 
 /**
- * Tries four times (T5.2).
+ * Runs `work`, making up to four attempts (T5.2).
  *
- * @param pauseMs before the second try; twice as much before each later one
- * @throws Refused `FetchFailed` when none has helped
+ * @param pauseMs the delay before the second attempt; it doubles for each later attempt
+ * @throws Refused `FetchFailed` if every attempt fails
  */
 export async function insistent<T>(
   work: (attempt: number) => Promise<T>,

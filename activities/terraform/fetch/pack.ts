@@ -1,4 +1,4 @@
-/** Packs a configuration: the same files give the same bytes, whoever packs them and when (T5.1). */
+/** Packs a configuration reproducibly: the same files always produce the same bytes (T5.1). */
 import { createWriteStream } from 'node:fs';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
@@ -11,9 +11,9 @@ import { Refused, orRefused } from '../../../components/terraform/runner/refused
 import type { SourceEntry } from './source.js';
 
 /**
- * Writes a sorted archive of what may be in one.
+ * Validates the entries and writes them to a sorted archive.
  *
- * @param options.workdir where the engine will work: what it reads there is looked through
+ * @param options.workdir the engine's working directory; the configuration files in it are validated
  * @throws Refused `InvalidArchive`, `InvalidConfiguration`, `BackendConflict`, `EncryptionUnsupported`
  */
 export async function packArchive(
@@ -38,7 +38,7 @@ export async function packArchive(
   }
 }
 
-/** Nothing of an entry tells when, where or by whom it was made. */
+/** A fixed modification time. Entries do not record when, where or by whom they were created. */
 const BEGINNING = new Date(0);
 
 async function add(archive: ReturnType<typeof pack>, entry: SourceEntry): Promise<void> {
@@ -63,7 +63,7 @@ async function lookThrough(entries: readonly SourceEntry[], workdir: string): Pr
   if (!isThere)
     throw new Refused({
       reason: 'InvalidConfiguration',
-      message: `workdir is ${JSON.stringify(workdir)}; the configuration has no such folder`,
+      message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such directory`,
     });
   const files = entries.flatMap((entry) => {
     const folder = posix.dirname(entry.path);
@@ -73,7 +73,7 @@ async function lookThrough(entries: readonly SourceEntry[], workdir: string): Pr
   const texts = await Promise.all(
     files.map(async ({ path, content }) => ({ name: posix.basename(path), text: await content.text() })),
   );
-  // What a link leads to is looked through on the host, before the engine sees it.
+  // Symlink targets are validated on the host, before the engine reads them.
   const refusal = refuseConfig(texts);
   if (refusal !== undefined) throw new Refused(refusal);
 }

@@ -1,14 +1,14 @@
-/** Outputs of other workspaces, as data sources of backend `local` (T9.4). */
+/** Exposes the outputs of other workspaces as data sources with the `local` backend (T9.4). */
 import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
 import { Refused } from '../../../components/terraform/runner/refused.js';
 import type { IacServer } from '../iac-server.js';
 import { fileOf, type SourceEntry } from './source.js';
 
-/** Folder of the states that only have outputs, beside the configuration. */
+/** The directory, next to the configuration, for state files that contain only outputs. */
 const FOLDER = '.drover-remote-data';
 
 /**
- * Files to be added to a configuration.
+ * Returns the files to add to a configuration.
  *
  * @throws Refused `OutputsNotShared`, `NoOutputs`
  */
@@ -23,7 +23,7 @@ export async function remoteDataFiles(
     if (workspace === undefined)
       throw new Refused({
         reason: 'OutputsNotShared',
-        message: `remoteData ${dataName}: workspace ${namespace}/${name} is not there, or does not share its outputs with this one; its spec.outputsSharing says with whom it does`,
+        message: `remoteData ${dataName}: workspace ${namespace}/${name} does not exist or does not share its outputs with this workspace; check its spec.outputsSharing`,
       });
     const outputs = await server.remoteOutputs(run, dataName);
     if (outputs === undefined)

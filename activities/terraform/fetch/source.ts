@@ -1,21 +1,18 @@
-/** Files of a configuration, wherever they come from, until they are packed. */
+/** The files of a configuration before they are packed, independent of their source. */
 import { createReadStream } from 'node:fs';
 import { readFile, readdir, readlink, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 
-/** One of them. */
 export type SourceEntry =
   | { path: string; kind: 'symlink'; target: string }
   | { path: string; kind: 'file'; size: number; isProgram: boolean; content: Content };
 
-/** What is in a file. */
 export interface Content {
   stream(): Readable | Buffer;
   text(): Promise<string>;
 }
 
-/** A file that is in memory. */
 export function fileOf(path: string, bytes: string | Buffer): SourceEntry {
   const buffer = Buffer.from(bytes);
   const content: Content = {
@@ -25,7 +22,7 @@ export function fileOf(path: string, bytes: string | Buffer): SourceEntry {
   return { path, kind: 'file', size: buffer.length, isProgram: false, content };
 }
 
-/** All that is in a folder, but for what belongs to git. */
+/** Lists a directory recursively, skipping `.git`. */
 export async function filesIn(root: string, folder = ''): Promise<SourceEntry[]> {
   const found: SourceEntry[] = [];
   for (const entry of await readdir(join(root, folder), { withFileTypes: true })) {

@@ -1,4 +1,4 @@
-/** Variables of a run with their values (T1.2a, T5.1). */
+/** Resolves the values of a run's variables (T1.2a, T5.1). */
 import { MAX_VARIABLES_BYTES } from '../../../api/terraform/bounds.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { VariableSpec } from '../../../api/terraform/schema/common.js';
@@ -7,9 +7,10 @@ import { Refused } from '../../../components/terraform/runner/refused.js';
 import type { AccountReader } from './account.js';
 
 /**
- * The variables of a workspace, with those of its run in their places, sorted.
+ * Resolves and sorts the workspace's variables. A run variable overrides the workspace variable with the same type and
+ * key.
  *
- * @returns JSON of a list
+ * @returns a JSON array
  * @throws Refused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`, `TooLarge`
  */
 export async function variablesOf(
@@ -25,7 +26,7 @@ export async function variablesOf(
   if (bytes.length > MAX_VARIABLES_BYTES)
     throw new Refused({
       reason: 'TooLarge',
-      message: `the variables have ${bytes.length} bytes together; allowed are ${MAX_VARIABLES_BYTES}`,
+      message: `the variables total ${bytes.length} bytes; the limit is ${MAX_VARIABLES_BYTES}`,
     });
   return bytes;
 }
@@ -44,7 +45,7 @@ async function valueOf(
   { key, value, valueFrom }: VariableSpec,
   reader: AccountReader,
 ): Promise<{ value: string; isSecret: boolean }> {
-  const what = `which variable ${key} comes from`;
+  const what = `which is the source of variable ${key}`;
   const { secretKeyRef, configMapKeyRef } = valueFrom ?? {};
   if (secretKeyRef !== undefined)
     return { value: await reader.secretKey(secretKeyRef, what), isSecret: true };

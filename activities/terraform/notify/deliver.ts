@@ -1,4 +1,4 @@
-/** Tells a target (T11.3). What comes of it changes no run. */
+/** Delivers a notification to a target (T11.3). The outcome never affects the run. */
 import { createHmac } from 'node:crypto';
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
@@ -16,23 +16,21 @@ import { eventFacts, webhookBody, type EventFacts } from './event-facts.js';
 import { larkBody } from './lark-card.js';
 import { refuseEvent } from './plausible.js';
 
-/** What is asked for. */
 type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
 type Hidden = ReturnType<typeof secretsOf>;
 
-/** What an attempt has come to. */
 type Attempted =
   | { kind: 'success'; status: number }
   | { kind: 'again' | 'failed'; message: string; status?: number };
 
 const MAX_MESSAGE = 1000;
-/** They want nothing more of this kind. */
+/** The receiver wants no more deliveries. */
 const GONE = 410;
-/** Codes of Lark's that stay: signature, address, keyword. */
+/** Lark error codes that a retry cannot fix: wrong signature, address or keyword. */
 const isFinalCode = (code: number | undefined): boolean =>
   code !== undefined && code >= 19_000 && code < 19_100;
 
-/** Tells a target once. Throws while another attempt may help. */
+/** Makes one delivery attempt. Throws if a retry may help. */
 export async function deliver(deps: TaskDeps, delivery: Delivery): Promise<DeliveryAnswer> {
   const { server } = deps;
   const pin = await server.pin(delivery.run);
@@ -69,7 +67,7 @@ async function attempt(
   const hidden = secretsOf();
   const url = await urlOf(target, secrets, hidden, signal);
   if (!(url instanceof URL)) return { kind: 'failed', message: url.message };
-  const key = await secretOf(target, 'which deliveries are signed with', target.secretRef, secrets, signal);
+  const key = await secretOf(target, 'which is used to sign notifications', target.secretRef, secrets, signal);
   if (key?.kind === 'refused') return { kind: 'failed', message: `${key.reason}: ${key.message}` };
   if (key !== undefined) hidden.add(key.text);
   const now = new Date();
@@ -99,16 +97,16 @@ function judge(answer: Posted, isLark: boolean): Attempted {
       if (status < 200 || status > 299)
         return { kind: status === GONE ? 'failed' : 'again', message, status };
       if (!isLark) return { kind: 'success', status };
-      // It answers 200 to everything.
+      // Lark returns HTTP 200 even for errors.
       const code = larkCode(text);
       if (code === 0) return { kind: 'success', status };
-      const told = `${message}; code 0 would mean that the message was taken`;
+      const told = `${message}; expected code 0, which means that the message was accepted`;
       return { kind: isFinalCode(code) ? 'failed' : 'again', message: told, status };
     }
   }
 }
 
-/** Own headers, then ours: nobody signs in our name. */
+/** Sets the custom headers first and Drover's headers last, so that a custom header cannot forge the signature. */
 function webhookHeaders(
   { customHeaders = {} }: PinnedTarget,
   { event }: EventFacts,
@@ -128,7 +126,7 @@ function webhookHeaders(
   return headers;
 }
 
-/** Where it is told. The URL of a bot is a credential: path and query are shown to nobody. */
+/** Resolves the target's URL. A bot URL is a credential, so its path and query are redacted. */
 async function urlOf(
   target: PinnedTarget,
   secrets: SecretAccess,
@@ -136,11 +134,11 @@ async function urlOf(
   signal: AbortSignal,
 ): Promise<URL | { message: string }> {
   const { endpointUrl, endpointUrlFrom, notificationType } = target;
-  const read = await secretOf(target, 'which endpointUrlFrom names', endpointUrlFrom, secrets, signal);
+  const read = await secretOf(target, 'which endpointUrlFrom references', endpointUrlFrom, secrets, signal);
   if (read?.kind === 'refused') return { message: `${read.reason}: ${read.message}` };
   const text = (read?.text ?? endpointUrl ?? '').trim();
   const isUrl = /^https?:\/\//.test(text) && URL.canParse(text);
-  if (!isUrl) return { message: `InvalidURL: the address of target ${target.name} is no http or https URL` };
+  if (!isUrl) return { message: `InvalidURL: the address of target ${target.name} is not an http or https URL` };
   const url = new URL(text);
   url.hash = '';
   if (read !== undefined || notificationType === 'lark_robot') {

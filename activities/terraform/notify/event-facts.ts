@@ -1,22 +1,21 @@
-/** What is told of a run when something happens to it. Ids are uids. */
+/** The content of a notification about a run event. IDs are Kubernetes UIDs. */
 import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { OperationRecord } from '../../../api/terraform/operation.js';
 import { judgeApplyRecord } from '../../../api/terraform/verdict.js';
 import { descriptionOf } from '../run-text.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 
-/** An event of a run. */
 export interface EventFacts {
   event: RunEvent;
-  /** Phase of the run, as the event says it. */
+  /** The phase of the run that the event implies. */
   status: string;
-  /** What else there is to say, such as what somebody has to look after. */
+  /** Additional detail, such as the problem that needs attention. */
   about?: string;
   pin: RunPin;
   plan?: StoredPlan;
 }
 
-/** Phase that a run is in when an event is told. */
+/** The phase that a run is in when each event is emitted. */
 const STATUS: Record<RunEvent, string> = {
   task_created: 'pending',
   task_planning: 'running',
@@ -31,7 +30,6 @@ const STATUS: Record<RunEvent, string> = {
   attention_required: 'running',
 };
 
-/** Puts together what is known. */
 export function eventFacts(
   { event, about }: { event: RunEvent; about?: string },
   pin: RunPin,
@@ -53,7 +51,6 @@ function statusOf(event: RunEvent, { type }: RunPin, apply: OperationRecord | un
   return STATUS[event];
 }
 
-/** The body of a webhook. */
 export function webhookBody({ event, status, about, pin, plan }: EventFacts, now: Date): string {
   return JSON.stringify({
     event,

@@ -1,11 +1,14 @@
-/** A card for a bot of Lark or Feishu. Everything is plain text: what people wrote can format, link or mention nobody. */
+/**
+ * Builds a card for a Lark or Feishu bot. All content is plain text, so user input cannot add formatting, links or
+ * mentions.
+ */
 import { cutText } from '../../../api/core/text.js';
 import { signLark } from '../../core/lark.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import { descriptionOf } from '../run-text.js';
 import type { EventFacts } from './event-facts.js';
 
-/** Characters of a line: five of them are below the 20 KB that a bot takes, however they are written. */
+/** Maximum characters per line. Five lines stay below a bot's 20 KB limit, however they are encoded. */
 const MAX_LINE = 600;
 
 const TEMPLATES: Record<RunEvent, 'green' | 'red' | 'orange' | 'blue' | 'grey'> = {
@@ -22,7 +25,9 @@ const TEMPLATES: Record<RunEvent, 'green' | 'red' | 'orange' | 'blue' | 'grey'> 
   attention_required: 'orange',
 };
 
-/** The body, signed for this moment: a signature is good for an hour, so each attempt makes its own. */
+/**
+ * Builds the body and signs it for the current time. A signature is valid for one hour, so each attempt signs again.
+ */
 export function larkBody(facts: EventFacts, secret: string | undefined, now: Date): string {
   return JSON.stringify({
     ...(secret !== undefined && signLark(secret, now)),
@@ -48,7 +53,7 @@ function linesOf({ status, about, pin, plan }: EventFacts): string[] {
     ...(plan === undefined
       ? []
       : [`${plan.plan.add} to add, ${plan.plan.change} to change, ${plan.plan.destroy} to destroy`]),
-    ...(pin.about === undefined ? [] : [`asked for by ${pin.about.requester} at ${pin.about.createdAt}`]),
+    ...(pin.about === undefined ? [] : [`requested by ${pin.about.requester} at ${pin.about.createdAt}`]),
     ...(description === '' ? [] : [description]),
   ];
 }

@@ -1,4 +1,7 @@
-/** Whoever reaches Temporal can ask for a delivery, and it would carry our signature (T11.1). */
+/**
+ * Checks that an event is plausible. Anyone with access to Temporal can request a delivery, and the delivery would
+ * carry Drover's signature (T11.1).
+ */
 import type { OperationRecord } from '../../../api/terraform/operation.js';
 import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
 import { judgeApplyRecord } from '../../../api/terraform/verdict.js';
@@ -12,18 +15,18 @@ const ENDS_WITHOUT_APPLY: readonly RunEvent[] = [
 ];
 
 /**
- * Why a target is not told of an event; undefined where it is.
+ * Returns the reason why an event must not be sent to a target, or undefined if it may be sent.
  *
- * @param apply what the store has of the run's apply
+ * @param apply the stored record of the run's apply
  */
 export function refuseEvent(
   { event, about }: { event: RunEvent; about?: string },
   { enabled, events }: PinnedTarget,
   apply: OperationRecord | undefined,
 ): string | undefined {
-  if (!enabled || !events.includes(event)) return 'the target has not asked for this event';
+  if (!enabled || !events.includes(event)) return 'the target is not subscribed to this event';
   if (about !== undefined && !TROUBLES.some((trouble) => trouble === about))
-    return `an event may be about ${TROUBLES.join(', ')}, and nothing else`;
+    return `an event's detail must be one of ${TROUBLES.join(', ')}`;
   const isApplied = apply !== undefined && judgeApplyRecord(apply)?.phase === 'applied';
   if (event === 'task_applying' && apply === undefined) return 'the run has no apply';
   if (event === 'task_completed' && !isApplied) return 'the run was not applied';
