@@ -1,23 +1,23 @@
-/** The kinds of all systems: definitions and the reference are made from these. */
+/** The kinds of all systems. The CRDs and the API reference are generated from this list. */
 import type { KindDescriptor } from './core/kind-descriptor.js';
 import { PLACEMENT_KINDS } from './placement/kinds.js';
 import { MIGRATION_KINDS } from './migration/kinds.js';
 import { DR_KINDS } from './plan/kinds.js';
 import { TERRAFORM_KINDS } from './terraform/kinds.js';
 
-/** In the order of the reference. */
+/** Listed in the order of the API reference. */
 export const ALL_KINDS: readonly KindDescriptor[] = [
-  // One line a system.
+  // One line per system.
   ...DR_KINDS,
   ...TERRAFORM_KINDS,
   ...PLACEMENT_KINDS,
   ...MIGRATION_KINDS,
 ];
 
-/** The kinds of Drover's own API groups: every installation has them. */
+/** The kinds in Drover's own API groups, which every installation has. */
 export const KINDS = ALL_KINDS.filter(({ foreign }) => foreign === undefined);
 
-/** The systems that take over another project's kinds. */
+/** The systems that take over another project's CRDs. */
 export const FOREIGN_SYSTEMS = [...new Set(ALL_KINDS.flatMap(({ foreign }) => foreign?.system ?? []))];
 
 /** The kinds of one of {@link FOREIGN_SYSTEMS}. */

@@ -1,4 +1,4 @@
-/** Defaults of actions, filled in once when a run is compiled (in the original: Action, RetryPolicy; S3.1, S3.3). */
+/** Action defaults, applied once when a run is compiled (bcs-drplan-controller: Action, RetryPolicy; S3.1, S3.3). */
 import { DEFAULT_RETRY, isDefaultRetry } from './default-retry.js';
 import { parseDuration } from '../../core/duration.js';
 import { isObject } from '../../core/json.js';
@@ -6,35 +6,34 @@ import type { PerCluster, Retry } from '../snapshot/run.js';
 import type { Action, ActionType, RetryPolicy, RollbackAction } from '../types.js';
 import { descriptorOf, findDescriptor } from './table.js';
 
-/** Longest time of one attempt when nothing is written: 5 minutes. */
+/** Default timeout of one attempt: 5 minutes. */
 export const DEFAULT_TIMEOUT_MS = 300_000;
-/**
- * The longest timeout that may be written, and what `0s` (no limit) stands for: 30 days. More is most likely a typing
- * mistake.
- */
+/** The maximum timeout, also used for `0s` (no limit): 30 days. A larger value is most likely a typo. */
 export const MAX_TIMEOUT_MS = 30 * 24 * 3_600_000;
-/** No wait between two attempts is longer. */
+/** Maximum delay between two attempts. */
 export const MAX_RETRY_INTERVAL_MS = DEFAULT_RETRY.maxIntervalMs;
 
-/** Longest time of one attempt, in milliseconds (default that of the type, mostly 5 minutes; `0s` 30 days). */
+/**
+ * The timeout of one attempt, in milliseconds. The default depends on the type (usually 5 minutes); `0s` means 30 days.
+ */
 export function timeoutOf(action: Pick<Action, 'timeout' | 'type'>): number {
   const written = parseDuration(action.timeout ?? '');
   if (written === 0) return MAX_TIMEOUT_MS;
   return written ?? findDescriptor(action.type)?.timeoutMs ?? DEFAULT_TIMEOUT_MS;
 }
 
-/** Factor between two waits: at least 1, default 2. */
+/** The backoff multiplier: at least 1, default 2. */
 export function multiplierOf(policy: RetryPolicy | undefined): number {
   const value = Number(policy?.backoffMultiplier ?? DEFAULT_RETRY.backoffMultiplier);
   return Number.isFinite(value) ? Math.max(1, value) : DEFAULT_RETRY.backoffMultiplier;
 }
 
 /**
- * Retry policy with all defaults.
+ * Returns the action's retry policy with defaults applied.
  *
- * On a type with its own backoff, a Job, the policy decides about what failed only when it differs from {3, 5s, 2.0}: the
- * original controller stored that default everywhere, so it says nothing about what the author wanted. `rerunJob` says
- * which it is; API errors are retried either way.
+ * For a type with its own backoff (Job), the policy reruns a failure only if it differs from {3, 5s, 2.0}.
+ * bcs-drplan-controller stored that default on every action, so it does not express the author's intent. `rerunJob`
+ * records which case applies. API errors are retried either way.
  */
 export function retryOf(action: Pick<Action, 'retryPolicy'>, type: ActionType): Retry {
   const policy = action.retryPolicy;
@@ -48,15 +47,17 @@ export function retryOf(action: Pick<Action, 'retryPolicy'>, type: ActionType): 
   return isDefaultRetry(retry) ? retry : { ...retry, rerunJob: true };
 }
 
-/** What an action says of its type: the block of that type. Undefined where it is missing, or the type is not known. */
+/**
+ * The action's type-specific block, such as `http` or `job`. Undefined if the block is missing or the type is unknown.
+ */
 export function blockOf(action: Action | RollbackAction): unknown {
   const field = findDescriptor(action.type)?.field;
   return field === undefined ? undefined : (action as Record<string, unknown>)[field];
 }
 
 /**
- * The operation of an action that writes objects, as written (it may hold placeholders): default Create. Undefined for
- * types without operations.
+ * The operation of an action that writes objects, unrendered (it may contain placeholders). Defaults to Create.
+ * Undefined for types without operations.
  */
 export function operationOf(action: Action | RollbackAction): string | undefined {
   if (findDescriptor(action.type)?.operations === undefined) return undefined;
@@ -64,23 +65,26 @@ export function operationOf(action: Action | RollbackAction): string | undefined
   return block?.operation || 'Create';
 }
 
-/** Whether state before the effect is recorded: for any operation but a literal Create (S3.15). */
+/**
+ * Whether the prior state is captured before the action runs. True for any operation except a literal Create (S3.15).
+ */
 export function needsCapture(action: Action): boolean {
   const operation = operationOf(action);
   return operation === undefined ? findDescriptor(action.type)?.captures === true : operation !== 'Create';
 }
 
-/** Whether an action, or its custom rollback, writes objects under a field manager of its own. */
+/** Whether an action or its custom rollback writes objects with its own field manager. */
 export const managesFields = (action: Action): boolean =>
   [action.type, rollbackOf(action)?.type].some((type) => findDescriptor(type)?.operations !== undefined);
 
-/** Values of `clusterExecutionMode` (the original). */
+/** Values of `clusterExecutionMode`, as in bcs-drplan-controller. */
 export const CLUSTER_EXECUTION_MODES: readonly string[] = ['Global', 'PerCluster'];
 
 /**
- * How an action is carried out in each cluster by itself; undefined when it is carried out once for all. The former needs
- * `clusterExecutionMode: PerCluster` on an action that is waited for, of a type that knows it (Subscription, as in the
- * original). Hooks of one cluster do not wait for those of another, nor stop for their failure.
+ * Returns the options for running an action separately in each cluster, or undefined if it runs once for all clusters.
+ * Per-cluster execution requires `clusterExecutionMode: PerCluster`, `waitReady` and a type that supports it
+ * (Subscription, as in bcs-drplan-controller). Hooks in one cluster neither wait for hooks in another cluster nor stop
+ * when those fail.
  */
 export function perClusterOf(action: Action): PerCluster | undefined {
   const { clusterExecutionMode: mode, type, waitReady, maxConcurrentClusters: limit } = action;
@@ -91,8 +95,8 @@ export function perClusterOf(action: Action): PerCluster | undefined {
 }
 
 /**
- * The custom rollback of an action as an action of its own: without a `type` it has the action's, without a `name` it
- * is named after it, and without a `target` it acts where the action did, if its type can (S5.47).
+ * Returns an action's custom rollback as a standalone action. `type` defaults to the action's type, `name` is derived
+ * from the action's name, and `target` defaults to the action's target if the rollback's type supports one (S5.47).
  */
 export function rollbackOf(action: Action): Action | undefined {
   if (!isObject(action.rollback)) return undefined;

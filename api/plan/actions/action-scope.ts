@@ -1,4 +1,4 @@
-/** What an action is carried out with: the action or its custom rollback, its values, and whether its `when` lets it. */
+/** Resolves what a task runs: the action or its custom rollback, the placeholder values, and the result of `when`. */
 import { rollbackOf } from './action-defaults.js';
 import { modeText } from '../order/hooks.js';
 import type { RenderScope } from '../template/render.js';
@@ -6,7 +6,7 @@ import type { ActionBody, OutputViews } from '../snapshot/run.js';
 import type { Action } from '../types.js';
 import { evaluateWhen } from '../when/when.js';
 
-/** What of a task decides about it. */
+/** The fields of a task that determine how its action is rendered. */
 export interface ActionView {
   run: {
     plan: { name: string };
@@ -23,13 +23,13 @@ export interface ActionView {
 
 /** An action and the values for its placeholders. */
 export interface ActionInScope {
-  /** For an undo with a custom rollback that rollback, as an action of its own. */
+  /** When undoing an action that has a custom rollback, this is the rollback as a standalone action. */
   action: Action;
   scope: RenderScope;
   custom: boolean;
 }
 
-/** The action that is carried out, its rollback where it is undone by one, and the values for its placeholders. */
+/** Returns the action to run (the custom rollback, if one undoes it) and the values for its placeholders. */
 export function actionInScope(view: ActionView, body: ActionBody): ActionInScope {
   const { run, direction, outputs } = view;
   const rollback = direction === 'undo' ? rollbackOf(body.action) : undefined;
@@ -37,10 +37,10 @@ export function actionInScope(view: ActionView, body: ActionBody): ActionInScope
   const mode = modeOf(view, inverse);
   const { params } = body;
   const scope: RenderScope = {
-    // A mode of the execution is a parameter too, and what undoes it rolls back.
+    // The execution's mode is also a parameter. A custom rollback sees it as Rollback.
     params: rollback !== undefined && isModeGiven(view) ? { ...params, mode: modeText('Rollback') } : params,
     planName: run.plan.name,
-    // What is undone was named after the execution that did it, whoever undoes it.
+    // Objects being undone were named after the execution that created them, not the one that undoes them.
     executionName: direction === 'undo' ? (run.target?.name ?? run.name) : run.name,
     // The automatic inverse renders the action as it was executed.
     operation: inverse ? 'Execute' : run.operation,
@@ -50,18 +50,18 @@ export function actionInScope(view: ActionView, body: ActionBody): ActionInScope
   return { action: rollback ?? body.action, scope, custom: rollback !== undefined };
 }
 
-/** The automatic inverse renders the action as it was executed; a custom rollback rolls back. */
+/** The automatic inverse uses the mode that the action ran in. A custom rollback uses mode Rollback. */
 function modeOf({ run, direction }: ActionView, inverse: boolean): string | undefined {
   if (direction === 'forward') return run.mode;
   if (!inverse) return 'Rollback';
   return run.target === undefined ? run.mode : run.target.mode;
 }
 
-/** Whether the execution that did what is undone had a mode. */
+/** Whether the execution being undone had a mode. */
 const isModeGiven = ({ run }: ActionView): boolean =>
   (run.target === undefined ? run.mode : run.target.mode) !== undefined;
 
-/** How an action ends because of its `when`; undefined when it goes on. */
+/** Evaluates an action's `when`. Returns the outcome if that ends the action, or undefined if the action should run. */
 export function judgeWhen(
   expression: string,
   { run, outputs, phases }: ActionView,

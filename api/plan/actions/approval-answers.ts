@@ -1,43 +1,43 @@
 /**
- * The rules of approvals, as the run, the webhook and the command line follow them alike (S3.57). Must stay free of
- * anything that cannot run in Temporal's sandbox.
+ * Approval rules shared by the run, the webhook and the CLI (S3.57). Everything here must be able to run in Temporal's
+ * workflow sandbox.
  */
 import { isTerminalItem } from '../../core/phase.js';
 import type { ActionOutputs, ActionStatus, StageStatus } from '../types.js';
 
-/** What an approval asks, and who has answered so far: part of an action's outputs. */
+/** The approval request and the answers so far. Part of an action's outputs. */
 export type ApprovalState = NonNullable<ActionOutputs['approval']>;
 
-/** A person's answer, as whoever verified it hands it on. */
+/** An approver's answer, as forwarded by the component that verified it. */
 export interface ApprovalAnswer {
-  /** Names the answer; one that was heard already is not heard again. */
+  /** Deduplication key: an answer with an ID that was already received is ignored. */
   id: string;
   /** Position of the action, `stage/workflow/action`. */
   at: string;
   decision: 'Approve' | 'Reject';
   user: string;
-  /** Groups of the user, at least those that the approval names. */
+  /** The user's groups, including at least those that the approval lists. */
   groups: string[];
   comment?: string;
   /** RFC 3339. */
   time: string;
-  /** Whether the API server vouches for the user. */
+  /** Whether the API server authenticated the user. */
   verified: boolean;
-  /** The bridge's seal of all that, for one run: without it an answer does not count. */
+  /** The bridge's seal over the other fields, bound to one run. An answer without it is ignored. */
   seal?: string;
 }
 
-/** Longest comment that is kept, in characters. */
+/** Maximum length of a stored comment, in characters. */
 export const MAX_COMMENT = 500;
 
-/** Why an answer does not count; undefined when it does. */
+/** Returns the reason why an answer is not accepted, or undefined if it is. */
 export function refuseAnswer(
   state: ApprovalState,
   answer: Pick<ApprovalAnswer, 'decision' | 'user' | 'groups' | 'verified'>,
   requester: string | undefined,
 ): string | undefined {
   const { user, groups, verified } = answer;
-  // Where identities are not verified, the installation has accepted that.
+  // An unverified answer skips these checks: the installation has opted out of verifying identities.
   if (verified) {
     const { users = [], groups: allowed = [] } = state.approvers;
     if (!users.includes(user) && !groups.some((group) => allowed.includes(group))) {
@@ -45,22 +45,21 @@ export function refuseAnswer(
     }
     if (state.excludeRequester && answer.decision === 'Approve') {
       if (requester === undefined) {
-        return 'who asked for this execution is not known, so it cannot be told from who approves it; create it anew while the admission webhook runs';
+        return 'the requester of this execution is unknown, so self-approval cannot be ruled out; recreate the execution while the admission webhook is running';
       }
-      if (user === requester) return `${user} asked for this execution and may not approve it`;
+      if (user === requester) return `${user} requested this execution and cannot approve it`;
     }
   }
   const earlier = state.answers.find((known) => known.user === user);
-  return earlier === undefined ? undefined : `${user} has answered already`;
+  return earlier === undefined ? undefined : `${user} has already answered`;
 }
 
-/** What the answers so far come to; undefined while it is open. One rejection ends it. */
+/** The outcome of the answers so far, or undefined while the approval is pending. One rejection is final. */
 export function outcomeOf(state: ApprovalState): 'Approved' | 'Rejected' | undefined {
   if (state.answers.some(({ decision }) => decision === 'Reject')) return 'Rejected';
   return state.answers.length >= state.quorum ? 'Approved' : undefined;
 }
 
-/** An approval that waits for an answer. */
 export interface PendingApproval {
   at: string;
   stage: string;
@@ -68,7 +67,7 @@ export interface PendingApproval {
   state: ApprovalState;
 }
 
-/** The approvals of a run that wait for an answer. */
+/** Lists a run's approvals that are waiting for an answer. */
 export function pendingApprovals(stages: readonly StageStatus[]): PendingApproval[] {
   return stages.flatMap((stage, s) =>
     (stage.workflowExecutions ?? []).flatMap((workflow, w) =>
@@ -82,8 +81,8 @@ export function pendingApprovals(stages: readonly StageStatus[]): PendingApprova
 }
 
 /**
- * Reads what somebody wrote into annotation `approve` or `reject`: `POSITION comment`, where the position may be left out
- * while only one approval waits (then `true`, nothing or a comment stand alone).
+ * Parses the value of the `approve` or `reject` annotation: `POSITION comment`. The position is optional if only one
+ * approval is pending; the value can then be `true`, empty or just a comment.
  */
 export function readAnswer(text: string): { at?: string; comment?: string } {
   const match = /^(?:(\d+\/\d+\/\d+)(?:\s+|$)|true(?:\s+|$))?([^]*)$/.exec(text.trim());
@@ -91,23 +90,23 @@ export function readAnswer(text: string): { at?: string; comment?: string } {
   return { ...(match?.[1] !== undefined && { at: match[1] }), ...(comment !== '' && { comment }) };
 }
 
-/** The approval that an answer means, or why there is none. */
+/** Finds the pending approval that an answer refers to, or explains why there is none. */
 export function findPending(
   stages: readonly StageStatus[],
   at: string | undefined,
 ): PendingApproval | { problem: string } {
   const pending = pendingApprovals(stages);
   const shown = pending.map((one) => `${one.at} (${one.action.name})`).join(', ');
-  if (pending.length === 0) return { problem: 'no action of this execution waits for an approval' };
+  if (pending.length === 0) return { problem: 'no action of this execution is waiting for approval' };
   if (at === undefined) {
     const [only, ...others] = pending;
     return only !== undefined && others.length === 0
       ? only
-      : { problem: `several actions wait for an approval: ${shown}; name one of these positions` };
+      : { problem: `several actions are waiting for approval: ${shown}; specify one of these positions` };
   }
   return (
     pending.find((one) => one.at === at) ?? {
-      problem: `the action at ${at} waits for no approval; waiting: ${shown}`,
+      problem: `the action at ${at} is not waiting for approval; pending: ${shown}`,
     }
   );
 }

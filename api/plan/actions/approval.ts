@@ -8,7 +8,7 @@ import { error, show, warning } from '../../core/fields.js';
 import { trySample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 
-/** Longest wait: 30 days, as for a timeout. */
+/** 30 days, the same limit as for an action's timeout. */
 const MAX_WAIT_MS = 30 * 24 * 3_600_000;
 
 const approvalActionSchema = z
@@ -17,66 +17,66 @@ const approvalActionSchema = z
       .string()
       .min(1)
       .max(4096)
-      .describe('What is to be approved, for those who do. Placeholders are filled in.'),
+      .describe('Message shown to the approvers. May contain placeholders.'),
     approvers: z
       .object({
-        users: z.array(z.string().min(1).max(256)).max(100).optional().describe('Names of users.'),
-        groups: z.array(z.string().min(1).max(256)).max(100).optional().describe('Names of groups.'),
+        users: z.array(z.string().min(1).max(256)).max(100).optional().describe('User names.'),
+        groups: z.array(z.string().min(1).max(256)).max(100).optional().describe('Group names.'),
       })
-      .describe('Who may answer, as the API server names them. At least one user or group.'),
-    quorum: z.int().min(1).max(100).optional().describe('How many persons must approve (default 1).'),
+      .describe('Kubernetes users and groups that may answer. At least one is required.'),
+    quorum: z.int().min(1).max(100).optional().describe('Number of approvals required (default 1).'),
     excludeRequester: z
       .boolean()
       .optional()
-      .describe('Whether who asked for the execution may not approve it (default true).'),
-    timeout: duration('Longest wait for answers (default none).').optional(),
+      .describe('Whether the requester is barred from approving (default true).'),
+    timeout: duration('How long to wait (default no limit).').optional(),
     defaultOutcome: z
       .enum(['Reject', 'Approve'])
       .optional()
-      .describe('What counts when the time is up (default Reject).'),
+      .describe('Outcome when the timeout expires (default Reject).'),
   })
-  .describe('A wait for persons who approve or reject. Changes nothing.');
-/** Approval action (added). */
+  .describe('Waits for users to approve or reject. Changes nothing.');
+/** Approval action (not in bcs-drplan-controller). */
 export type ApprovalAction = z.infer<typeof approvalActionSchema>;
 
 const stateSchema = z.object({
-  message: z.string().describe('What is to be approved.'),
+  message: z.string().describe('Message for approvers.'),
   approvers: z
     .object({
-      users: z.array(z.string()).max(100).optional().describe('Names of users.'),
-      groups: z.array(z.string()).max(100).optional().describe('Names of groups.'),
+      users: z.array(z.string()).max(100).optional().describe('User names.'),
+      groups: z.array(z.string()).max(100).optional().describe('Group names.'),
     })
     .describe('Who may answer.'),
-  quorum: z.int().describe('How many persons must approve.'),
-  excludeRequester: z.boolean().describe('Whether who asked for the execution may not approve it.'),
-  expires: time('When the default outcome counts.'),
+  quorum: z.int().describe('Number of approvals required.'),
+  excludeRequester: z.boolean().describe('Whether the requester is barred from approving.'),
+  expires: time('When the default outcome applies.'),
   answers: z
     .array(
       z
         .object({
           user: z.string().describe('Who answered.'),
           decision: z.enum(['Approve', 'Reject']).describe('Approve or Reject.'),
-          comment: z.string().optional().describe('What was said with it.'),
-          time: time('When.'),
-          verified: z.boolean().describe('Whether the API server vouches for the user.'),
+          comment: z.string().optional().describe('The user\'s comment.'),
+          time: time('When the user answered.'),
+          verified: z.boolean().describe('Whether the API server authenticated the user.'),
         })
-        .describe('An answer that counts.'),
+        .describe('An accepted answer.'),
     )
     .max(100)
     .describe('Answers so far.'),
 });
 
-/** Approval: a condition of the workflow itself, answered by persons. */
+/** Approval: workflow code waits for the approvers' answers; no activity is involved. */
 export const approval = {
   field: 'approval',
   schema: approvalActionSchema,
-  title: 'Who has to agree (type Approval).',
+  title: 'Required approvals (type Approval).',
   preflight: 'nothing',
   traits: { isStep: true },
   asksPerson: true,
   deletion: 'first',
   outputs: {
-    approval: stateSchema.optional().describe('Approval: what is asked, and who has answered.'),
+    approval: stateSchema.optional().describe('Approval: the request and the answers so far.'),
   },
   check: checkApproval,
   changesNothing: () => true,
@@ -84,7 +84,7 @@ export const approval = {
   summary: summaryOf,
 } as const satisfies ActionDescriptor<ApprovalAction>;
 
-/** Checks an Approval: somebody can answer it, and enough of them. */
+/** Validates an Approval action, including that there are enough approvers to reach the quorum. */
 function checkApproval(block: ApprovalAction, step: StepFields, path: string): Problem[] {
   const { message, approvers, quorum = 1, timeout, defaultOutcome } = block;
   const { users = [], groups = [] } = approvers;
@@ -92,13 +92,13 @@ function checkApproval(block: ApprovalAction, step: StepFields, path: string): P
   const problems = 'problems' in sample ? [...sample.problems] : [];
   if (users.length + groups.length === 0) {
     problems.push(
-      error(`${path}.approvers`, 'InvalidField', 'names nobody; give at least one user or group'),
+      error(`${path}.approvers`, 'InvalidField', 'is empty; specify at least one user or group'),
     );
   } else if (groups.length === 0 && new Set(users).size < quorum) {
-    const text = `is ${quorum}, and only ${new Set(users).size} may approve; name more users, or a group`;
+    const text = `is ${quorum}, but only ${new Set(users).size} can approve; add more users or a group`;
     problems.push(error(`${path}.quorum`, 'InvalidField', text));
   } else if (groups.length === 0 && new Set(users).size === quorum && block.excludeRequester !== false) {
-    const text = 'needs every approver, so none of them can be who asks for the execution; name more of them';
+    const text = 'requires every approver, so none of them can request the execution; add more approvers';
     problems.push(warning(`${path}.quorum`, 'SuspectField', text));
   }
   const ms = timeout === undefined ? undefined : parseDuration(timeout);
@@ -109,19 +109,18 @@ function checkApproval(block: ApprovalAction, step: StepFields, path: string): P
   if (defaultOutcome !== undefined && timeout === undefined) {
     problems.push(warning(`${path}.defaultOutcome`, 'IgnoredField', 'has no effect without a timeout'));
   } else if (defaultOutcome === 'Approve') {
-    const text = 'is Approve: the plan goes on when nobody answers in time';
+    const text = 'is Approve: the plan continues if the approval times out';
     problems.push(warning(`${path}.defaultOutcome`, 'SuspectField', text));
   }
   const outer = path.replace(/\.approval$/, '');
   for (const field of ['timeout', 'totalTimeout', 'retryPolicy', 'interruptible'] as const) {
     if (step[field] === undefined) continue;
-    const text = `has no effect on an Approval${field === 'timeout' ? '; write approval.timeout' : ''}`;
+    const text = `has no effect on an Approval${field === 'timeout' ? '; use approval.timeout' : ''}`;
     problems.push(warning(`${outer}.${field}`, 'IgnoredField', text));
   }
   return problems;
 }
 
-/** Who has to approve. */
 function summaryOf({ approvers, quorum = 1 }: ApprovalAction): string {
   const { users = [], groups = [] } = approvers;
   return `${quorum} of ${[...users, ...groups.map((group) => `group ${group}`)].join(', ')}`;

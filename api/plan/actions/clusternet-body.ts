@@ -1,4 +1,4 @@
-/** Bodies of Clusternet's objects, from the flat form of an action or from its nested `spec`. */
+/** Builds the specs of Clusternet objects from an action's flat fields or from its nested `spec`. */
 import { isObject } from '../../core/json.js';
 import { renderBody, renderValue } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
@@ -9,7 +9,7 @@ import type {
   SubscriptionAction,
 } from '../types.js';
 
-/** A rendered spec, or what is wrong with the form it is written in. */
+/** A rendered spec, or the reason why the action's form is invalid. */
 export type Body =
   | { ok: true; spec: Record<string, unknown> }
   | { ok: false; reason: string; message: string };
@@ -17,17 +17,17 @@ export type Body =
 const LOCALIZATION_FIELDS = ['overridePolicy', 'priority', 'feed', 'overrides'] as const;
 const SUBSCRIPTION_FIELDS = ['feeds', 'subscribers', 'schedulingStrategy'] as const;
 
-/** The spec of a Localization; values of overrides are filled in by their own structure. */
+/** Renders a Localization's spec. Each override value is rendered as structured YAML, not as text. */
 export function localizationSpec(block: LocalizationAction, scope: RenderScope): Body {
   return overrideSpec(choose(block, LOCALIZATION_FIELDS), scope);
 }
 
-/** The spec of a Globalization, which is written nested only. */
+/** Renders a Globalization's spec, which has only the nested form. */
 export function globalizationSpec(block: GlobalizationAction, scope: RenderScope): Body {
   return overrideSpec(choose(block, []), scope);
 }
 
-/** The spec of a HelmChart, which is written nested only. */
+/** Renders a HelmChart's spec, which has only the nested form. */
 export function helmChartSpec(block: HelmChartAction, scope: RenderScope): Body {
   const written = choose(block, []);
   return written.ok
@@ -43,7 +43,6 @@ function overrideSpec(written: Body, scope: RenderScope): Body {
   return { ok: true, spec: { ...spec, overrides: renderOverrides(overrides, scope) } };
 }
 
-/** The spec of a Subscription. */
 export function subscriptionSpec(block: SubscriptionAction, scope: RenderScope): Body {
   const written = choose(block, SUBSCRIPTION_FIELDS);
   return written.ok
@@ -71,7 +70,7 @@ function choose(block: Record<string, unknown>, fields: readonly string[]): Body
     return {
       ok: false,
       reason: 'InvalidSpec',
-      message: `both spec and ${flat.join(', ')} are written; write everything into spec, or leave spec out`,
+      message: `both spec and ${flat.join(', ')} are set; move all fields into spec, or remove spec`,
     };
   }
   return { ok: true, spec: block.spec };

@@ -1,6 +1,6 @@
 import type { Retry } from '../snapshot/run.js';
 
-/** What holds where an action says nothing of retries. */
+/** The retry policy of an action that does not specify one. */
 export const DEFAULT_RETRY: Readonly<Retry> = {
   limit: 3,
   intervalMs: 5000,
@@ -8,7 +8,7 @@ export const DEFAULT_RETRY: Readonly<Retry> = {
   maxIntervalMs: 300_000,
 };
 
-/** Whether a policy says nothing that the default does not say: then it need not be sent. */
+/** Whether a policy equals the default, in which case it does not need to be sent. */
 export const isDefaultRetry = (retry: Retry): boolean =>
   retry.rerunJob === undefined &&
   retry.limit === DEFAULT_RETRY.limit &&

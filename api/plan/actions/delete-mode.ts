@@ -1,6 +1,6 @@
 /**
- * Mode Delete: what a workflow does that does not define its own deletion (S1.20). Derived when the
- * snapshot is taken, so that status, retries and a revert follow what was run.
+ * Derives the Delete mode behavior of a workflow that does not define its own deletion (S1.20). This happens when the
+ * snapshot is taken, so that status, retries and a revert all follow what actually ran.
  */
 import { blockOf, operationOf, perClusterOf } from './action-defaults.js';
 import { findDescriptor } from './table.js';
@@ -9,25 +9,28 @@ import { findPlaceholders } from '../template/placeholders.js';
 import type { Action, DRWorkflowSpec } from '../types.js';
 import { readsMode } from '../when/when.js';
 
-/** A workflow as mode Delete runs it. */
+/** A workflow as it runs in Delete mode. */
 export interface DeletingWorkflow {
   spec: DRWorkflowSpec;
-  /** Names of actions in `spec` that are left out, as nothing says how they are taken back. */
+  /** Names of the actions in `spec` that are skipped because no deletion can be derived for them. */
   skipped: string[];
 }
 
-/** Whether a workflow says itself what is deleted: an action of a type whose deletion is derived deletes, or may. */
+/**
+ * Whether a workflow defines its own deletion: an action of a type with derived deletion has, or may render to,
+ * operation Delete.
+ */
 export const definesDelete = (spec: Pick<DRWorkflowSpec, 'actions'>): boolean =>
   spec.actions.some((action) => derivable(action) !== undefined && mayDelete(action));
 
 /**
- * Derives the deletion from a workflow that does not define it. In this order: approvals, hooks before a Delete, the
- * deletions in reverse order, hooks after a Delete. What an action creates or applies whose type says so (the Clusternet
- * types) is deleted by an action `delete-<name>`. Actions that are written for a mode, and deletions, stay as
- * they are. The rest (HTTP, Job, a patch, …) is listed in `skipped`: running it forward would build up again what is to
- * be taken down.
+ * Derives the deletion for a workflow that does not define one. The order is: approvals, pre-delete hooks, the
+ * deletions in reverse order, post-delete hooks. For types with derived deletion (the Clusternet types), an action
+ * `delete-<name>` deletes the object that the action creates or applies. Mode-specific actions and existing deletions
+ * are unchanged. All others (HTTP, Job, a patch, …) are listed in `skipped`, because running them would recreate what
+ * is being deleted.
  *
- * @returns undefined when the workflow defines its deletion: it runs as it is written
+ * @returns undefined if the workflow defines its own deletion and therefore runs unchanged
  */
 export function deriveDeletion(spec: DRWorkflowSpec): DeletingWorkflow | undefined {
   if (definesDelete(spec)) return undefined;
@@ -52,11 +55,11 @@ export function deriveDeletion(spec: DRWorkflowSpec): DeletingWorkflow | undefin
       deletions.unshift(deletion ?? alone(action));
     }
   }
-  // The type of a hook decides its place, not the list.
+  // A hook's type determines when it runs, regardless of its position in the list.
   return { spec: { ...spec, actions: [...first, ...deletions, ...hooks] }, skipped };
 }
 
-/** Derived actions run in the order of the list. */
+/** Drops `dependsOn`, because derived actions run in list order. */
 function alone({ dependsOn: _, ...action }: Action): Action {
   return action;
 }
@@ -89,7 +92,7 @@ function deletionOf(action: Action, names: Set<string>): Action | undefined {
     ...(interruptible !== undefined && { interruptible }),
     ...(target !== undefined && { target }),
     ...(site !== undefined && { site }),
-    // What was written for each cluster by itself is found and deleted in the same way.
+    // Objects that were written per cluster are also found and deleted per cluster.
     ...(perClusterOf(action) !== undefined && { waitReady, clusterExecutionMode, maxConcurrentClusters }),
   };
 }
@@ -106,7 +109,7 @@ interface Block {
   namespace?: unknown;
 }
 
-/** The block of an action whose deletion is derived from it, and its field. */
+/** Returns the action's block and its field name if a deletion can be derived from the action. */
 function derivable(action: Action): { field: string; block: Block } | undefined {
   const descriptor = findDescriptor(action.type);
   const block = blockOf(action) as Block | undefined;
@@ -114,7 +117,7 @@ function derivable(action: Action): { field: string; block: Block } | undefined 
   return { field: descriptor.field, block };
 }
 
-/** A templated operation may become Delete: its author has provided for that. */
+/** A templated operation may render to Delete, so the author is assumed to have handled deletion. */
 function mayDelete(action: Action): boolean {
   const operation = derivable(action)?.block.operation ?? '';
   return operation === 'Delete' || findPlaceholders(operation).placeholders.length > 0;

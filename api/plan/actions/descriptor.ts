@@ -1,4 +1,4 @@
-/** What is said of an action type, in one place: the files beside this one say it, `table.ts` lists them. */
+/** The descriptor that defines an action type. Each type has a file in this folder, and `table.ts` lists them all. */
 import type { z } from 'zod';
 import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
@@ -6,123 +6,140 @@ import type { Scalar } from '../schema/common.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import type { StepInput } from './step-input.js';
 
-/** What workflow code has to know of a type; it reads it from `traits.ts`, as it must not load schemas. */
+/**
+ * The properties of a type that workflow code needs. It reads them from `traits.ts` because it must not load schemas.
+ */
 export interface ActionTraits {
-  /** Workflow code carries it out itself: there is no activity for it, and no handler. */
+  /** Workflow code runs the action itself, without an activity or a handler. */
   readonly isStep?: true;
-  /** It waits, perhaps for days. It has slots of its own, and a cancel does not wait for its end. */
+  /**
+   * The action waits, possibly for days. It uses separate concurrency slots, and a cancellation does not wait for it to
+   * finish.
+   */
   readonly isWait?: true;
-  /** A wait that first asks for what it waits for: after a cancel it is settled. Other waits change nothing. */
+  /**
+   * The action sends a request before it waits, so it is settled after a cancellation. Other waits have no side
+   * effects.
+   */
   readonly asksFirst?: true;
-  /** What it has started may go on for a while after it was deleted (the pods of a Job): stopping it has its own bound. */
+  /**
+   * What the action started may keep running for a while after deletion (a Job's pods), so stopping it has its own time
+   * limit.
+   */
   readonly lingers?: true;
-  /** It has no inverse, so that only a custom rollback undoes it: what one of it is called, such as `an HTTP action`. */
+  /**
+   * Set if the type has no automatic inverse, so that only a custom rollback can undo it. The value is the noun phrase
+   * used in messages, such as `an HTTP action`.
+   */
   readonly noInverse?: string;
 }
 
-/** Where and why a policy refuses what an action says. */
+/** The result of checking one field of an action against policy. */
 export interface RefusedPlace {
-  /** Path from the action. */
+  /** Field path, relative to the action. */
   at: string;
-  /** Undefined: nothing is refused there. */
+  /** Why the field is rejected, or undefined if it is allowed. */
   why: string | undefined;
 }
 
-/** An object that an action writes into its own cluster, with samples for its placeholders. */
+/** An object that an action writes to its own cluster, with sample values in place of placeholders. */
 export interface WrittenObject {
   path: string;
-  /** Which of several in one manifest: begins a message. */
+  /** Message prefix that identifies the document in a multi-document manifest. */
   which: string;
   object: Record<string, unknown>;
-  /** Unknown fields are dropped rather than refused. */
+  /** Unknown fields are dropped instead of rejected. */
   isLenient: boolean;
-  /** It is a strategic merge patch. */
+  /** The object is a strategic merge patch. */
   isStrategic: boolean;
 }
 
 /**
- * An action type. `Block` is what its field of an action holds. What a type does not say has the default that is named
- * here. Every text of a block may hold placeholders, of parameters and of outputs of actions that have ended: the handler
- * fills them in, and whether they can be is checked for all types alike.
+ * Defines an action type. `Block` is the value of the type's field in an action. Omitted members have the defaults
+ * documented below. Any string in a block may contain placeholders for parameters and for outputs of finished actions.
+ * The handler renders them, and a validation common to all types checks that they can be resolved.
  */
 export interface ActionDescriptor<Block = unknown> {
-  /** Field of an action that holds the block. Types share one only where they have the same schema. */
+  /** The action field that holds the block. Types share a field only if they have the same schema. */
   readonly field: string;
   readonly schema: z.ZodType<Block>;
-  /** What the field is, in the reference. */
+  /** The field's description in the API reference. */
   readonly title: string;
   /**
-   * What a preflight does: `writes` tries by server-side dry run what the handler would write, as the account that will
-   * act; `look` asks the handler, which looks without doing anything; `nothing`: it changes nothing in a cluster, and there
-   * is nothing to look at before it runs.
+   * What a preflight does for this type:
+   * - `writes`: sends the handler's writes as a server-side dry run, as the ServiceAccount that the run will use.
+   * - `look`: calls the handler's read-only check.
+   * - `nothing`: the action changes nothing in a cluster, and there is nothing to check before it runs.
    */
   readonly preflight: 'writes' | 'look' | 'nothing';
-  /** Default: a handler carries it out, and undoes it. */
+  /** Default: a handler runs the action and undoes it. */
   readonly traits?: ActionTraits;
 
   /**
-   * What `operation` of the block may be; Create where nothing is written. The state before all but Create is captured, and
-   * a Patch needs a custom rollback. Absent: it has no operations, and nothing is captured.
+   * Allowed values of the block's `operation`, which defaults to Create. Prior state is captured for every operation
+   * except Create, and a Patch needs a custom rollback. If absent, the type has no operations and nothing is captured.
    */
   readonly operations?: readonly string[];
-  /** The state before it is captured although it has no operations. */
+  /** Prior state is captured even though the type has no operations. */
   readonly captures?: true;
-  /** Its Replace deletes the object and creates it anew. Default: it is written over. */
+  /** Replace deletes and recreates the object. Default: it is overwritten in place. */
   readonly recreates?: true;
-  /** It makes objects, which `hookCleanup` can delete. Default: none. */
+  /** The action creates objects that `hookCleanup` can delete. */
   readonly creates?: true;
-  /** It may act on another cluster, by `target`. Default: `target` is refused. */
+  /** The action can run against another cluster through `target`. Default: `target` is rejected. */
   readonly targetable?: true;
-  /** `waitReady` has an effect. Default: none. */
+  /** The type supports `waitReady`. */
   readonly waitsReady?: true;
-  /** `clusterExecutionMode: PerCluster` has an effect, with `waitReady`. Default: none. */
+  /** The type supports `clusterExecutionMode: PerCluster` together with `waitReady`. */
   readonly perCluster?: true;
-  /** It is answered by a person, which a revert never waits for. */
+  /** The action needs an answer from a user. A revert never waits for one. */
   readonly asksPerson?: true;
-  /** Default of `timeout`, in milliseconds. Default: 5 minutes. */
+  /** The default `timeout`, in milliseconds. Default: 5 minutes. */
   readonly timeoutMs?: number;
-  /** It repeats by itself what fails: `retryPolicy` decides about that only where it differs from the default. */
+  /** The type retries failures itself, so `retryPolicy` applies to them only if it differs from the default. */
   readonly hasOwnBackoff?: true;
   /**
-   * What mode Delete makes of it in a workflow that does not say how it is deleted: `derived` deletes the object that
-   * `name` and `namespace` of the block name, `kept` carries it out as it is, `first` does so before all else. Default:
-   * it is skipped.
+   * How Delete mode treats the action in a workflow that does not define its own deletion. `derived` deletes the object
+   * identified by the block's `name` and `namespace`, `kept` runs the action unchanged, and `first` runs it unchanged
+   * before all others. Default: the action is skipped.
    */
   readonly deletion?: 'derived' | 'kept' | 'first';
-  /** Outputs that actions of this type have and others never, each optional. */
+  /** Outputs specific to this type. Each is optional. */
   readonly outputs?: Readonly<Record<string, z.ZodType>>;
   /**
-   * Which of them names the first object that it writes. Where a status has to be made smaller, it goes if `created` says
-   * the same.
+   * The output that references the first object written. When a status must be shrunk, this output is dropped if it
+   * duplicates `created`.
    */
   readonly reference?: string;
-  /** Field of an output, both by name, that a status goes without before all else where it has to be made smaller. */
+  /** The output field that is dropped first when a status must be shrunk. */
   readonly bulk?: readonly [output: string, field: string];
-  /** Most bytes that its outputs take in a status. Default: 700. */
+  /** Maximum size of the action's outputs in a status, in bytes. Default: 700. */
   readonly outputBytes?: number;
-  /** Fields of the block that name an object or a namespace: they are looked at again once parameters are filled in. */
+  /** Block fields that hold an object name or a namespace. They are validated again after parameters are rendered. */
   readonly names?: Readonly<Record<string, 'label' | 'subdomain'>>;
-  /** Field of the block that holds manifests, whose names are looked at likewise. */
+  /** The block field that holds manifests. Their names are also validated again after rendering. */
   readonly manifest?: string;
 
-  /** What is wrong with a block. Placeholders, references and operations are checked for every type. */
+  /** Validates a block. Placeholders, references and operations are validated separately for all types. */
   check(block: Block, step: StepFields, path: string): Problem[];
-  /** What is advised once all is checked, such as a field that is better written. Default: nothing. */
+  /** Returns recommendations after validation, such as a field that should be set. Default: none. */
   advise?(block: Block, step: StepFields, path: string): Problem[];
-  /** Whether it changes nothing, so that there is nothing to undo. Default: it changes something. */
+  /** Whether the action has no side effects and so nothing to undo. Default: false. */
   changesNothing?(block: Block): boolean;
-  /** Whether its failure is passed over. Default: never. */
+  /** Whether the run continues if the action fails. Default: false. */
   isOptional?(block: Block): boolean;
-  /** How workflow code carries it out. Undefined, and the default: an activity does. */
+  /** The input with which workflow code runs the action itself. If undefined (the default), an activity runs it. */
   step?(block: Block, step: StepFields, params: Record<string, Scalar>): StepInput | undefined;
-  /** What is wrong with a block once the parameters of a run are known. Default: nothing. */
+  /** Validates a block again once the run's parameters are known. Default: no problems. */
   checkFilledIn?(block: Block, params: Record<string, Scalar>, path: string): Problem[];
-  /** What policies refuse, as far as it is written down. Default: nothing. */
+  /** Checks the statically known parts of the block against policy. Default: nothing is rejected. */
   refusals?(block: Block, policy: Policy, planNamespace: string): RefusedPlace[];
-  /** Objects that it writes, to be held against the definitions of their kinds. Default: none. */
+  /** The objects that the action writes, for validation against the schemas of their kinds. Default: none. */
   objects?(block: Block, path: string): WrittenObject[];
-  /** Whether it holds a secret, so that it stays out of Temporal's history. Default: names of parameters decide. */
+  /**
+   * Whether the block contains a secret and must stay out of Temporal's history. Default: decided by parameter names.
+   */
   carriesSecret?(block: Block): boolean;
-  /** What `drover describe` says of it, besides name, type and operation. Default: nothing. */
+  /** Detail that `drover describe` prints besides the name, type and operation. Default: none. */
   summary?(block: Block): string;
 }

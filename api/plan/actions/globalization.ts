@@ -12,20 +12,20 @@ const OPERATIONS = ['Create', 'Apply', 'Patch', 'Delete'] as const;
 const globalizationActionSchema = z
   .object({
     operation: operationField(OPERATIONS),
-    name: z.string().min(1).max(1024).describe('Name of the Globalization, which has no namespace.'),
+    name: z.string().min(1).max(1024).describe('Name of the Globalization (cluster-scoped).'),
     spec: z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
       .describe(
-        "The Globalization's spec as Clusternet knows it: feed, overrides, clusterAffinity, priority (default 500 on Create) and overridePolicy (absent on Create: ApplyNow).",
+        'Clusternet Globalization spec: feed, overrides, clusterAffinity, priority (default 500 on Create) and overridePolicy (default ApplyNow on Create).',
       ),
   })
   .describe('A Clusternet Globalization: overrides for many clusters.');
-/** Globalization action (the original's later releases). */
+/** Globalization action (from later releases of bcs-drplan-controller). */
 export type GlobalizationAction = z.infer<typeof globalizationActionSchema>;
 
-/** Globalization: overrides of what Clusternet distributes, in many clusters. */
+/** Globalization: overrides the resources that Clusternet distributes, in many clusters. */
 export const globalization = {
   field: 'globalization',
   schema: globalizationActionSchema,
@@ -42,7 +42,6 @@ export const globalization = {
   check: checkGlobalization,
 } as const satisfies ActionDescriptor<GlobalizationAction>;
 
-/** Checks a Globalization action. */
 function checkGlobalization(block: GlobalizationAction, _: StepFields, path: string): Problem[] {
   const { operation, spec = {} } = block;
   const affinity = spec.clusterAffinity;

@@ -20,14 +20,14 @@ const helmChartActionSchema = z
       .optional()
       .meta(PRESERVE)
       .describe(
-        "The HelmChart's spec as Clusternet knows it; Create and Apply need repo, chart and targetNamespace.",
+        'Clusternet HelmChart spec. Create and Apply require repo, chart and targetNamespace.',
       ),
   })
   .describe('A Clusternet HelmChart: a chart that Subscriptions can deploy.');
-/** HelmChart action (the original's later releases). */
+/** HelmChart action (from later releases of bcs-drplan-controller). */
 export type HelmChartAction = z.infer<typeof helmChartActionSchema>;
 
-/** HelmChart: a chart that Subscriptions of Clusternet can deploy. */
+/** HelmChart: a chart that Clusternet Subscriptions can deploy. */
 export const helmChart = {
   field: 'helmChart',
   schema: helmChartActionSchema,
@@ -45,7 +45,6 @@ export const helmChart = {
   check: checkHelmChart,
 } as const satisfies ActionDescriptor<HelmChartAction>;
 
-/** Checks a HelmChart action. */
 function checkHelmChart(chart: HelmChartAction, _: StepFields, path: string): Problem[] {
   const { operation = 'Create', spec = {} } = chart;
   const problems = [

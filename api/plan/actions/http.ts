@@ -16,7 +16,6 @@ import {
 import { isTemplated, trySample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 
-/** Methods that a request may have. */
 const HTTP_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'] as const;
 
 const httpActionSchema = z
@@ -25,37 +24,37 @@ const httpActionSchema = z
       .string()
       .min(1)
       .max(8192)
-      .describe('URL of the request. Placeholders in path and query are percent-encoded.'),
+      .describe('Request URL. Placeholders in the path and query are percent-encoded.'),
     method: z
       .string()
       .max(256)
       .optional()
       .meta(oneOfOrPlaceholder(HTTP_METHODS, { anyCase: true }))
       .describe(
-        `Method of the request (default GET): ${HTTP_METHODS.join(', ')}, in any case. May be a placeholder.`,
+        `Request method (default GET): ${HTTP_METHODS.join(', ')}; case-insensitive. May be a placeholder.`,
       ),
-    headers: z.record(z.string(), z.string()).optional().describe('Headers of the request.'),
+    headers: z.record(z.string(), z.string()).optional().describe('Request headers.'),
     headersFrom: z
       .array(headerFromSchema)
       .max(64)
       .optional()
-      .describe('Headers whose values are kept in Secrets.'),
+      .describe('Headers whose values come from Secrets.'),
     body: z
       .string()
       .optional()
-      .describe('Body of the request. JSON and YAML bodies are filled in by structure, not as text.'),
+      .describe('Request body. JSON and YAML bodies are rendered as structured data, not as text.'),
     successCodes: z
       .array(z.int())
       .max(1000)
       .optional()
-      .describe('Status codes that mean success. Absent or empty: 200 to 299.'),
+      .describe('Status codes that count as success (default 200 to 299).'),
     insecureSkipVerify: z
       .boolean()
       .optional()
-      .describe("Whether the server's certificate goes unchecked (default false)."),
+      .describe('Skips verification of the server certificate (default false).'),
   })
   .describe('An HTTP request.');
-/** HTTP action (in the original: HTTPAction). */
+/** HTTP action (bcs-drplan-controller: HTTPAction). */
 export type HTTPAction = z.infer<typeof httpActionSchema>;
 
 const httpResponseSchema = z
@@ -67,7 +66,7 @@ const httpResponseSchema = z
 
 const READS: readonly (string | undefined)[] = ['GET', 'HEAD', 'OPTIONS'];
 
-/** HTTP: a request. Nobody knows what undoes it but its author. */
+/** HTTP: sends a request. It has no automatic inverse, because only the author knows how to undo it. */
 export const http = {
   field: 'http',
   schema: httpActionSchema,
@@ -76,17 +75,17 @@ export const http = {
   traits: { noInverse: 'an HTTP action' },
   outputs: { httpResponse: httpResponseSchema.optional() },
   bulk: ['httpResponse', 'body'],
-  // Of an answer 1,000 characters are kept (S3.19).
+  // The first 1,000 characters of the response are stored (S3.19).
   outputBytes: 4 * 1024,
   check: checkHttp,
-  // A templated method may do anything.
+  // A templated method may render to one with side effects.
   changesNothing: (block) => READS.includes(methodOf(block)),
   refusals: ({ url }, policy) => refusedUrl(url, policy, 'http.url'),
   carriesSecret: ({ headers = {} }) => Object.keys(headers).some((name) => SECRET_NAME.test(name)),
   summary: ({ method, url }) => `${method ?? 'GET'} ${shownUrl(url)}`,
 } as const satisfies ActionDescriptor<HTTPAction>;
 
-/** Method of a request, upper case: default GET; undefined while it is a placeholder. */
+/** The request method in upper case (default GET), or undefined if it contains a placeholder. */
 function methodOf(block: HTTPAction): string | undefined {
   const method = block.method ?? '';
   if (method === '') return 'GET';
@@ -98,7 +97,7 @@ function checkHttp(block: HTTPAction, _: StepFields, path: string): Problem[] {
   const problems = checkUrl(block.url, `${path}.url`);
   const method = methodOf(block);
   if (method !== undefined && !(HTTP_METHODS as readonly string[]).includes(method)) {
-    const message = `is ${show(block.method)}; allowed are ${HTTP_METHODS.join(', ')}`;
+    const message = `is ${show(block.method)}; must be one of ${HTTP_METHODS.join(', ')}`;
     problems.push(error(`${path}.method`, 'InvalidField', message));
   }
   if ((method === 'GET' || method === 'HEAD') && (block.body ?? '') !== '') {
@@ -106,7 +105,7 @@ function checkHttp(block: HTTPAction, _: StepFields, path: string): Problem[] {
       warning(
         `${path}.body`,
         'SuspectField',
-        `a ${method} request has a body, which most servers ignore; set method`,
+        `most servers ignore the body of a ${method} request; set method`,
       ),
     );
   }
@@ -114,7 +113,7 @@ function checkHttp(block: HTTPAction, _: StepFields, path: string): Problem[] {
   return [...problems, ...checkSuccessCodes(block, path), ...checkHeaders(block, path)];
 }
 
-/** Any number is taken, as the original does; one that no answer has is most likely misspelt. */
+/** Any number is accepted, as in bcs-drplan-controller. One that is not a valid status code is probably a typo. */
 function checkSuccessCodes({ successCodes = [] }: HTTPAction, path: string): Problem[] {
   return successCodes.flatMap((code, index) =>
     code >= 100 && code <= 999
@@ -123,18 +122,18 @@ function checkSuccessCodes({ successCodes = [] }: HTTPAction, path: string): Pro
           warning(
             `${path}.successCodes[${index}]`,
             'SuspectField',
-            `is ${code}, which no answer has: status codes have three digits`,
+            `is ${code}, which can never match: status codes have three digits`,
           ),
         ],
   );
 }
 
-/** Another host in `Host` than in the URL is refused; with placeholders it is left to the call. */
+/** Rejects a `Host` header that differs from the URL's host. With placeholders, the check happens at request time. */
 function checkHost(name: string, value: string, url: string, where: string): Problem[] {
   if (name.toLowerCase() !== 'host' || isTemplated(value) || isTemplated(url) || !URL.canParse(url))
     return [];
   if (isHostOf(value, url)) return [];
-  const message = `header "${name}" differs from ${new URL(url).host}, the host of the URL; remove it, and write the host that is meant in the URL`;
+  const message = `header "${name}" differs from the URL's host, ${new URL(url).host}; remove the header and put the intended host in the URL`;
   return [error(where, 'InvalidHeader', message)];
 }
 
@@ -151,5 +150,8 @@ function checkHeaders(block: HTTPAction, path: string): Problem[] {
   return [...problems, ...checkHeaderNames(block.headersFrom ?? [], `${path}.headersFrom`, seen)];
 }
 
-/** Of objects that an earlier release admitted, or that no webhook has seen: no password is ever shown. */
+/**
+ * Hides credentials in the URL, which can be present if an earlier release admitted the object or the webhook was
+ * bypassed.
+ */
 const shownUrl = (url: string): string => (userInfoProblem(url) === undefined ? url : withoutUserInfo(url));

@@ -17,18 +17,18 @@ const jobActionSchema = z
     template: z
       .looseObject({})
       .meta(PRESERVE)
-      .describe('Job template: metadata and spec of a batch/v1 Job. Placeholders are filled in everywhere.'),
+      .describe('Job template: metadata and spec of a batch/v1 Job. Any string may contain placeholders.'),
     ttlSecondsAfterFinished: z
       .int()
       .min(0)
       .optional()
       .describe('Seconds to keep the finished Job; overrides the template.'),
   })
-  .describe('A Job that runs to its end.');
-/** Job action (in the original: JobAction). */
+  .describe('A Job run to completion.');
+/** Job action (bcs-drplan-controller: JobAction). */
 export type JobAction = z.infer<typeof jobActionSchema>;
 
-/** Job: runs to its end, in the cluster or in another one. */
+/** Job: runs a Kubernetes Job to completion, in the local cluster or a remote one. */
 export const job = {
   field: 'job',
   schema: jobActionSchema,
@@ -45,7 +45,7 @@ export const job = {
   objects: objectsOf,
 } as const satisfies ActionDescriptor<JobAction>;
 
-/** Checks a Job action as far as the API server would refuse the Job, or the Job would never end. */
+/** Reports what would make the API server reject the Job or prevent it from finishing. */
 function checkJob(block: JobAction, _: StepFields, path: string): Problem[] {
   const template = `${path}.template`;
   const sample = trySample(template, textsOf(block.template), (scope) => renderValue(block.template, scope));
@@ -69,13 +69,13 @@ function checkTemplate(template: Record<string, unknown>, path: string): Problem
       warning(
         `${path}.metadata`,
         'IgnoredField',
-        'the name is ignored: a Job is named after execution and action',
+        'the name is ignored: the Job is named after the execution and the action',
       ),
     );
   }
   if (spec.suspend === true) {
     problems.push(
-      error(`${path}.spec.suspend`, 'InvalidJob', 'is true; a suspended Job never ends: remove it'),
+      error(`${path}.spec.suspend`, 'InvalidJob', 'is true; a suspended Job never finishes, so remove this field'),
     );
   }
   if (spec.managedBy !== undefined && spec.managedBy !== 'kubernetes.io/job-controller') {
@@ -83,7 +83,7 @@ function checkTemplate(template: Record<string, unknown>, path: string): Problem
       warning(
         `${path}.spec.managedBy`,
         'SuspectField',
-        'hands the Job to another controller, which must report its end',
+        'delegates the Job to another controller, which must report its completion',
       ),
     );
   }
@@ -93,7 +93,7 @@ function checkTemplate(template: Record<string, unknown>, path: string): Problem
       error(
         `${path}.spec.template.spec`,
         'InvalidJob',
-        `is ${show(pod)}; must be the spec of a pod with containers`,
+        `is ${show(pod)}; must be a pod spec with containers`,
       ),
     );
     return problems;
@@ -105,7 +105,7 @@ function checkPod(pod: Record<string, unknown>, path: string): Problem[] {
   const problems: Problem[] = [];
   const { restartPolicy, containers } = pod;
   if (restartPolicy !== 'Never' && restartPolicy !== 'OnFailure' && !isSample(restartPolicy)) {
-    const message = `is ${show(restartPolicy)}; the pod of a Job needs Never or OnFailure`;
+    const message = `is ${show(restartPolicy)}; must be Never or OnFailure for a Job`;
     problems.push(error(`${path}.restartPolicy`, 'InvalidJob', message));
   }
   if (!Array.isArray(containers) || containers.length === 0) {
@@ -119,14 +119,14 @@ function checkPod(pod: Record<string, unknown>, path: string): Problem[] {
       const value = isObject(container) ? container[field] : undefined;
       if (typeof value === 'string' && value !== '') continue;
       problems.push(
-        error(`${path}.containers[${index}].${field}`, 'InvalidJob', `is ${show(value)}; must be text`),
+        error(`${path}.containers[${index}].${field}`, 'InvalidJob', `is ${show(value)}; must be a string`),
       );
     }
   }
   return problems;
 }
 
-/** What policies say of the Job that the template makes. */
+/** Checks the Job that the template would create against policy. */
 function refusalsOf({ template: written, namespace: own }: JobAction, policy: Policy): RefusedPlace[] {
   const template = sampled(textsOf(written), (scope) => renderValue(written, scope));
   const namespace = sampled([own ?? ''], (scope) => renderString(own || 'default', scope));

@@ -19,31 +19,31 @@ const OPERATIONS = ['Create', 'Apply', 'Patch', 'Replace', 'Delete'] as const;
 const resourceActionSchema = z
   .object({
     operation: operationField(OPERATIONS),
-    manifest: z.string().min(1).describe('One or several Kubernetes objects in YAML.'),
+    manifest: z.string().min(1).describe('One or more Kubernetes objects in YAML.'),
     force: z
       .boolean()
       .optional()
       .describe(
-        'Apply only. Absent or true: take over fields that others own and name them; false: a conflict is an error.',
+        'Apply only. true (default): take over and report fields owned by other managers; false: fail on a conflict.',
       ),
     patchType: z
       .enum(['merge', 'strategic'])
       .optional()
       .describe(
-        'Patch only. merge (default): lists are replaced as a whole; strategic: items of lists are merged by their names, for kinds of Kubernetes itself.',
+        'Patch only. merge (default): lists are replaced whole; strategic: list items are merged by name (built-in Kubernetes kinds only).',
       ),
     fieldValidation: z
       .enum(['Strict', 'Warn'])
       .optional()
       .describe(
-        'What is done about fields that the kind does not have. Strict (default): the action fails; Warn: they are dropped.',
+        'How unknown fields are handled. Strict (default): the action fails; Warn: they are dropped.',
       ),
   })
   .describe('Kubernetes objects of any kind.');
-/** KubernetesResource action (in the original: KubernetesResourceAction). */
+/** KubernetesResource action (bcs-drplan-controller: KubernetesResourceAction). */
 export type KubernetesResourceAction = z.infer<typeof resourceActionSchema>;
 
-/** KubernetesResource: objects of any kind, in the cluster or in another one. */
+/** KubernetesResource: writes objects of any kind, in the local cluster or a remote one. */
 export const kubernetesResource = {
   field: 'resource',
   schema: resourceActionSchema,
@@ -54,7 +54,7 @@ export const kubernetesResource = {
   targetable: true,
   reference: 'resourceRef',
   outputs: {
-    resourceRef: objectReferenceSchema.optional().describe('The object that was written, when there is one.'),
+    resourceRef: objectReferenceSchema.optional().describe('The object that was written, if there is just one.'),
     resourceRefs: z
       .array(objectReferenceSchema)
       .max(256)
@@ -68,7 +68,7 @@ export const kubernetesResource = {
   carriesSecret: ({ manifest }) => SECRET_KIND.test(manifest),
 } as const satisfies ActionDescriptor<KubernetesResourceAction>;
 
-/** Checks a KubernetesResource action: the manifest is YAML and every document names an object. */
+/** Validates a KubernetesResource action: the manifest must be YAML, and every document must identify an object. */
 function checkResource(resource: KubernetesResourceAction, _: StepFields, path: string): Problem[] {
   const where = `${path}.manifest`;
   const { manifest } = resource;
@@ -86,7 +86,7 @@ function checkResource(resource: KubernetesResourceAction, _: StepFields, path: 
   ];
 }
 
-/** Fields that belong to one operation only. */
+/** Warns about fields that have no effect on the chosen operation. */
 function checkFit(resource: KubernetesResourceAction, operation: string, path: string): Problem[] {
   const owners = { force: 'Apply', patchType: 'Patch' } as const;
   const problems = Object.entries(owners).flatMap(([field, owner]) =>
@@ -96,7 +96,7 @@ function checkFit(resource: KubernetesResourceAction, operation: string, path: s
           warning(
             `${path}.${field}`,
             'IgnoredField',
-            `has no effect on ${operation}; it belongs to ${owner}`,
+            `has no effect on ${operation}; it applies only to ${owner}`,
           ),
         ],
   );
@@ -106,7 +106,7 @@ function checkFit(resource: KubernetesResourceAction, operation: string, path: s
   return problems;
 }
 
-/** What a message about one of several objects begins with. */
+/** The message prefix that identifies one document in a multi-document manifest. */
 const whichOf = (objects: readonly unknown[], index: number): string =>
   objects.length > 1 ? `document ${index + 1}: ` : '';
 
@@ -115,12 +115,12 @@ const checkValues = (objects: readonly unknown[], path: string): Problem[] =>
     isObject(object) ? checkTextMaps(object, whichOf(objects, index), path) : [],
   );
 
-/** A merge patch puts a list in the place of another, and whatever is not written in it is gone. */
+/** A merge patch replaces a list as a whole, so anything that the patch omits from the list is lost. */
 function warnOfLists(objects: readonly unknown[], path: string): Problem[] {
   return objects.flatMap((object, index) =>
     namedLists(object).map((list) => {
       const names = list.names.map((name) => (isSample(name) ? 'a placeholder' : JSON.stringify(name)));
-      const message = `${whichOf(objects, index)}${list.path} replaces the whole list: other items than ${names.join(', ')}, and whatever of these is not written here, is lost; ${KEEP_THE_REST}`;
+      const message = `${whichOf(objects, index)}${list.path} replaces the whole list: items other than ${names.join(', ')}, and any of their fields omitted here, are lost; ${KEEP_THE_REST}`;
       return warning(path, 'ReplacesList', message);
     }),
   );
@@ -128,7 +128,7 @@ function warnOfLists(objects: readonly unknown[], path: string): Problem[] {
 
 function checkDocuments(documents: readonly unknown[], path: string): Problem[] {
   if (documents.length === 0) {
-    return [error(path, 'InvalidManifest', 'holds no object; write apiVersion, kind and metadata.name')];
+    return [error(path, 'InvalidManifest', 'contains no object; specify apiVersion, kind and metadata.name')];
   }
   const seen = new Set<string>();
   return documents.flatMap((document, index) => {
@@ -139,7 +139,7 @@ function checkDocuments(documents: readonly unknown[], path: string): Problem[] 
     const problems = checkIdentity(document, which, path);
     const key = identityOf(document);
     if (key !== undefined && seen.has(key)) {
-      problems.push(error(path, 'InvalidManifest', `${which}names ${key} again; write each object once`));
+      problems.push(error(path, 'InvalidManifest', `${which}duplicates ${key}; list each object only once`));
     }
     if (key !== undefined) seen.add(key);
     return problems;
@@ -158,17 +158,20 @@ function checkIdentity(document: Record<string, unknown>, which: string, path: s
     if (typeof value === 'string' && value !== '') continue;
     const hint =
       field === 'metadata.name' && metadata.generateName !== undefined
-        ? '; generateName cannot be used, as a repeated attempt must find its object'
+        ? '; generateName is not supported, because a retry must be able to find the object'
         : '';
-    problems.push(error(path, 'InvalidManifest', `${which}${field} is ${show(value)}; must be text${hint}`));
+    problems.push(error(path, 'InvalidManifest', `${which}${field} is ${show(value)}; must be a string${hint}`));
   }
   return problems;
 }
 
-/** Kinds whose names are labels, by group. */
+/** Kinds (as `apiVersion/kind`) whose names must be DNS labels. */
 const LABEL_NAMED: ReadonlySet<unknown> = new Set(['v1/Namespace', 'v1/Service']);
 
-/** Names that the API server accepts for no object; of those with placeholders, what stands beside them. */
+/**
+ * Reports names that the API server rejects for every kind. For a name with placeholders, only the literal part is
+ * checked.
+ */
 function checkNames(manifest: string, documents: readonly unknown[], path: string): Problem[] {
   const objects = documents.map((document) => (isObject(document) ? document : {}));
   const isOpen = objects.some(
@@ -199,21 +202,21 @@ type NameForm = 'label' | 'segment';
 
 const longest = (form: NameForm): number => MAX_NAME_LENGTH[form === 'label' ? 'label' : 'subdomain'];
 
-/** Kinds differ in what characters they allow; no name may change the path of a request. */
+/** Allowed characters vary by kind, but no name may alter the path of an API request. */
 function faultOf(name: string, form: NameForm): string | undefined {
   const max = longest(form);
   if (name.length > max)
-    return `it has ${name.length} characters, and at most ${max} are allowed: shorten it`;
+    return `it has ${name.length} characters, but the limit is ${max}: shorten it`;
   if (form === 'label')
-    return isLabel(name) ? undefined : 'it may have only lower-case letters, digits and "-"';
-  return /^\.\.?$|[/%]/.test(name) ? 'a name cannot be "." or ".." nor hold "/" or "%"' : undefined;
+    return isLabel(name) ? undefined : 'it may contain only lowercase letters, digits and "-"';
+  return /^\.\.?$|[/%]/.test(name) ? 'a name cannot be "." or ".." or contain "/" or "%"' : undefined;
 }
 
 function faultOfOpen(blank: unknown, form: NameForm): string | undefined {
   const fixed = typeof blank === 'string' ? withoutBlanks(blank).length : 0;
   const max = longest(form);
   if (fixed <= max) return undefined;
-  return `it has ${fixed} characters beside its placeholders, and at most ${max} are allowed: shorten it`;
+  return `it has ${fixed} characters excluding placeholders, but the limit is ${max}: shorten it`;
 }
 
 function identityOf(document: Record<string, unknown>): string | undefined {
@@ -233,7 +236,8 @@ function refusalsOf(
   const documents = sampled([manifest], (scope) => objectsIn(renderDocuments(manifest, scope))) ?? [];
   return documents.filter(isObject).map((object) => {
     const metadata = isObject(object.metadata) ? object.metadata : {};
-    // Which kinds have no namespace is known to the cluster only, so a missing one is looked at when it runs.
+    // Only the cluster knows which kinds are cluster-scoped, so an object without a namespace is checked again at run
+    // time.
     return {
       at: 'resource.manifest',
       why: policy.refuseObject({ ...object, metadata: { namespace: planNamespace, ...metadata } }, operation),

@@ -18,13 +18,13 @@ const localizationActionSchema = z
       .string()
       .min(1)
       .max(1024)
-      .describe('Namespace of the Localization: that of the ManagedCluster.'),
+      .describe('Namespace of the Localization: the ManagedCluster\'s.'),
     priority: z.int().min(0).max(1000).optional().describe('Priority, higher wins (default 500 on Create).'),
     overridePolicy: z
       .enum(['ApplyNow', 'ApplyLater'])
       .optional()
-      .describe('When overrides take effect. Absent on Create: ApplyNow.'),
-    feed: feedSchema.optional().describe('Source that is changed. Needed for Create.'),
+      .describe('When overrides take effect (default ApplyNow on Create).'),
+    feed: feedSchema.optional().describe('Resource to override. Required for Create.'),
     overrides: z
       .array(
         z
@@ -34,40 +34,40 @@ const localizationActionSchema = z
               .string()
               .min(1)
               .describe(
-                'JSONPatch, MergePatch or Helm; FieldJSONPatch or FieldMergePatch where Clusternet has them. May be a placeholder.',
+                'JSONPatch, MergePatch or Helm; FieldJSONPatch or FieldMergePatch if Clusternet supports them. May be a placeholder.',
               ),
             value: z.string().describe('Content of the override in YAML or JSON.'),
             overrideChart: z
               .boolean()
               .optional()
-              .describe('Whether the HelmChart object is changed (type Helm only).'),
+              .describe('Whether to override the HelmChart itself (type Helm only).'),
             fieldPath: z
               .string()
               .max(1024)
               .optional()
-              .describe('Field whose text is changed, such as /data/config (Field… types only).'),
+              .describe('String field to patch, such as /data/config (Field… types only).'),
             fieldFormat: z
               .string()
               .max(64)
               .optional()
-              .describe('YAML or JSON: what the field holds (Field… types only).'),
+              .describe('Format of the field: YAML or JSON (Field… types only).'),
           })
-          .describe('One change.'),
+          .describe('An override.'),
       )
       .max(256)
       .optional()
-      .describe('Changes, applied in order.'),
+      .describe('Overrides, applied in order.'),
     spec: z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe("The Localization's spec as Clusternet knows it; an alternative to the fields beside it."),
+      .describe('Clusternet Localization spec; an alternative to the flat fields.'),
   })
   .describe('A Clusternet Localization: overrides for one cluster.');
-/** Localization action (in the original: LocalizationAction; flat, or nested under `spec`). */
+/** Localization action (bcs-drplan-controller: LocalizationAction). Fields are either flat or nested under `spec`. */
 export type LocalizationAction = z.infer<typeof localizationActionSchema>;
 
-/** Localization: overrides of what Clusternet distributes, in one cluster. */
+/** Localization: overrides the resources that Clusternet distributes, in one cluster. */
 export const localization = {
   field: 'localization',
   schema: localizationActionSchema,
@@ -84,7 +84,6 @@ export const localization = {
   check: checkLocalization,
 } as const satisfies ActionDescriptor<LocalizationAction>;
 
-/** Checks a Localization action. */
 function checkLocalization(block: LocalizationAction, _: StepFields, path: string): Problem[] {
   const spec = block.spec;
   return [

@@ -10,7 +10,6 @@ import { checkHeaderNames, checkUrl, checkVerification, refusedUrl } from '../va
 import { isTemplated, trySample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 
-/** Where a Notify can send to. */
 const NOTIFY_TYPES = ['Webhook', 'CloudEvents', 'Slack', 'Lark', 'Email'] as const;
 
 const emailSchema = z
@@ -25,66 +24,69 @@ const emailSchema = z
     security: z
       .enum(['TLS', 'StartTLS', 'None'])
       .optional()
-      .describe('How the connection is encrypted (default StartTLS, which is insisted on).'),
-    from: z.string().min(1).max(320).describe('Address of the sender.'),
-    to: z.array(z.string().min(1).max(320)).min(1).max(50).describe('Addresses of the receivers.'),
+      .describe('Connection encryption (default StartTLS, which is enforced).'),
+    from: z.string().min(1).max(320).describe('Sender address.'),
+    to: z.array(z.string().min(1).max(320)).min(1).max(50).describe('Recipient addresses.'),
     credentialsSecretRef: z
       .object({
         name: z.string().min(1).max(253).describe("Name of the Secret, in the plan's namespace."),
       })
       .optional()
-      .describe('Secret with the keys username and password. Absent: no login.'),
+      .describe('Secret with the keys username and password. Omit for no login.'),
   })
-  .describe('An e-mail over SMTP.');
+  .describe('An email sent over SMTP.');
 
 const notifyActionSchema = z
   .object({
     type: z
       .enum(NOTIFY_TYPES)
-      .describe('Webhook, CloudEvents, Slack (and what is compatible with it), Lark or Email.'),
+      .describe('Webhook, CloudEvents, Slack (or a compatible service), Lark or Email.'),
     url: z
       .string()
       .min(1)
       .max(8192)
       .optional()
-      .describe('Where to send (all but Email). Placeholders in path and query are percent-encoded.'),
+      .describe('Destination URL (except Email). Placeholders in the path and query are percent-encoded.'),
     urlFrom: z
       .object({ secretKeyRef: secretKeySchema })
       .optional()
-      .describe('Instead of url: a Secret that holds it. Slack and Lark addresses are credentials.'),
+      .describe('Reads url from a Secret. Slack and Lark webhook URLs are credentials.'),
     headersFrom: z
       .array(headerFromSchema)
       .max(64)
       .optional()
-      .describe('Webhook and CloudEvents: headers whose values are kept in Secrets.'),
+      .describe('Webhook and CloudEvents: headers whose values come from Secrets.'),
     signingSecretRef: secretKeySchema.optional().describe('Lark: the secret that signs the message.'),
     email: emailSchema.optional().describe('Server and addresses (type Email).'),
     subject: z
       .string()
       .max(1024)
       .optional()
-      .describe('Subject of an e-mail and of an event (default: plan and execution).'),
+      .describe('Subject of the email or event (default: plan and execution).'),
     template: z
       .string()
       .max(16384)
       .optional()
-      .describe('Text of the message. Placeholders are filled in (default: what runs, and where).'),
+      .describe('Message text. May contain placeholders (default: a summary of the run).'),
     insecureSkipVerify: z
       .boolean()
       .optional()
-      .describe("Whether the server's certificate goes unchecked (default false)."),
+      .describe('Skips verification of the server certificate (default false).'),
     required: z
       .boolean()
       .optional()
       .describe(
-        'Whether the action fails when the message cannot be delivered (default false: it is Skipped, NotDelivered, and the run goes on).',
+        'Whether a failed delivery fails the action (default false: it is Skipped with reason NotDelivered and the run continues).',
       ),
   })
   .describe('A message to people or systems.');
-/** Notify action (added). */
+/** Notify action (not in bcs-drplan-controller). */
 export type NotifyAction = z.infer<typeof notifyActionSchema>;
 
-/** Notify: a message. A failover does not wait for a chat server, and goes on without it. */
+/**
+ * Notify: sends a message. The timeout is short and delivery is optional, so that a chat server cannot block a
+ * failover.
+ */
 export const notify = {
   field: 'notify',
   schema: notifyActionSchema,
@@ -95,15 +97,15 @@ export const notify = {
   changesNothing: () => true,
   isOptional: ({ required }) => required !== true,
   refusals: ({ url }, policy) => refusedUrl(url, policy, 'notify.url'),
-  // The address of a chat is the right to post there.
+  // A chat webhook URL is a credential: it grants permission to post.
   carriesSecret: ({ type, url }) => url !== undefined && (type === 'Slack' || type === 'Lark'),
   summary: ({ type }) => `by ${type}`,
 } as const satisfies ActionDescriptor<NotifyAction>;
 
-/** An address, perhaps with a name before it: `Ops <ops@example.org>`. */
+/** An email address with an optional display name: `Ops <ops@example.org>`. */
 const ADDRESS = /^(?:[^<>\r\n,;]*<[^\s<>@,;]+@[^\s<>@,;]+>|[^\s<>@,;]+@[^\s<>@,;]+)$/;
 
-/** Fields that only some kinds of message have. */
+/** Fields that apply only to some notification types. */
 const OWN_FIELDS = {
   url: ['Webhook', 'CloudEvents', 'Slack', 'Lark'],
   urlFrom: ['Webhook', 'CloudEvents', 'Slack', 'Lark'],
@@ -112,7 +114,7 @@ const OWN_FIELDS = {
   email: ['Email'],
 } as const satisfies Partial<Record<keyof NotifyAction, readonly NotifyAction['type'][]>>;
 
-/** Checks a message: where it goes, and that no parameter that holds a secret is sent. */
+/** Validates the destination and checks that the message includes no secret parameter. */
 function checkNotify(block: NotifyAction, _: StepFields, path: string): Problem[] {
   const { type } = block;
   const problems = Object.entries(OWN_FIELDS).flatMap(([field, types]) =>
@@ -122,7 +124,7 @@ function checkNotify(block: NotifyAction, _: StepFields, path: string): Problem[
           error(
             `${path}.${field}`,
             'InvalidField',
-            `belongs to type ${types.join(', ')}, and this is ${type}; remove it`,
+            `applies only to type ${types.join(', ')}, not ${type}; remove it`,
           ),
         ],
   );
@@ -143,7 +145,7 @@ function checkText(text: string | undefined, path: string): Problem[] {
       error(
         path,
         'SecretInNotification',
-        `tells parameter "${reference.name}", whose name says that it is a secret; leave it out of the message, or rename it`,
+        `includes parameter "${reference.name}", whose name suggests a secret; remove it from the message or rename it`,
       ),
     );
   }
@@ -154,7 +156,7 @@ function checkAddress(block: NotifyAction, path: string): Problem[] {
   const { type, url, urlFrom } = block;
   if ((url === undefined) === (urlFrom === undefined)) {
     const found = url === undefined ? 'neither' : 'both';
-    return [error(path, 'InvalidField', `has ${found} of url and urlFrom; write one of them`)];
+    return [error(path, 'InvalidField', `has ${found} of url and urlFrom; set exactly one`)];
   }
   const problems = checkHeaderNames(block.headersFrom ?? [], `${path}.headersFrom`);
   if (url === undefined) return problems;
@@ -164,7 +166,7 @@ function checkAddress(block: NotifyAction, path: string): Problem[] {
       warning(
         `${path}.url`,
         'SecretInSpec',
-        `whoever knows the address of a ${type} chat can post there; keep it in a Secret and use urlFrom`,
+        `anyone who knows a ${type} webhook URL can post to it; store it in a Secret and use urlFrom`,
       ),
     );
   }
@@ -191,12 +193,12 @@ function checkEmail({ email, insecureSkipVerify }: NotifyAction, path: string): 
         ? warning(
             `${path}.email.security`,
             'InsecureTransport',
-            'is None: the message can be read and changed on the way',
+            'is None: the message can be read and modified in transit',
           )
         : error(
             `${path}.email.security`,
             'InvalidField',
-            'is None, and the password would be sent in clear; use TLS or StartTLS',
+            'is None, so the password would be sent in plain text; use TLS or StartTLS',
           ),
     );
   }
