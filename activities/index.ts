@@ -1,4 +1,3 @@
-/** The activities of a worker: one line a system. */
 import type { PlacementActivities } from '../workflows/placement/contract-activities.js';
 import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
 import { createActionActivities } from './plan/actions/activities.js';
@@ -11,9 +10,9 @@ import type { PlacementDeps } from './placement/deps.js';
 import type { TerraformDeps } from './terraform/deps.js';
 
 /**
- * Makes the activities of all systems, as they are on the main queue.
+ * Creates the activities of all systems for the main task queue.
  *
- * @param systems.terraform absent: the worker serves no Terraform runs
+ * @param systems.terraform if absent, the worker does not serve Terraform runs
  */
 export const createActivities = (
   deps: ActivityDeps,

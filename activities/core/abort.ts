@@ -1,8 +1,8 @@
-/** Why and how an attempt of an activity ends early. */
 
 /**
- * Why an attempt's signal was aborted. `cancelled` and `timeout`: stop the effect. `shutdown` (the worker goes down, or
- * the server has given this attempt up) and `paused`: leave the effect alone, another attempt goes on with it.
+ * Why an attempt's signal was aborted. On `cancelled` and `timeout`, the attempt must stop its effect. On `shutdown`
+ * (the worker is stopping, or Temporal has abandoned this attempt) and `paused`, it must leave the effect running for
+ * the next attempt to resume.
  */
 export type AbortReason = 'cancelled' | 'timeout' | 'shutdown' | 'paused';
 

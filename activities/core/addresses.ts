@@ -1,19 +1,22 @@
-/** What hosts and addresses of URLs mean, in whatever way they are written. */
+/** Parses and normalizes hosts and IP addresses, whichever notation they use. */
 import ipaddr from 'ipaddr.js';
 
-/** An address of either family. */
+/** An IPv4 or IPv6 address. */
 export type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
-/** Networks may translate addresses in this block as they like (RFC 8215): what one of them means is not known here. */
+/** Networks may translate this block however they like (RFC 8215), so the real destination is unknown. */
 const LOCAL_NAT64 = ipaddr.parseCIDR('64:ff9b:1::/48');
 
-/** An address as text, decimal, octal and hexadecimal spellings and zones included; undefined for a name. */
+/**
+ * Parses an IP address, including decimal, octal and hexadecimal notations and zones. Returns undefined for a host
+ * name.
+ */
 export function readAddress(text: string): Address | undefined {
   const bare = text.split('%', 1)[0] ?? text;
   return ipaddr.isValid(bare) ? unwrap(ipaddr.parse(bare)) : undefined;
 }
 
-/** The IPv4 address inside an IPv6 one that only wraps it: mapped, compatible, translated, 6to4. */
+/** Extracts the IPv4 address embedded in an IPv6 address (mapped, compatible, translated or 6to4). */
 function unwrap(address: Address): Address {
   if (address.kind() === 'ipv4') return address;
   const v6 = address as ipaddr.IPv6;
@@ -35,24 +38,24 @@ function unwrap(address: Address): Address {
   }
 }
 
-/** Whether networks on the way may translate it into any other address. */
+/** Whether an intermediate network may translate the address into any other address. */
 export const isTranslatedUnknown = (address: Address): boolean =>
   address.kind() === 'ipv6' && (address.match(LOCAL_NAT64) || address.range() === 'teredo');
 
-/** A host in lower case, without brackets and the dot of a fully qualified name. */
+/** Lowercases a host and strips brackets and the trailing dot of a fully qualified name. */
 export const normalHost = (host: string): string =>
   host
     .toLowerCase()
     .replace(/^\[|\]$/g, '')
     .replace(/\.$/, '');
 
-/** Host of a URL, as {@link normalHost} writes it. */
+/** The normalized host of a URL. */
 export const hostOf = (url: URL): string => normalHost(url.hostname);
 
 /** Port of an http or https URL. */
 export const portOf = (url: URL): number => Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
 
-/** Whether a host is the named one, or, for `*.domain`, below it. Both in lower case. */
+/** Whether `host` equals `name` or, if `name` is `*.domain`, is a subdomain of it. Both must be lowercase. */
 export function matchesHost(name: string, host: string): boolean {
   return name.startsWith('*.')
     ? host.endsWith(name.slice(1)) && host.length > name.length - 1

@@ -1,9 +1,9 @@
-/** The failure of one attempt of an activity. */
 
 /**
- * What a failed attempt says about the effect that its key stands for. `Unclear`: it may be there, or still come about.
- * `Refused`: this attempt did not cause it, and cannot know of those before. `Settled`: it was looked for by its key
- * and has come to its end, whichever attempt began it.
+ * What a failed attempt knows about the effect identified by its idempotency key.
+ * - `Unclear`: the effect may exist, or may still happen.
+ * - `Refused`: this attempt did not cause the effect, and knows nothing about earlier attempts.
+ * - `Settled`: the effect was looked up by its key and has finished, whichever attempt started it.
  */
 export type RoundAfter = 'Unclear' | 'Refused' | 'Settled';
 

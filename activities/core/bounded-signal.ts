@@ -1,11 +1,11 @@
 import { startTimer } from '../../kube/long-timer.js';
 
 /**
- * Does work with a signal that aborts together with another one, or after `ms` milliseconds. When the work has ended, it
- * lets go of both: one signal may bound any number of works, one after the other.
+ * Runs `work` with a signal that aborts when `signal` does, or after `ms` milliseconds. The listener and the timer are
+ * released when the work ends, so one signal can be reused for any number of calls.
  *
- * `AbortSignal.any` with `AbortSignal.timeout` would do, but Node 20 may collect both as garbage before the time is up:
- * then nothing ever aborts.
+ * This avoids `AbortSignal.any` with `AbortSignal.timeout` because Node 20 may garbage-collect both before the timeout,
+ * in which case nothing ever aborts.
  */
 export async function withBoundedSignal<T>(
   signal: AbortSignal,
@@ -16,7 +16,7 @@ export async function withBoundedSignal<T>(
   const endTimer = startTimer(
     ms,
     () => {
-      controller.abort(new DOMException(`${ms} ms are over`, 'TimeoutError'));
+      controller.abort(new DOMException(`timed out after ${ms} ms`, 'TimeoutError'));
     },
     { unref: true },
   );

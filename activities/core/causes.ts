@@ -1,6 +1,6 @@
 /**
- * An error and its causes, outermost first. What identifies an error, its class or its code, may be in any of them:
- * network clients wrap the errors they get, and give them codes of their own.
+ * Returns an error and its causes, outermost first. The class or code that identifies an error may be anywhere in the
+ * chain, because network clients wrap errors and add their own codes.
  */
 export function causesOf(error: unknown): unknown[] {
   const chain: unknown[] = [];
@@ -13,7 +13,7 @@ function causeOf(error: unknown): unknown {
   return error instanceof Error && error.cause instanceof Error ? error.cause : undefined;
 }
 
-/** The code of one error, such as `ECONNRESET`; not of its causes. */
+/** The code of an error, such as `ECONNRESET`. Causes are not inspected. */
 export function codeOf(error: unknown): string | undefined {
   const code = (error as { code?: unknown } | null | undefined)?.code;
   return typeof code === 'string' ? code : undefined;

@@ -4,20 +4,20 @@ import type { TraceRequest } from '../../api/core/trace-context.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { EgressPolicy } from './egress.js';
 
-/** What activities are made with. */
+/** Dependencies shared by all activities. */
 export interface CoreActivityDeps {
-  /** The cluster, as the controller. */
+  /** Kubernetes client with the controller's own identity. */
   kube: KubeClient;
-  /** Where actions may go: HTTP, and other clusters. */
+  /** Restricts the hosts that actions may reach, for HTTP requests and other clusters. */
   egress: EgressPolicy;
-  /** Shows requests in the trace of their action (default: in none). */
+  /** Records requests in their action's trace. By default they are not traced. */
   traceRequest?: TraceRequest;
   log: Logger;
-  /** Verifies what comes by way of Temporal, and vouches for what is kept. */
+  /** Verifies payloads received through Temporal, and seals data before it is stored. */
   sealer: Sealer;
   /**
-   * Whether a plan without `serviceAccountName` acts with the controller's own identity (S1.5). False:
-   * its actions fail with `NoServiceAccount`.
+   * Whether a plan without `serviceAccountName` runs with the controller's own identity (S1.5). If false, its actions
+   * fail with `NoServiceAccount`.
    */
   controllerIdentity: boolean;
 }

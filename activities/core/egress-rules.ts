@@ -1,31 +1,30 @@
-/** Which hosts and addresses the egress policy refuses, and in which words. */
+/** The egress policy's rules for rejecting hosts and addresses, and their messages. */
 import ipaddr from 'ipaddr.js';
 import { hostOf, matchesHost, normalHost, portOf, readAddress } from './addresses.js';
 import type { Address, Resolve } from './addresses.js';
 import { createPlaces } from './places.js';
 import type { Place } from './places.js';
 
-/** How the policy is set; hosts are names, `*.example.org`, addresses or CIDRs. */
+/** Egress policy settings. List entries are host names, `*.example.org`, IP addresses or CIDRs. */
 export interface EgressOptions {
-  /** When not empty, nothing else is reached, and what is listed by address may be any address. */
+  /** If not empty, only these hosts are allowed. An entry given as an address or CIDR can allow any address range. */
   allow?: readonly string[];
-  /** Never reached, whatever else says. */
+  /** Always blocked. Takes precedence over `allow`. */
   deny?: readonly string[];
-  /** Whether loopback is reached: only in the embedded default. */
+  /** Whether loopback addresses are allowed. Only for the local environment. */
   allowLoopback?: boolean;
-  /** URLs of API servers of the cluster itself; refused unless listed in `allow` by address. */
+  /** URLs of the cluster's own API servers. Blocked unless `allow` lists them by address. */
   apiServers?: readonly string[];
-  /** Endpoints of Drover itself: never reached, whatever else says, under no name, address or spelling. */
+  /** Drover's own endpoints. Always blocked, under any name, address or notation. */
   never?: readonly Place[];
 }
 
-/** The rules of one policy. */
 export interface EgressRules {
-  /** Why an address that a host has is not reached; undefined when it is. */
+  /** Returns why one of a host's addresses is blocked, or undefined if it is allowed. */
   refuseAddress: (host: string, address: Address, port: number) => string | undefined;
-  /** What can be said about a host before its name is resolved. */
+  /** Returns why a host is blocked, as far as that is known before DNS resolution. */
   refuseHost: (host: string, port: number) => string | undefined;
-  /** Looks up anew what the names stand for that the rules themselves speak of. */
+  /** Resolves the host names used in the rules again. */
   refresh: () => Promise<unknown>;
 }
 
@@ -36,30 +35,33 @@ interface HostList {
   cidrs: Cidr[];
 }
 
-/** Where clouds hand out credentials; those outside the link-local range. */
+/** Cloud metadata endpoints outside the link-local range. They serve credentials. */
 const METADATA = ['100.100.100.200', '168.63.129.16', '192.0.0.192', 'fd00:ec2::254', 'fd20:ce::254'].map(
   (text) => ipaddr.process(text).toNormalizedString(),
 );
-/** Ranges that actions have a reason to reach. */
+/** Address ranges that actions may reach by default. */
 const REACHED_RANGES: ReadonlySet<string> = new Set(['unicast', 'private', 'uniqueLocal', 'carrierGradeNat']);
-/** How others are called; what is not named here has a special purpose. */
+/** Descriptions of blocked ranges. Any other blocked range is reported as special-purpose. */
 const REFUSED_RANGES: Record<string, string> = {
   unspecified: 'the unspecified address',
   loopback: 'a loopback address',
-  linkLocal: 'a link-local address, where clouds serve their metadata',
+  linkLocal: 'a link-local address, which cloud providers use for instance metadata',
   deprecatedSiteLocal: 'a site-local address',
   multicast: 'a multicast address',
   broadcast: 'the broadcast address',
   reserved: 'a reserved address',
   discard: 'a discard address',
 };
-/** etcd, kubelet, controller-manager, scheduler, Temporal: nothing else has a reason to listen there on a private address. */
+/**
+ * Ports of etcd, kubelet, kube-controller-manager, kube-scheduler and Temporal. On a private address, nothing else is
+ * expected to listen on them.
+ */
 const CONTROL_PLANE_PORTS = new Set([2379, 2380, 10250, 10255, 10257, 10259, 7233, 7243]);
-/** Said only where it would help. */
-const LISTING = "; an administrator can list it in the worker's egress allow list, DROVER_EGRESS_ALLOW";
+/** Appended only to rejections that the allow list can override. */
+const LISTING = '; an administrator can add it to the worker\'s egress allow list, DROVER_EGRESS_ALLOW';
 const LISTING_ADDRESS =
-  "; an administrator can list the address in the worker's egress allow list, DROVER_EGRESS_ALLOW";
-/** Whether a refusal says that an administrator's list would lift it. */
+  '; an administrator can add the address to the worker\'s egress allow list, DROVER_EGRESS_ALLOW';
+/** Whether a rejection message says that the allow list can override it. */
 export const isListable = (refusal: string): boolean =>
   [LISTING, LISTING_ADDRESS].some((words) => refusal.endsWith(words));
 
@@ -70,11 +72,7 @@ const API_SERVER_NAMES = new Set([
   'kubernetes.default.svc.cluster.local',
 ]);
 
-/**
- * The rules that follow from the options.
- *
- * @throws Error when an entry of a list is neither a host name, an address nor a CIDR
- */
+/** @throws Error if a list entry is not a host name, an IP address or a CIDR */
 export function createEgressRules(options: EgressOptions, resolve: Resolve): EgressRules {
   const allow = parseList('allow', options.allow ?? []);
   const deny = parseList('deny', options.deny ?? []);
@@ -88,7 +86,6 @@ export function createEgressRules(options: EgressOptions, resolve: Resolve): Egr
     resolve,
   );
 
-  /** Why an address that a host has is not reached. */
   function refuseAddress(host: string, address: Address, port: number): string | undefined {
     const shown = readAddress(host) === undefined ? `${host} (${address.toString()})` : host;
     const own = never.at(host, port, address);
@@ -102,12 +99,11 @@ export function createEgressRules(options: EgressOptions, resolve: Resolve): Egr
     if (special !== undefined) return `${shown} ${special}${LISTING_ADDRESS}`;
     if (limited && !listed(allow, host)) return `${shown} is not on the allow list${LISTING}`;
     if (CONTROL_PLANE_PORTS.has(port) && isPrivate(address) && !listed(allow, host)) {
-      return `${shown}:${port} is a port of a control plane${LISTING}`;
+      return `${shown}:${port} is a control plane port${LISTING}`;
     }
     return undefined;
   }
 
-  /** What can be said about a host before its name is resolved. */
   function refuseHost(host: string, port: number): string | undefined {
     const address = readAddress(host);
     if (address !== undefined) return refuseAddress(host, address, port);
@@ -135,14 +131,14 @@ const covered = (list: HostList, address: Address): boolean =>
   list.cidrs.some((cidr) => cidr[0].kind() === address.kind() && address.match(cidr));
 
 const offLimits = (shown: string, { what }: Place): string =>
-  `${shown} is ${what}: no action reaches what belongs to Drover itself, whatever the allow list says`;
+  `${shown} is ${what}: actions cannot reach Drover's own endpoints, regardless of the allow list`;
 
-/** What an address is that actions have no reason to reach; undefined for any other. */
+/** Describes a special-purpose address that actions must not reach. Returns undefined for other addresses. */
 function specialAddress(address: Address, allowLoopback: boolean): string | undefined {
   if (METADATA.includes(address.toNormalizedString())) return 'serves cloud metadata';
   const range = address.range();
   if (REACHED_RANGES.has(range) || (range === 'loopback' && allowLoopback)) return undefined;
-  return `is ${REFUSED_RANGES[range] ?? `an address of a special range (${range})`}`;
+  return `is ${REFUSED_RANGES[range] ?? `a special-purpose address (${range})`}`;
 }
 
 const isPrivate = (address: Address): boolean =>
@@ -162,7 +158,7 @@ function parseList(what: string, entries: readonly string[]): HostList {
       list.names.push(entry);
     } else {
       throw new Error(
-        `egress ${what} list: ${JSON.stringify(written)} is neither a host name, "*.domain", an address nor a CIDR`,
+        `egress ${what} list: ${JSON.stringify(written)} is not a host name, "*.domain", an IP address or a CIDR`,
       );
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Which hosts HTTP actions may reach. Addresses are checked after DNS resolution, and the connection goes to the very
- * address that was checked, so that a name cannot be made to mean something else in between.
+ * Controls which hosts HTTP actions may reach. Addresses are checked after DNS resolution, and the connection uses
+ * exactly the address that was checked, which prevents DNS rebinding.
  */
 import { lookup } from 'node:dns/promises';
 import { connect as connectSocket, isIP } from 'node:net';
@@ -12,41 +12,44 @@ import type { Resolve } from './addresses.js';
 import { createEgressRules } from './egress-rules.js';
 import type { EgressOptions } from './egress-rules.js';
 
-/** Decides about hosts, and connects to those that are allowed. */
+/** Checks hosts and connects to the allowed ones. */
 export interface EgressPolicy {
-  /** Why a URL may not be requested, and what would change that, or undefined. Names are not resolved here. */
+  /** Returns why a URL is blocked and how to fix that, or undefined if it is allowed. Does not resolve host names. */
   refuse(url: URL): string | undefined;
-  /** The same of a host and a port, for what is not HTTP. */
+  /** Like `refuse`, for protocols other than HTTP. */
   refuseHost(host: string, port: number): string | undefined;
   /**
-   * A connector for one request. It fails with {@link EgressRefused} when the host resolves to an address that is not
-   * allowed, and calls `onConnect` once bytes can flow.
+   * Returns a connector for one request. It fails with {@link EgressRefused} if the host resolves to a blocked address,
+   * and calls `onConnect` once the connection is established.
    */
   connector(options: ConnectorOptions): buildConnector.connector;
   /**
-   * The addresses of a host, each of them checked: for a program that connects by itself, and is to connect to no other.
+   * Resolves a host and checks every address. For a process that opens its own connection and must use only these
+   * addresses.
    *
-   * @throws EgressRefused, and the errors of the network
+   * @throws EgressRefused, or a network error
    */
   addresses(host: string, port: number): Promise<{ address: string; family: number }[]>;
   /**
-   * A plain connection, for what is not HTTP.
+   * Opens a TCP connection, for protocols other than HTTP.
    *
-   * @throws EgressRefused, and the errors of the network
+   * @throws EgressRefused, or a network error
    */
   connect(target: { host: string; port: number; signal: AbortSignal }): Promise<Socket>;
 }
 
-/** How one request is connected. */
 export interface ConnectorOptions {
-  /** Whether the server's certificate goes unchecked. */
+  /** Skips verification of the server's certificate. */
   insecure: boolean;
   onConnect: () => void;
-  /** Authorities, client certificate and name to check, in PEM; default: those of the system, none, the host's. */
+  /**
+   * CA bundle and client certificate in PEM, and the server name to verify. Defaults: the system CAs, no client
+   * certificate, and the host name.
+   */
   tls?: { ca?: string; cert?: string; key?: string; servername?: string };
 }
 
-/** A host that may not be reached. */
+/** Thrown when the egress policy blocks a host. */
 export class EgressRefused extends Error {
   override readonly name = 'EgressRefused';
 }
@@ -54,11 +57,11 @@ export class EgressRefused extends Error {
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
- * A policy. Without `allow`, public and private addresses are reached; loopback, link-local, metadata and reserved
- * addresses and the cluster's own API are not (S1.6; SEC5). Environment variables that
- * name a proxy have no effect.
+ * Creates an egress policy. Without `allow`, public and private addresses are allowed, while loopback, link-local,
+ * metadata and reserved addresses and the cluster's own API are blocked (S1.6; SEC5). Proxy environment variables are
+ * ignored.
  *
- * @throws Error when an entry of a list is neither a host name, an address nor a CIDR
+ * @throws Error if a list entry is not a host name, an IP address or a CIDR
  */
 export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve = resolveAll): EgressPolicy {
   const rules = createEgressRules(options, resolve);
@@ -69,7 +72,7 @@ export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve
     const [addresses] = await Promise.all([found, rules.refresh()]);
     for (const { address: text } of addresses) {
       const address = readAddress(text);
-      // One bad address refuses the name: mixed answers are how DNS is turned against a caller.
+      // One blocked address rejects the whole name, because DNS rebinding attacks use mixed responses.
       const why =
         address === undefined ? `${host} has no valid address` : rules.refuseAddress(host, address, port);
       if (why !== undefined) throw new EgressRefused(why);
@@ -80,10 +83,10 @@ export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve
     refuse(url) {
       const host = hostOf(url);
       if (url.protocol !== 'http:' && url.protocol !== 'https:') {
-        return `its scheme is ${JSON.stringify(url.protocol)}; allowed are http and https`;
+        return `its scheme is ${JSON.stringify(url.protocol)}; only http and https are allowed`;
       }
       if (url.username !== '' || url.password !== '') {
-        return 'it carries a user name or a password; use headersFrom with a Secret';
+        return 'it contains a user name or password; use headersFrom with a Secret';
       }
       return rules.refuseHost(host, portOf(url));
     },
@@ -95,7 +98,7 @@ export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve
 }
 
 /**
- * The addresses of a host, all of them checked.
+ * Resolves a host and checks all of its addresses.
  *
  * @throws EgressRefused
  */
@@ -150,14 +153,14 @@ async function openSocket(
 
 const resolveAll: Resolve = (host) => lookup(host, { all: true });
 
-/** Answers every look-up with addresses that were checked. */
+/** Returns a DNS lookup function that only yields the addresses that were checked. */
 function pinned(addresses: { address: string; family: number }[]): LookupFunction {
   return (_host, options, callback) => {
     const wanted = options.family === 4 || options.family === 6 ? options.family : undefined;
     const fit = addresses.filter(({ family }) => wanted === undefined || family === wanted);
     const [first] = fit;
     if (first === undefined) {
-      callback(Object.assign(new Error('no address of the wanted family'), { code: 'ENOTFOUND' }), '', 0);
+      callback(Object.assign(new Error('no address of the requested IP family'), { code: 'ENOTFOUND' }), '', 0);
     } else if (options.all === true) {
       callback(null, fit);
     } else {
@@ -166,7 +169,7 @@ function pinned(addresses: { address: string; family: number }[]): LookupFunctio
   };
 }
 
-/** What `0x7f.1` and the like stand for. */
+/** Converts notations such as `0x7f.1` to the canonical form. */
 function asSystemsWriteIt(address: string): { address: string; family: number } {
   const family = isIP(address);
   return family === 0 ? { address: ipaddr.parse(address).toString(), family: 4 } : { address, family };

@@ -4,20 +4,20 @@ import type { Sealer, SealState } from '../../api/core/seal.js';
 import type { EntityActivities, EntityIdentity, VouchResult } from '../../workflows/core/contract-entity.js';
 import { sealedDesired, sealedEntity, sealedRetirement } from '../../workflows/core/sealed-entity.js';
 
-/** The activities that workflows of entities of all kinds need. */
+/** Creates the activities shared by the workflows of all long-lived objects. */
 export function createEntityActivities({ verify }: Pick<Sealer, 'verify'>): EntityActivities {
   async function vouch(entity: EntityIdentity, said: Promise<SealState>): Promise<VouchResult> {
     const own = activityInfo().workflowExecution?.workflowId ?? '';
     const seals = [await verify('entity', sealedEntity(entity), entity.seal), await said];
     if (own !== entity.workflowId)
-      return { kind: 'refused', message: `"${own}" is not the workflow that looks after ${entity.name}` };
+      return { kind: 'refused', message: `workflow "${own}" does not manage ${entity.name}` };
     const unknown = seals.find((seal) => seal.kind === 'unknownKey');
-    // The key may be newer than the worker's ring.
+    // The key may be newer than the worker's keyring.
     if (unknown !== undefined)
-      throw ApplicationFailure.retryable(`no key "${unknown.keyId}" here yet`, 'SealKeyUnknown');
+      throw ApplicationFailure.retryable(`the worker does not have key "${unknown.keyId}" yet`, 'SealKeyUnknown');
     return seals.every((seal) => seal.kind === 'sealed')
       ? { kind: 'vouched' }
-      : { kind: 'refused', message: 'the bridge has not said so: the seal is wrong' };
+      : { kind: 'refused', message: 'not authorized by the bridge: the seal is invalid' };
   }
   return {
     vouchDesired: ({ entity, desired }) =>

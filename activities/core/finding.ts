@@ -1,31 +1,32 @@
 import type { Refusal } from '../../api/core/refusal.js';
 import { isListable } from './egress-rules.js';
 
-/** What was found about one object, or about an action as a whole. */
+/** A preflight result for one object or for a whole action. */
 export interface Finding {
   /**
-   * `problem`: the action would fail. `warning`: it would go on, with what the message says. `untried`: nothing can be
-   * said yet.
+   * `problem`: the action would fail. `warning`: it would proceed, with the consequence described in the message.
+   * `untried`: it cannot be checked yet.
    */
   level: 'ok' | 'warning' | 'problem' | 'untried';
   /**
-   * The reason that the action would fail with; those of the other levels are `Accepted`, `TakesOver`, `TakesAway`,
+   * For a problem, the reason the action would fail with. The other levels use `Accepted`, `TakesOver`, `TakesAway`,
    * `ReplacesList`, `LiteralPlaceholder`, `NotChecked` and `NotTried`.
    */
   reason: string;
   message: string;
 }
 
-/** Nothing can be said yet. */
+/** A finding for something that cannot be checked yet. */
 export const untried = (message: string): Finding => ({ level: 'untried', reason: 'NotTried', message });
 
-/** The action would fail, as the run would say it. */
+/** A finding for an action that would fail, with the reason and message that the run would report. */
 export const problem = ({ reason, message }: Refusal): Finding => ({ level: 'problem', reason, message });
 
 /**
- * The action would not be let out, as the run would say it.
+ * A finding for an action that the egress policy would block, with the reason and message that the run would report.
  *
- * @param listsUnknown whether a list of the workers, which is not known here, may allow it: then it only warns
+ * @param listsUnknown whether the workers' allow list is unknown here; if that list could allow the host, the finding
+ *   is only a warning
  */
 export const notLetOut = ({ reason, message }: Refusal, listsUnknown: boolean): Finding => ({
   level: listsUnknown && reason === 'EgressRefused' && isListable(message) ? 'warning' : 'problem',

@@ -1,7 +1,7 @@
-/** Names of headers that somebody asks for. */
+/** Validates user-supplied HTTP header names. */
 
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-/** Headers that frame the message belong to the client; set by others they could smuggle a second request. */
+/** Only the HTTP client may set framing headers. User-supplied values would allow request smuggling. */
 const FRAMING = new Set([
   'connection',
   'content-length',
@@ -12,10 +12,10 @@ const FRAMING = new Set([
   'upgrade',
 ]);
 
-/** Why a name is not allowed. */
+/** Why a header name is rejected. */
 export type HeaderFault = 'NoName' | 'Framing';
 
-/** What is wrong with a name; undefined where nothing is. */
+/** Returns why a header name is rejected, or undefined if it is valid. */
 export function headerFault(name: string): HeaderFault | undefined {
   if (!HEADER_NAME.test(name)) return 'NoName';
   return FRAMING.has(name.toLowerCase()) ? 'Framing' : undefined;

@@ -1,21 +1,22 @@
-/** Least and most time between two heartbeats of an attempt, in milliseconds (S3.10). */
+/** Minimum and maximum heartbeat interval of an attempt, in milliseconds (S3.10). */
 const MIN_MS = 400;
 const MAX_MS = 1_000;
-/** What each running attempt adds: a heartbeat costs some 3 CPU milliseconds, the server's part counted. */
+/**
+ * Added to the interval for each running attempt. A heartbeat costs about 3 ms of CPU, including the server's share.
+ */
 const PER_ATTEMPT_MS = 25;
 
 /**
- * How often the attempts of a worker give a sign of life. A cancel arrives with the answer to one, so a few are
- * frequent; many keep to once a second.
+ * Sets the heartbeat interval for a worker's attempts. Cancellation arrives in a heartbeat response, so the interval is
+ * short while few attempts are running, and grows to one second under load.
  */
 export interface Heartbeats {
-  /** Counts an attempt in; the answer counts it out again. */
+  /** Registers a running attempt. Returns a function that unregisters it. */
   begin(): () => void;
-  /** Milliseconds until the next heartbeat of any attempt. */
+  /** The current heartbeat interval for every attempt, in milliseconds. */
   intervalMs(): number;
 }
 
-/** Heartbeats of one worker. */
 export function createHeartbeats(): Heartbeats {
   let running = 0;
   return {
@@ -31,7 +32,7 @@ export function createHeartbeats(): Heartbeats {
   };
 }
 
-/** Heartbeats that keep to one pace, in milliseconds, however many attempts there are: of waits. */
+/** A fixed heartbeat interval, regardless of the number of attempts. Used for wait actions. */
 export const steadyHeartbeats = (intervalMs: number): Heartbeats => ({
   begin: () => () => undefined,
   intervalMs: () => intervalMs,

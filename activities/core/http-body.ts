@@ -2,12 +2,14 @@ import { TextDecoder } from 'node:util';
 import { createBrotliDecompress, createGunzip, createInflate, createInflateRaw, constants } from 'node:zlib';
 import type { Dispatcher } from 'undici';
 
-/** Most bytes of a body that are read, and most that it may decompress to; the rest is left on the wire. */
+/** Maximum size of a response body, both as read and after decompression. The rest is not read. */
 export const MAX_BODY_BYTES = 1024 * 1024;
-/** Codings that one answer may be wrapped in; nobody has a reason for more. */
+/** Maximum number of content encodings on one response. No legitimate server needs more. */
 const MAX_CODINGS = 3;
 
-/** The text of a body, decompressed, as far as 1 MiB of it goes; what cannot be decompressed is named instead. */
+/**
+ * Reads up to 1 MiB of a response body as decompressed text. Returns a short description if it cannot be decompressed.
+ */
 export async function readText({ body, headers }: Dispatcher.ResponseData): Promise<string> {
   const raw = await readUpTo(MAX_BODY_BYTES, body as AsyncIterable<Buffer>);
   const codings = codingsOf(headers['content-encoding']);
@@ -16,7 +18,6 @@ export async function readText({ body, headers }: Dispatcher.ResponseData): Prom
   return decoderFor(single(headers['content-type'])).decode(bytes);
 }
 
-/** The value of a header; the first one, where there are several. */
 export const single = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value[0] : value;
 
@@ -31,7 +32,7 @@ async function readUpTo(limit: number, chunks: AsyncIterable<Buffer>): Promise<B
   return Buffer.concat(read).subarray(0, limit);
 }
 
-/** In the order in which they were applied. */
+/** Returns the content encodings in the order they were applied. */
 const codingsOf = (value: string | string[] | undefined): string[] =>
   [value ?? []]
     .flat()
@@ -39,7 +40,7 @@ const codingsOf = (value: string | string[] | undefined): string[] =>
     .map((coding) => coding.trim())
     .filter((coding) => coding !== '' && coding !== 'identity');
 
-/** Undefined for codings that are not known here, and for bytes that are not what they are said to be. */
+/** Returns undefined for unknown encodings, and for data that does not match its declared encoding. */
 async function decompress(bytes: Buffer, codings: readonly string[]): Promise<Buffer | undefined> {
   if (codings.length > MAX_CODINGS) return undefined;
   let plain = bytes;
@@ -56,7 +57,7 @@ async function decompress(bytes: Buffer, codings: readonly string[]): Promise<Bu
   return plain;
 }
 
-/** A body that was cut at the limit still yields the part that was read. */
+/** A body that was truncated at the limit still yields the part that was read. */
 function decompressorOf(coding: string, bytes: Buffer) {
   const options = { finishFlush: constants.Z_SYNC_FLUSH };
   switch (coding) {
@@ -64,7 +65,7 @@ function decompressorOf(coding: string, bytes: Buffer) {
     case 'x-gzip':
       return createGunzip(options);
     case 'deflate':
-      // Some servers leave the zlib wrapper out (RFC 9110, 8.4.1.2); its first byte always names method 8.
+      // Some servers omit the zlib wrapper (RFC 9110, 8.4.1.2). Its first byte always specifies method 8.
       return ((bytes[0] ?? 0) & 0x0f) === 8 ? createInflate(options) : createInflateRaw(options);
     case 'br':
       return createBrotliDecompress({ finishFlush: constants.BROTLI_OPERATION_FLUSH });
@@ -73,7 +74,7 @@ function decompressorOf(coding: string, bytes: Buffer) {
   }
 }
 
-/** The charset that the server names, if it can be decoded here; else UTF-8 with replacements. */
+/** Uses the response's charset if it is supported, otherwise UTF-8 with replacement characters. */
 function decoderFor(contentType: string | undefined): TextDecoder {
   const charset = /;\s*charset="?([\w-]+)/i.exec(contentType ?? '')?.[1];
   try {

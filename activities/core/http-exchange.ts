@@ -11,32 +11,33 @@ import type { Fault } from './http-faults.js';
 export interface OutgoingRequest {
   method: string;
   url: URL;
-  /** By lower-case name. */
+  /** Keyed by lowercase name. */
   headers: Map<string, string>;
   body: string | undefined;
   insecure: boolean;
 }
 
-/** How one request ended. */
+/** The result of one HTTP request. */
 export type Exchange =
   | { kind: 'answered'; status: number; headers: Dispatcher.ResponseData['headers']; text: string }
-  /** No usable answer. `sent` says whether the server may have seen the request. */
+  /** No usable response. `sent` is true if the server may have received the request. */
   | ({ kind: 'broken'; sent: boolean; status?: number } & Fault)
   /** The signal was aborted. */
   | { kind: 'aborted'; sent: boolean; status?: number };
 
-/** How long a server may take to show that it speaks TLS. */
+/** Timeout for probing whether a server uses TLS. */
 const PROBE_MS = 3000;
 
-/** What carries requests out of this process. */
+/** Dependencies for sending outbound requests. */
 export interface Outgoing {
   egress: EgressPolicy;
   traceRequest: TraceRequest;
 }
 
 /**
- * Sends one request over a connection of its own, so that its egress check and its fate are its own too: a pooled
- * connection that a server has just closed would make it unclear whether a request was seen. Never throws.
+ * Sends one request over a dedicated connection, so that it gets its own egress check and an unambiguous result. With a
+ * pooled connection that the server has just closed, it would be unclear whether the request was received. Never
+ * throws.
  */
 export function exchange(
   request: OutgoingRequest,
@@ -45,7 +46,7 @@ export function exchange(
 ): Promise<Exchange> {
   const { method, url } = request;
   return traceRequest({ method, server: url.origin }, async (traceHeaders, answered) => {
-    // What an action says itself about traces wins.
+    // Trace headers set by the action take precedence.
     const headers = new Map([...Object.entries(traceHeaders), ...request.headers]);
     const answer = await sendOne({ ...request, headers }, egress, signal);
     if (answer.kind === 'answered') answered(answer.status);
@@ -63,7 +64,7 @@ async function sendOne(
   const client = new Client(request.url.origin, {
     connect: egress.connector({ insecure: request.insecure, onConnect: () => (sent = true) }),
     pipelining: 0,
-    // The attempt's own timeout bounds everything after the connection.
+    // Once connected, the attempt's own timeout applies.
     headersTimeout: 0,
     bodyTimeout: 0,
   });
@@ -88,18 +89,20 @@ async function sendOne(
     const fault = faultOf(error, { sent });
     const mute = sent && status === undefined && request.url.protocol === 'http:' && isSilentEnd(error);
     if (fault === SPEAKS_TLS || (mute && (await speaksTls(request.url, egress, signal)))) {
-      // It could not read the request.
+      // A TLS server cannot have read the plaintext request.
       return { kind: 'broken', ...SPEAKS_TLS, sent: false };
     }
     return { kind: 'broken', ...fault, sent, ...known };
   } finally {
     signal.removeEventListener('abort', onAbort);
-    // What the server still sends is of no interest.
+    // Discards anything else the server sends.
     client.destroy().catch(() => undefined);
   }
 }
 
-/** Many TLS servers hang up on a request in the clear without a word, which looks like a connection that was lost. */
+/**
+ * Many TLS servers close the connection on a plaintext request without responding, which looks like a lost connection.
+ */
 function speaksTls(url: URL, egress: EgressPolicy, signal: AbortSignal): Promise<boolean> {
   const connect = egress.connector({ insecure: true, onConnect: () => undefined });
   const { hostname, port } = url;

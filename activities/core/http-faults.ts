@@ -2,7 +2,7 @@ import { causesOf, codeOf } from './causes.js';
 import { EgressRefused } from './egress.js';
 import { printable } from '../../api/core/text.js';
 
-/** Why there is no usable answer. */
+/** Why a request got no usable response. */
 export type BrokenReason =
   | 'EgressRefused'
   | 'InvalidRequest'
@@ -11,13 +11,13 @@ export type BrokenReason =
   | 'Unreachable'
   | 'ConnectionLost';
 
-/** What an error of the HTTP client means. */
+/** A classified HTTP client error. */
 export interface Fault {
   reason: BrokenReason;
   detail: string;
 }
 
-/** Codes of certificates that are not accepted. */
+/** Error codes for failed certificate verification. */
 const CERTIFICATE_CODES = new Set([
   'CERT_HAS_EXPIRED',
   'CERT_NOT_YET_VALID',
@@ -33,19 +33,19 @@ const CERTIFICATE_CODES = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 const CERTIFICATE_HINT =
-  'correct the certificate, trust its CA (NODE_EXTRA_CA_CERTS of the worker), or set insecureSkipVerify';
-/** Most characters that are quoted from an answer that is not HTTP. */
+  'fix the certificate, trust its CA (NODE_EXTRA_CA_CERTS on the worker), or set insecureSkipVerify';
+/** Maximum number of characters quoted from a non-HTTP response. */
 const QUOTED_CHARACTERS = 60;
 
-/** The fault of a server that answers a plain request with TLS. */
+/** Reported when a server responds to a plaintext request with TLS. */
 export const SPEAKS_TLS: Fault = {
   reason: 'InvalidResponse',
   detail: 'the server speaks TLS on this port; use https in the URL',
 };
 
 /**
- * What an error means, judged by it and all its causes: a parser's error may carry no code at all, and the decisive one
- * may be wrapped in another.
+ * Classifies an error by inspecting its whole cause chain. A parser error may have no code, and the relevant error may
+ * be wrapped in another.
  */
 export function faultOf(error: unknown, { sent }: { sent: boolean }): Fault {
   const chain = causesOf(error);
@@ -58,13 +58,12 @@ export function faultOf(error: unknown, { sent }: { sent: boolean }): Fault {
   return { reason: sent ? 'ConnectionLost' : 'Unreachable', detail };
 }
 
-/** Whether TLS failed because the other side does not speak it. */
+/** Whether the TLS handshake failed because the server does not use TLS. */
 export const meetsNoTls = (error: unknown): boolean =>
   causesOf(error).some(
     (link) => NO_TLS.test(codeOf(link) ?? '') || (link instanceof Error && NO_TLS_WORDS.test(link.message)),
   );
 
-/** Whether the server ended the connection without a word. */
 export const isSilentEnd = (error: unknown): boolean =>
   causesOf(error).some((link) => ['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'].includes(codeOf(link) ?? ''));
 
@@ -89,7 +88,7 @@ function knownFault(error: unknown, detail: string): Fault | undefined {
 function notHttp(error: Error): Fault {
   const { data } = error as { data?: unknown };
   const text = Buffer.isBuffer(data) ? data.toString('latin1') : typeof data === 'string' ? data : '';
-  // A TLS alert record: what a TLS server says to a request in the clear.
+  // A TLS alert record, which is how a TLS server responds to a plaintext request.
   if (text.startsWith('\x15\x03')) return SPEAKS_TLS;
   const quoted = printable(text.slice(0, QUOTED_CHARACTERS));
   return {
@@ -97,14 +96,14 @@ function notHttp(error: Error): Fault {
     detail:
       quoted === '' || !/Expected HTTP/.test(error.message)
         ? error.message
-        : `what answers there is no HTTP server, it says ${JSON.stringify(quoted)}; check host and port`,
+        : `the endpoint is not an HTTP server: it responded with ${JSON.stringify(quoted)}; check the host and port`,
   };
 }
 
-/** Codes that OpenSSL gives when the answer is no TLS record. */
+/** OpenSSL error codes for a response that is not a TLS record. */
 const NO_TLS =
   /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|RECORD_LAYER_FAILURE|UNEXPECTED_MESSAGE|HTTP_REQUEST/;
-/** The same errors in words, for clients that replace the code with one of their own. */
+/** The messages of the same errors, for clients that replace the code with their own. */
 const NO_TLS_WORDS =
   /SSL routines:[^:]*:(wrong version number|packet length too long|record layer failure|unexpected message|http request)/i;
 
@@ -113,13 +112,13 @@ function tlsFault(error: unknown, code: string): Fault {
   if (NO_TLS.test(code)) {
     return {
       reason: 'TLSError',
-      detail: 'what answers there does not speak TLS; use http in the URL, or the port that serves https',
+      detail: 'the server does not speak TLS on this port; use http in the URL, or the port that serves https',
     };
   }
   const said =
     typeof reason === 'string' ? reason : (/SSL routines:[^:]*:([^:]+)/.exec(message ?? '')?.[1] ?? code);
   return {
     reason: 'TLSError',
-    detail: `no TLS connection could be agreed on (${said}); check which TLS versions and certificates the server asks for`,
+    detail: `the TLS handshake failed (${said}); check which TLS versions and certificates the server requires`,
   };
 }

@@ -2,15 +2,14 @@ import { LRUCache } from 'lru-cache';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 
-/** Time for which an account that was confirmed counts as such. */
+/** How long a confirmed identity is cached. */
 const CONFIRMED_MS = 600_000;
 const MAX_ACCOUNTS = 1000;
 
 /**
- * Returns why an impersonation has no effect; undefined when the API server takes requests of the client for the
- * user's.
+ * Returns why impersonation has no effect, or undefined if the API server authenticates the client as `user`.
  *
- * @throws KubeError when the API server refuses the impersonation, or does not answer
+ * @throws KubeError if the API server rejects the impersonation or does not respond
  */
 export type ConfirmIdentity = (
   kube: KubeClient,
@@ -19,8 +18,8 @@ export type ConfirmIdentity = (
 ) => Promise<string | undefined>;
 
 /**
- * Asks the API server whom it takes a client for, once in ten minutes for each account. A proxy or a gateway in between
- * may drop the headers of an impersonation; then every action would act with the worker's own rights.
+ * Asks the API server which user it sees, at most once every ten minutes per account. A proxy or gateway may drop
+ * impersonation headers, in which case every action would run with the worker's own permissions.
  */
 export function createIdentityCheck(): ConfirmIdentity {
   const confirmed = new LRUCache<string, true>({ max: MAX_ACCOUNTS, ttl: CONFIRMED_MS });
@@ -28,7 +27,7 @@ export function createIdentityCheck(): ConfirmIdentity {
     if (confirmed.has(user)) return undefined;
     const who = await whoIs(kube, user, signal);
     if (who !== user) {
-      return `asked to act as ${user}, the API server took the request for one of ${who ?? 'nobody'}; something between the worker and the API server drops impersonation headers, so nothing was done`;
+      return `tried to impersonate ${user}, but the API server authenticated the request as ${who ?? 'nobody'}; a proxy between the worker and the API server drops impersonation headers, so nothing was done`;
     }
     confirmed.set(user, true);
     return undefined;
@@ -36,10 +35,10 @@ export function createIdentityCheck(): ConfirmIdentity {
 }
 
 /**
- * A client that makes sure of its identity before every request; the answer holds for ten minutes. What makes no request
- * needs no answer: an HTTP action goes on while the API server is away.
+ * Wraps a client so that it confirms its identity before every request. The result is cached for ten minutes. The check
+ * is lazy, so an HTTP action that makes no Kubernetes request still works while the API server is unavailable.
  *
- * Requests throw KubeError `ImpersonationLost` when the API server takes it for anybody but that user.
+ * Requests throw KubeError `ImpersonationLost` if the API server sees a different user.
  */
 export function confirmed(
   kube: KubeClient,
@@ -81,7 +80,7 @@ async function whoIs(kube: KubeClient, user: string, signal: AbortSignal): Promi
     });
     return review.status?.userInfo?.username;
   } catch (error) {
-    // Where the user may not ask who they are, the refusal itself names the user.
+    // If the user may not create a SelfSubjectReview, the Forbidden message still names the user.
     if (
       error instanceof KubeError &&
       error.code === 403 &&

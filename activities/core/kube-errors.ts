@@ -3,13 +3,13 @@ import { isRetryable } from '../../kube/error.js';
 import type { KubeError } from '../../kube/error.js';
 import type { PermanentFailure, RetryableFailure } from './attempt-failure.js';
 
-/** A failure of a call to the Kubernetes API, as an attempt's result: retryable or final (S3.6). */
+/** A failed Kubernetes API call as an attempt result, either retryable or permanent (S3.6). */
 export type KubeFailure = PermanentFailure | RetryableFailure;
 
 /**
- * Turns an error of the Kubernetes API into a result. Retryable are: no answer, 401 (credentials are renewed), conflict,
- * too many requests, the server's own errors. All of these keep the round, because an earlier call of the same attempt
- * may have had its effect. Everything else is final.
+ * Converts a Kubernetes API error into an attempt result. No response, 401 (credentials get refreshed), conflicts, rate
+ * limiting and server errors are retryable. They all keep the round, because an earlier call in the same attempt may
+ * have taken effect. All other errors are permanent.
  */
 export function fromKubeError(
   error: KubeError,
@@ -37,7 +37,10 @@ export function fromKubeError(
   };
 }
 
-/** What the API server says of an object that does not fit its kind, with a 400, a 422, or a 500 of no reason. */
+/**
+ * API server messages for an object that does not match its schema. They come with a 400, a 422, or a 500 without a
+ * reason.
+ */
 const SCHEMA_FAULTS = [
   /strict decoding error/,
   /cannot be handled as a/,
@@ -47,19 +50,19 @@ const SCHEMA_FAULTS = [
 ];
 
 /**
- * Whether the API server says that an object does not fit its kind: an unknown field, or a value of another type. The same
- * object will never fit, whatever the code.
+ * Whether the API server rejected an object for not matching its schema (an unknown field or a wrong type). Retrying
+ * the same object cannot succeed, whatever the status code.
  */
 export const isSchemaFault = ({ code, message }: KubeError): boolean =>
   code === UNSUPPORTED ||
   ([400, 422, 500].includes(code) && SCHEMA_FAULTS.some((pattern) => pattern.test(message)));
 
-/** A strategic merge patch of a kind that does not know it. */
+/** Returned for a strategic merge patch on a kind that does not support it. */
 const UNSUPPORTED = 415;
 
 function explainSchemaFault({ code, message }: KubeError): string {
   if (code === UNSUPPORTED) {
-    return `${message}; kinds that a CustomResourceDefinition defines know no strategic merge patch: use patchType: merge, or operation Apply`;
+    return `${message}; custom resources do not support strategic merge patch: use patchType: merge, or operation Apply`;
   }
   if (/unknown field|field not declared in schema/.test(message)) {
     return `${message}; correct the spelling, or remove the field`;
@@ -67,14 +70,14 @@ function explainSchemaFault({ code, message }: KubeError): string {
   return /of type string|expected string/.test(message) ? `${message}; ${NO_TEXT_HINT}` : message;
 }
 
-/** What messages call the identity that acts on another cluster. */
+/** How messages refer to the identity used on another cluster. */
 export const KUBECONFIG_USER = 'the user of the kubeconfig';
 
 function explain(error: KubeError, identity: string): string {
   if (error.code !== 403) return error.message;
   if (error.message.includes('impersonate')) {
-    return `${error.message}; the worker may not act as ${identity}: grant it the verb "impersonate" on this service account`;
+    return `${error.message}; the worker cannot impersonate ${identity}: grant it the verb "impersonate" on this service account`;
   }
-  if (identity.startsWith(KUBECONFIG_USER)) return `${error.message}; grant that to ${identity}`;
-  return `${error.message}; grant ${identity} what is named here with a Role and a RoleBinding in that namespace (a ClusterRole for objects outside namespaces), or set another spec.serviceAccountName`;
+  if (identity.startsWith(KUBECONFIG_USER)) return `${error.message}; grant this permission to ${identity}`;
+  return `${error.message}; grant ${identity} this permission with a Role and a RoleBinding in that namespace (a ClusterRole for cluster-scoped objects), or set a different spec.serviceAccountName`;
 }

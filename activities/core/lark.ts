@@ -1,19 +1,19 @@
-/** Custom bots of Lark and Feishu. */
+/** Helpers for Lark and Feishu custom bots. */
 import { createHmac } from 'node:crypto';
 
 /**
- * Signature of Lark's custom bots: HMAC-SHA256 of nothing, with the key `timestamp + "\n" + secret`, in base64. Valid for
- * an hour around the timestamp, in seconds.
+ * Computes the signature for a Lark custom bot: the base64 HMAC-SHA256 of an empty message with the key `timestamp +
+ * "\n" + secret`. The timestamp is in seconds, and the signature is valid within an hour of it.
  */
 export function signLark(secret: string, time: Date): { timestamp: string; sign: string } {
   const timestamp = String(Math.floor(time.getTime() / 1000));
   return { timestamp, sign: createHmac('sha256', `${timestamp}\n${secret}`).digest('base64') };
 }
 
-/** More messages than a bot may send in a minute. */
+/** Error code for exceeding a bot's per-minute rate limit. */
 export const LARK_TOO_MANY = 11232;
 
-/** What a bot says of a message, in the body of its 200: it was taken only where this is 0. */
+/** Reads the result code from the body of a bot's 200 response. The message was accepted only if the code is 0. */
 export function larkCode(text: string): number | undefined {
   try {
     const body = JSON.parse(text) as { code?: unknown; StatusCode?: unknown } | null;

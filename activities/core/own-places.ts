@@ -3,7 +3,7 @@ import type { Place } from './places.js';
 
 type Address = Pick<Place, 'host' | 'port'>;
 
-/** What the worker knows of Drover's own endpoints. */
+/** Drover's own endpoints, as far as the worker knows them. */
 export interface OwnEndpoints {
   /** `HOST:PORT` of Temporal's frontend. */
   temporal: string;
@@ -11,25 +11,25 @@ export interface OwnEndpoints {
   temporalUi?: Address | undefined;
   /** Ports that the worker itself listens on. */
   workerPorts: readonly number[];
-  /** Further ones that were configured. */
+  /** Additional endpoints from the configuration. */
   never: readonly Address[];
 }
 
 /** A frontend serves gRPC and its HTTP API. */
 const FRONTEND_PORTS = [7233, 7243];
-/** Where a Web UI listens that nobody has named: that of the development server, and that of its image. */
+/** Default Web UI ports, used when no address is configured: the dev server's and the container image's. */
 const UI_PORTS = [8233, 8080];
 
 /**
- * The endpoints that no action may reach. Whoever reaches Temporal can end and repeat runs, and its Web UI passes on
- * whatever it is sent.
+ * Lists the endpoints that no action may reach. Access to Temporal allows terminating and replaying runs, and its Web
+ * UI forwards any request it receives.
  *
- * @throws Error when `temporal` is no `HOST:PORT`
+ * @throws Error if `temporal` is not `HOST:PORT`
  */
 export function ownPlaces({ temporal, temporalUi, workerPorts, never }: OwnEndpoints): Place[] {
   const frontend = readPlace(temporal);
   if (frontend === undefined) {
-    throw new Error(`the address of Temporal, ${JSON.stringify(temporal)}, is no HOST:PORT`);
+    throw new Error(`the Temporal address ${JSON.stringify(temporal)} is not in the form HOST:PORT`);
   }
   const { host, port } = frontend;
   const uis = temporalUi === undefined ? UI_PORTS.map((at) => ({ host, port: at })) : [temporalUi];

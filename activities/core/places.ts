@@ -1,6 +1,6 @@
 /**
- * Endpoints by what they are rather than by how they are written: a name, any of its addresses, and, for this machine,
- * every address it has. Otherwise another spelling of an endpoint would get around a rule about it.
+ * Matches endpoints regardless of notation: by name, by any address the name resolves to and, for this machine, by any
+ * of its addresses. Otherwise a different notation could bypass a rule.
  */
 import { networkInterfaces } from 'node:os';
 import { LRUCache } from 'lru-cache';
@@ -8,42 +8,37 @@ import ipaddr from 'ipaddr.js';
 import { hostOf, isTranslatedUnknown, matchesHost, normalHost, portOf, readAddress } from './addresses.js';
 import type { Address, Resolve } from './addresses.js';
 
-/** An endpoint. */
 export interface Place {
   /** A name, `*.domain`, an address, a CIDR, or {@link THIS_MACHINE}. */
   host: string;
   port: number;
-  /** What it is, for messages; such as `Temporal's Web UI`. */
+  /** A description for messages, such as `Temporal's Web UI`. */
   what: string;
 }
 
-/** Recognises its endpoints. */
 export interface Places {
   /**
-   * Which of the endpoints this is, or undefined.
+   * Returns the matching endpoint, or undefined.
    *
-   * @param host as {@link normalHost} writes it
-   * @param address an address of that host, when it is known
+   * @param host normalized with {@link normalHost}
+   * @param address an address of that host, if known
    */
   at(host: string, port: number, address?: Address): Place | undefined;
-  /** Looks up the names among the endpoints, if the last time was a while ago. Never throws. */
+  /** Resolves the endpoints' host names, unless that was done recently. Never throws. */
   refresh(): Promise<void>;
 }
 
-/** Every address of the machine that this program runs on. */
+/** Matches every address of the machine that this process runs on. */
 export const THIS_MACHINE = '127.0.0.1';
 
-/** Names are looked up again after this time. */
+/** Host names are resolved again after this time. */
 const FRESH_MS = 5000;
-/**
- * An address that a name has resolved to still counts for this long: many names return only some of theirs each time.
- */
+/** How long a resolved address keeps matching. Many names return only some of their addresses on each lookup. */
 const REMEMBERED_MS = 10 * 60_000;
 const MAX_REMEMBERED = 4096;
-/** A name service that does not answer must not hold a failover up. */
+/** An unresponsive DNS server must not delay a failover. */
 const PATIENCE_MS = 1000;
 
-/** Places that are recognised by name and by address. */
 export function createPlaces(places: readonly Place[], resolve: Resolve): Places {
   const named = places.map((place) => ({ place, name: normalHost(place.host) }));
   const fixed = named.flatMap(({ place, name }) => {
@@ -78,7 +73,7 @@ export function createPlaces(places: readonly Place[], resolve: Resolve): Places
   function byAddress(address: Address, port: number): Place | undefined {
     const onPort = ports.get(port);
     if (onPort === undefined) return undefined;
-    // It may mean any of them.
+    // The address could be translated to any endpoint on this port.
     if (isTranslatedUnknown(address)) return onPort;
     const own = ownAddresses();
     const here = isHere(address, own);
@@ -114,23 +109,26 @@ export function createPlaces(places: readonly Place[], resolve: Resolve): Places
   };
 }
 
-/** Asked each time: a machine gains and loses addresses while a program runs. */
+/** Not cached, because a machine's addresses can change while the process runs. */
 function ownAddresses(): Set<string> {
   const all = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
   return new Set(all.map(({ address }) => readAddress(address)?.toString() ?? address));
 }
 
-/** Loopback is this machine under any of its addresses, and so is the unspecified address, to which systems connect. */
+/**
+ * Loopback addresses count as this machine. So does the unspecified address, which operating systems connect to
+ * locally.
+ */
 const isHere = (address: Address, own: ReadonlySet<string>): boolean =>
   ['loopback', 'unspecified'].includes(address.range()) || own.has(address.toString());
 
 const PLACE_SYNTAX = /^(?<host>\[[^\]]+\]|[^:[\]]+):(?<port>\d{1,5})$/;
 
 /**
- * Reads `HOST:PORT`, where the host may be a name, `*.domain`, an address (IPv6 in brackets) or a CIDR, or an http or
- * https URL.
+ * Parses an http or https URL, or `HOST:PORT` where the host is a name, `*.domain`, an IP address (IPv6 in brackets) or
+ * a CIDR.
  *
- * @returns undefined when it is none of these
+ * @returns undefined if the text has none of these forms
  */
 export function readPlace(text: string): Pick<Place, 'host' | 'port'> | undefined {
   if (/^https?:\/\//i.test(text)) {

@@ -5,25 +5,25 @@ import { StaleAttempt } from './abort.js';
 import type { AbortReason } from './abort.js';
 import type { Heartbeats } from './heartbeats.js';
 
-/** Silence after which the server has given an attempt up, unless the activity was scheduled with another. */
+/** Heartbeat timeout to assume if the activity was scheduled without one. */
 const DEFAULT_HEARTBEAT_TIMEOUT_MS = 8000;
 
-/** The sign of life of one attempt, and what ends it early. */
+/** Sends the heartbeats of one attempt and signals when it must end early. */
 export interface Pulse {
   /** Aborted with an {@link AbortReason}. */
   signal: AbortSignal;
-  /** Milliseconds since the epoch at which the attempt times out. */
+  /** When the attempt times out, in Unix milliseconds. */
   deadline: number;
-  /** Whether {@link Pulse.beforeEffect} was passed. */
+  /** Whether `beforeEffect` has returned successfully. */
   effectBegan: boolean;
-  /** Throws {@link StaleAttempt} when the process stood still for longer than the server waits. */
+  /** Throws {@link StaleAttempt} if the process stalled for longer than the heartbeat timeout. */
   beforeEffect(): void;
   stop(): void;
 }
 
 /**
- * Heartbeats with `details()` (S3.10), and turns cancel, timeout, shutdown and pause into one signal.
- * Must be called inside an activity; `stop` must be called when the attempt ends.
+ * Sends heartbeats with `details()` (S3.10), and combines cancellation, timeout, shutdown and pause into one signal.
+ * Must be called inside an activity. Call `stop` when the attempt ends.
  */
 export function startPulse(options: {
   timeoutMs: number;
@@ -37,7 +37,8 @@ export function startPulse(options: {
     if (!controller.signal.aborted) controller.abort(reason);
   };
 
-  // One clock may be set back while the process stands still, the other stops while the machine sleeps.
+  // Uses both clocks: the wall clock may be set back during a stall, and the monotonic clock stops while the machine
+  // sleeps.
   let last = { wall: Date.now(), monotonic: performance.now() };
   let stale = false;
   const look = (): boolean => {
@@ -48,7 +49,7 @@ export function startPulse(options: {
   };
 
   const { heartbeats } = options;
-  // Whoever scheduled the activity, an earlier release perhaps, has said how long it waits for a sign.
+  // Respects the heartbeat timeout that the activity was scheduled with, possibly by an older release.
   const pauseMs = (): number => Math.min(heartbeats.intervalMs(), limit / 3);
   const ended = heartbeats.begin();
   const beat = (): void => {
@@ -72,7 +73,7 @@ export function startPulse(options: {
     beforeEffect() {
       if (look()) {
         throw new StaleAttempt(
-          `this process stood still for more than ${limit} ms; another attempt may have taken over`,
+          `this process stalled for more than ${limit} ms; another attempt may have taken over`,
         );
       }
       pulse.effectBegan = true;
@@ -87,7 +88,10 @@ export function startPulse(options: {
   return pulse;
 }
 
-/** An attempt that the server no longer waits for must leave the effect to its successor, whatever else was asked. */
+/**
+ * An attempt that Temporal has abandoned must leave the effect to the next attempt, even if cancellation was also
+ * requested.
+ */
 function reasonOf(details: ActivityCancellationDetails | undefined): AbortReason {
   if (details?.notFound === true || details?.timedOut === true) return 'shutdown';
   if (details?.cancelRequested === true) return 'cancelled';

@@ -10,30 +10,30 @@ export interface SecretKey {
   key: string;
 }
 
-/** A Secret's value, and which version of the Secret it is. */
+/** A value from a Secret, with the Secret's version. */
 export interface SecretValue {
   text: string;
   /** Changes whenever the Secret does. */
   version: string;
 }
 
-/** Who reads, and where. */
 export interface SecretReader {
-  /** As the identity that the action acts with: what that identity may not read, the action does not get. */
+  /** Uses the action's identity, so an action only gets Secrets that its identity may read. */
   kube: KubeClient;
   namespace: string;
   signal: AbortSignal;
-  /** Host that the value is sent to; absent: it stays here. */
+  /** The host that the value will be sent to. Absent if the value does not leave the worker. */
   host?: string;
 }
 
 /**
- * Reads a key of a Secret. A line end at its very end is dropped: files put into a Secret usually have one.
- * A Secret may limit where its values are sent, by the annotation `…/allowed-hosts`: names and `*.domain`, by commas.
+ * Reads a key of a Secret. A trailing newline is dropped, because files stored in Secrets usually have one. A Secret
+ * can restrict where its values are sent with the annotation `…/allowed-hosts`, a comma-separated list of names and
+ * `*.domain`.
  *
- * @param what what the value is for, for messages: "which header x comes from"
+ * @param what a relative clause for messages that describes the value's purpose, such as "which header x comes from"
  * @returns the value, or the failure `SecretNotFound` or `SecretHostRefused`
- * @throws KubeError when the Secret cannot be read
+ * @throws KubeError if the Secret cannot be read
  */
 export async function readSecretKey(
   ref: SecretKey,

@@ -24,10 +24,10 @@ import { vouchFor } from '../attempt/vouch.js';
 import { createPriorStore } from '../objects/prior-store.js';
 import { createVouching } from '../attempt/vouching.js';
 
-/** There may be a thousand waits, and a sign of life costs some 3 CPU milliseconds. */
+/** There may be a thousand waits, and each heartbeat costs about 3 ms of CPU. */
 const WAIT_HEARTBEAT_MS = 10_000;
 
-/** The activities of plans: one for each action type, and what belongs to all of them. */
+/** Creates the plan activities: one per action type, plus those shared by all types. */
 export function createActionActivities(deps: ActivityDeps): WorkerActivities {
   const handlers = new Map<string, Handler>(ACTIVITY_TYPES.map((type) => [type, HANDLERS[type](deps)]));
   const frame: AttemptDeps = {
@@ -46,10 +46,10 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
   const handlerOf = ({ type }: ActionTask): Handler => {
     const handler = handlers.get(type);
     // A forged task may name any type.
-    if (handler === undefined) throw new Error(`no activity carries out ${String(type)}`);
+    if (handler === undefined) throw new Error(`no activity implements action type ${String(type)}`);
     return handler;
   };
-  // The task alone decides what is done; the activity's name is for the Web UI.
+  // Only the task determines what runs. The activity name is just a label for the Web UI.
   const actBy = (one: AttemptDeps) => async (task: ActionTask) =>
     lean(task, await runAction(task, handlerOf(task), one));
   const [act, wait] = [actBy(frame), actBy({ ...frame, heartbeats: steadyHeartbeats(WAIT_HEARTBEAT_MS) })];
@@ -68,7 +68,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
   };
 }
 
-/** An outcome in lean form, where the workflow accepts that. */
+/** Compacts an outcome's outputs if the workflow supports the lean form. */
 const lean = (task: ActionTask, outcome: ActionOutcome): ActionOutcome =>
   task.lean !== true || outcome.phase === 'Skipped' || outcome.outputs === undefined
     ? outcome

@@ -1,7 +1,7 @@
 /**
- * What Descriptions say, checked in the clusters themselves. A Description reports Success as soon as its objects are
- * accepted and while a change is on its way, and nobody repairs what is later changed in the cluster; so only the
- * cluster shows whether an application runs.
+ * Verifies Descriptions against the child clusters. A Description reports Success as soon as its objects are accepted,
+ * and keeps reporting it while a change rolls out. Clusternet also does not repair later changes in the cluster. So
+ * only the cluster itself shows whether an application is running.
  */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -17,37 +17,34 @@ import { driftOf } from './drift.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { objectsOf } from './subscription-ready.js';
 
-/** How a check ended. */
 export type ChildrenChecked =
   | {
       kind: 'ready';
-      /** Clusters, as `namespace/name`, in which everything was seen. */
+      /** Clusters, as `namespace/name`, in which all objects were verified. */
       verified: string[];
-      /** Clusters that could not be looked into, or in which not everything can be seen, with the reason. */
+      /** Clusters that could not be inspected, or only partly, with the reason. */
       unverified: { binding: string; why: string }[];
-      /** Objects that are there, but not as they were deployed. */
+      /** Objects that exist but differ from what was deployed. */
       drift: string[];
     }
   | { kind: 'waiting'; for: string; failure?: string };
 
-/** Time bounds of a check, in milliseconds. */
 export interface CheckBounds {
   timeoutMs: number;
-  /** How long a difference may still be a change on its way; after that it is drift. */
+  /** How long a difference is treated as a rollout in progress. After that it counts as drift. */
   driftAfterMs: number;
 }
 
-/** A change takes Clusternet seconds at most; what differs for longer was changed in the cluster. */
+/** Clusternet applies a change within seconds. A difference that lasts longer was made in the child cluster. */
 export const DRIFT_AFTER_MS = 15_000;
-/** Time between two looks. */
 const PAUSE_MS = 1000;
-/** Longest list in a message. */
+/** Maximum number of items listed in a message. */
 const MAX_NAMED = 5;
 
-const BY_RELEASE = 'what a Helm chart has made is judged by its release';
+const BY_RELEASE = 'objects from a Helm chart are checked only through the release status';
 
 interface Seen {
-  /** Clusters with objects that were looked at. */
+  /** Clusters in which objects were inspected. */
   objects: Set<string>;
   /** Clusters with charts, whose objects are not known here. */
   charts: Set<string>;
@@ -57,10 +54,10 @@ interface Seen {
 }
 
 /**
- * Looks into every cluster that a Subscription is bound to until all objects that its Descriptions hold are there, as
- * deployed, and ready. `progress` is called with what is waited for.
+ * Polls every cluster that a Subscription is bound to until all objects in its Descriptions exist, match what was
+ * deployed, and are ready. Calls `progress` with what it is waiting for.
  *
- * @param subscription what `judge` found of it; `stale` Descriptions are left out
+ * @param subscription the result of `evaluateSubscriptionReadiness`; `stale` Descriptions are skipped
  */
 export async function checkChildren(
   attempt: Attempt,
@@ -77,7 +74,7 @@ export async function checkChildren(
     children.set(
       binding,
       cluster === undefined
-        ? { ok: false, why: 'there is no ManagedCluster of this name' }
+        ? { ok: false, why: 'no ManagedCluster with this name exists' }
         : await openChild(attempt, cluster),
     );
   }
@@ -147,13 +144,13 @@ async function inspect(
     live = await child.get(key, { signal });
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError)) throw error;
-    // A cluster that does not answer is waited for, as long as there is time.
+    // Keep waiting for an unresponsive cluster until the timeout.
     const list = isRetryable(error) ? seen.waiting : seen.failures;
-    list.push(`${what} cannot be looked at: ${error.message}`);
+    list.push(`${what} cannot be read: ${error.message}`);
     return;
   }
   if (live === undefined) {
-    seen.waiting.push(`${what} is not there`);
+    seen.waiting.push(`${what} does not exist`);
     return;
   }
   if (live.metadata.deletionTimestamp !== undefined) {
@@ -162,19 +159,19 @@ async function inspect(
   }
   const wanted = replicasOf(deployed);
   if (wanted !== undefined && wanted > 0 && replicasOf(live) === 0) {
-    seen.waiting.push(`${what} is scaled to 0 there, and ${wanted} replicas are wanted`);
+    seen.waiting.push(`${what} is scaled to 0 but should have ${wanted} replicas`);
     return;
   }
   const readiness = readinessOf({ ...live, apiVersion, kind });
   if (readiness.kind === 'failed') seen.failures.push(`${what}: ${readiness.why}`);
-  if (readiness.kind === 'waiting') seen.waiting.push(`${what} waits for ${readiness.for}`);
+  if (readiness.kind === 'waiting') seen.waiting.push(`${what} is waiting for ${readiness.for}`);
   const places = driftOf(deployed, live);
   if (places.length > 0) seen.drift.push(`${what} differs from what was deployed in ${places.join(', ')}`);
 }
 
 /**
- * Objects that are still in a cluster although Clusternet says it removed them; undefined when the cluster cannot be
- * looked into. Objects that another Description has deployed since do not count.
+ * Lists objects that still exist in a cluster although Clusternet reports them as removed. Returns undefined if the
+ * cluster cannot be inspected. Ignores objects that another Description has deployed since.
  */
 export async function leftBehind(
   attempt: Attempt,
@@ -201,12 +198,12 @@ export async function leftBehind(
   return left;
 }
 
-/** Annotation on what Clusternet deploys: the Description it came with, as `namespace.name`. */
+/** Annotation on objects deployed by Clusternet. It names their Description as `namespace.name`. */
 const OWNED_BY = 'apps.clusternet.io/owned-by-description';
 
 async function isDeployedAnew({ kube, signal }: Attempt, live: KubeObject): Promise<boolean> {
   const owner = live.metadata.annotations?.[OWNED_BY];
-  // An object that never came from Clusternet is not one that it removed.
+  // Clusternet did not deploy this object, so it was not expected to remove it.
   if (owner === undefined) return true;
   const dot = owner.indexOf('.');
   const key = {

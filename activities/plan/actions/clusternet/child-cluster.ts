@@ -2,33 +2,38 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
-/** A member cluster of Clusternet, as far as it is needed to look into it. */
+/** The fields of a Clusternet member cluster that are needed to connect to it. */
 export interface MemberCluster {
   metadata: { name: string; namespace?: string };
   spec?: { clusterId?: string };
 }
 
-/** Through whom a member cluster is opened. */
+/** The clients used to connect to a member cluster. */
 export interface Opener {
-  /** Reads the child's token, as the identity that wants to look there: that it can read it shows that it may. */
+  /**
+   * Reads the child's token as the requesting identity. Being allowed to read the token is what authorizes the access.
+   */
   kube: KubeClient;
-  /** Calls the proxy. Not an impersonating client: a request cannot be made as two others at once. */
+  /**
+   * Management cluster client that calls the proxy. It must not impersonate, because a request can impersonate only one
+   * user.
+   */
   home: KubeClient;
   signal: AbortSignal;
-  /** Whom `kube` acts as, for messages. */
+  /** The identity of `kube`, for messages. */
   identity: string;
 }
 
-/** A member cluster that can be looked into, or why it cannot. */
+/** A client for a member cluster, or the reason why it is not accessible. */
 export type Child = { ok: true; kube: KubeClient } | { ok: false; why: string };
 
-/** Secret with the token of Clusternet's deployer, in the namespace of each cluster. */
+/** The Secret that holds Clusternet's deployer token, in each cluster's namespace. */
 const DEPLOYER_SECRET = 'child-cluster-deployer';
-/** Clusternet's proxy takes the child's token from this extra field of this impersonated user. */
+/** Clusternet's proxy reads the child's token from this extra field of this impersonated user. */
 const PROXY_USER = 'clusternet';
 const TOKEN_EXTRA = 'clusternet-token';
 
-/** Opens a member cluster through the proxy that Clusternet serves in the parent. */
+/** Connects to a member cluster through Clusternet's proxy in the parent cluster. */
 export async function openChild(opener: Opener, cluster: MemberCluster): Promise<Child> {
   const { kube, home, signal, identity } = opener;
   const namespace = cluster.metadata.namespace ?? '';
@@ -44,7 +49,7 @@ export async function openChild(opener: Opener, cluster: MemberCluster): Promise
         if (error instanceof KubeError && error.code === 403) return 'forbidden' as const;
         throw error;
       });
-    // Short, and the same for all clusters: these texts are shown on every Subscription.
+    // These messages appear on every Subscription, so they are short and identical for all clusters.
     if (secret === 'forbidden') {
       return { ok: false, why: `${identity} may not get its Secret ${DEPLOYER_SECRET}` };
     }
@@ -53,19 +58,19 @@ export async function openChild(opener: Opener, cluster: MemberCluster): Promise
       .toString('utf8')
       .trim();
     if (!/^[\x21-\x7e]+$/.test(token)) {
-      return { ok: false, why: `Secret ${namespace}/${DEPLOYER_SECRET} holds no token` };
+      return { ok: false, why: `Secret ${namespace}/${DEPLOYER_SECRET} contains no token` };
     }
     const child = home.behind(`/apis/proxies.clusternet.io/v1alpha1/sockets/${id}/proxy/direct`, {
       name: `member cluster ${namespace}/${cluster.metadata.name}`,
       as: { user: PROXY_USER, extra: { [TOKEN_EXTRA]: token } },
     });
-    // Checks that the proxy is there at all: later, its NotFound and that of the child look the same.
+    // Check now that the proxy exists. Later, a NotFound from the proxy is indistinguishable from one from the child.
     await child.raw({ method: 'GET', path: '/version', signal, timeoutMs: 10_000 });
     return { ok: true, kube: child };
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError)) throw error;
     if (error.code === 404) {
-      return { ok: false, why: 'the proxy of Clusternet (proxies.clusternet.io) is not served' };
+      return { ok: false, why: 'the Clusternet proxy (proxies.clusternet.io) is not served' };
     }
     return { ok: false, why: `${error.message}${error.code === 403 ? ` (${identity})` : ''}` };
   }
