@@ -1,12 +1,11 @@
-/** Whether an object does its work, seen from the object itself. */
+/** Determines whether an object is ready from its own spec and status. */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
-/** Answer of {@link readinessOf}. */
 export type ObjectReadiness =
   | { kind: 'ready' }
   | { kind: 'waiting'; for: string }
-  /** It will not become ready by itself. */
+  /** The object will not become ready without intervention. */
   | { kind: 'failed'; why: string };
 
 const READY: ObjectReadiness = { kind: 'ready' };
@@ -14,8 +13,8 @@ const waiting = (text: string): ObjectReadiness => ({ kind: 'waiting', for: text
 const failed = (why: string): ObjectReadiness => ({ kind: 'failed', why });
 
 /**
- * Rules of our own, per kind; a status that speaks of an older generation never counts. Kinds without a rule are ready
- * when they are there, unless they have a condition Ready that is not True.
+ * Applies Drover's readiness rule for the object's kind. A status from an older generation is ignored. An object of a
+ * kind without a rule is ready if it exists, unless it has a Ready condition that is not True.
  */
 export function readinessOf(object: KubeObject): ObjectReadiness {
   const spec = mapOf(object.spec);
@@ -25,7 +24,7 @@ export function readinessOf(object: KubeObject): ObjectReadiness {
   const rule = RULES[`${groupOf(object)}/${object.kind ?? ''}`];
   const isBehind = typeof observed === 'number' && observed < generation;
   if (isBehind || (rule?.observes === true && observed === undefined)) {
-    return waiting(`its controller to see generation ${generation}`);
+    return waiting(`its controller to observe generation ${generation}`);
   }
   if (rule !== undefined) return rule.judge(spec, status);
   const ready = conditionOf(status, 'Ready');
@@ -35,7 +34,10 @@ export function readinessOf(object: KubeObject): ObjectReadiness {
 }
 
 interface Rule {
-  /** Whether its controller writes observedGeneration, so that a missing one means that it has not looked yet. */
+  /**
+   * Whether the kind's controller sets observedGeneration, so that a missing value means it has not reconciled the
+   * object yet.
+   */
   observes?: boolean;
   judge(spec: Record<string, unknown>, status: Record<string, unknown>): ObjectReadiness;
 }
@@ -52,7 +54,7 @@ const RULES: Record<string, Rule | undefined> = {
       const updated = numberOf(status.updatedReplicas, 0);
       if (updated < wanted) return waiting(`${updated} of ${wanted} replicas to be updated`);
       const old = numberOf(status.replicas, 0) - updated;
-      if (old > 0) return waiting(`${old} old replicas to end`);
+      if (old > 0) return waiting(`${old} old replicas to terminate`);
       return enough(status.availableReplicas, wanted, 'available');
     },
   },
@@ -90,13 +92,13 @@ const RULES: Record<string, Rule | undefined> = {
       const end = conditionOf(status, 'Failed');
       if (end?.status === 'True') return failed(`it failed${reasonOf(end)}`);
       if (conditionOf(status, 'Complete')?.status === 'True') return READY;
-      return waiting(spec.suspend === true ? 'its end, but it is suspended' : 'its end');
+      return waiting(spec.suspend === true ? 'completion, but it is suspended' : 'completion');
     },
   },
   '/Pod': {
     judge(_spec, status) {
       if (status.phase === 'Succeeded') return READY;
-      if (status.phase === 'Failed') return failed('it has ended in phase Failed');
+      if (status.phase === 'Failed') return failed('it terminated in phase Failed');
       return conditionOf(status, 'Ready')?.status === 'True' ? READY : waiting('it to be Ready');
     },
   },
@@ -104,11 +106,11 @@ const RULES: Record<string, Rule | undefined> = {
     judge(spec, status) {
       const ingress = mapOf(status.loadBalancer).ingress;
       const has = Array.isArray(ingress) && ingress.length > 0;
-      return spec.type === 'LoadBalancer' && !has ? waiting('an address of its load balancer') : READY;
+      return spec.type === 'LoadBalancer' && !has ? waiting('a load balancer address') : READY;
     },
   },
   '/PersistentVolumeClaim': {
-    // Pending may be right: some storage waits for the first pod.
+    // Pending can be normal, because some storage classes wait for the first consumer.
     judge: (_spec, status) => (status.phase === 'Lost' ? failed('its volume is lost') : READY),
   },
   'apiextensions.k8s.io/CustomResourceDefinition': {

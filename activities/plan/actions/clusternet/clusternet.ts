@@ -1,4 +1,4 @@
-/** What the actions on Clusternet's kinds share. */
+/** Helpers shared by the Clusternet actions. */
 import type { Refusal } from '../../../../api/core/refusal.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -6,12 +6,12 @@ import type { KubeObject } from '../../../../kube/object.js';
 
 export const APPS = 'apps.clusternet.io/v1alpha1';
 export const CLUSTERS = 'clusters.clusternet.io/v1beta1';
-/** Label on Bases and Descriptions: uid of their Subscription. */
+/** Label on Bases and Descriptions that holds the UID of their Subscription. */
 export const SUBSCRIPTION_UID = 'apps.clusternet.io/subs.uid';
-/** Label on Descriptions: uid of their Base. */
+/** Label on Descriptions that holds the UID of their Base. */
 export const ORIGIN_UID = 'apps.clusternet.io/config.uid';
 
-/** Label that Clusternet gives a ManagedCluster: its clusterId. */
+/** Label that Clusternet sets on a ManagedCluster to its clusterId. */
 export const CLUSTER_ID = 'clusters.clusternet.io/cluster-id';
 
 /** A member cluster. */
@@ -20,21 +20,20 @@ export interface ManagedCluster extends KubeObject {
   status?: { conditions?: { type: string; status: string }[] };
 }
 
-/** `namespace/name`, as Clusternet writes bindings. */
+/** Formats a cluster as `namespace/name`, the form Clusternet uses in bindings. */
 export const bindingOf = (cluster: ManagedCluster): string =>
   `${cluster.metadata.namespace ?? ''}/${cluster.metadata.name}`;
 
-/** Whether Clusternet hears from the cluster. */
+/** Whether Clusternet reports the cluster as Ready. */
 export const isReachable = (cluster: ManagedCluster): boolean =>
   cluster.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
-/** All member clusters. */
 export async function listClusters(kube: KubeClient, signal: AbortSignal): Promise<ManagedCluster[]> {
   const list = await kube.list<ManagedCluster>({ apiVersion: CLUSTERS, kind: 'ManagedCluster' }, { signal });
   return list.items;
 }
 
-/** Why a kind of Clusternet cannot be used; undefined when it can. */
+/** Returns a rejection if the cluster does not serve a Clusternet kind, otherwise undefined. */
 export async function missingKind(kube: KubeClient, kind: string): Promise<Refusal | undefined> {
   try {
     await kube.resolve(APPS, kind);
@@ -43,12 +42,12 @@ export async function missingKind(kube: KubeClient, kind: string): Promise<Refus
     if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
     return {
       reason: 'KindNotFound',
-      message: `the cluster does not serve kind ${kind} of ${APPS}: Clusternet is not installed in it; install Clusternet, or leave this action out`,
+      message: `the cluster does not serve kind ${kind} of ${APPS}: Clusternet is not installed; install Clusternet, or remove this action`,
     };
   }
 }
 
-/** Those of the bindings whose cluster Clusternet does not hear from, or does not know. */
+/** Returns the bindings whose cluster is not Ready or is unknown to Clusternet. */
 export function outOfReach(bindings: readonly string[], clusters: readonly ManagedCluster[]): string[] {
   const reachable = new Set(clusters.filter(isReachable).map(bindingOf));
   return bindings.filter((binding) => !reachable.has(binding));

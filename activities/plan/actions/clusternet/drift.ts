@@ -1,14 +1,15 @@
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
-/** Most places that are named; more would help nobody. */
+/** Maximum number of drifted paths to report. */
 const MAX_PLACES = 5;
-/** What a server keeps apart from what was sent, or what nobody deploys. */
+/** Top-level fields that the server manages or that are not deployed. */
 const IGNORED = new Set(['status', 'apiVersion', 'kind']);
 
 /**
- * Places where an object is not what was deployed, as dotted paths and without values, which may be secret. Only what was
- * written is compared: defaults and what others added are no difference, and absent is the same as empty.
+ * Returns the dotted paths at which a live object differs from what was deployed. Values are omitted because they may
+ * be secret. Only deployed fields are compared, so defaults and fields added by others are not drift, and absent equals
+ * empty.
  */
 export function driftOf(deployed: KubeObject, live: KubeObject): string[] {
   const places: string[] = [];
@@ -33,7 +34,7 @@ export function driftOf(deployed: KubeObject, live: KubeObject): string[] {
 
 function compare(wanted: unknown, has: unknown, path: string, places: string[]): void {
   if (places.length >= MAX_PLACES || saysNothing(wanted)) return;
-  // Typed objects drop what is zero or false.
+  // Typed objects omit fields that are zero or false.
   if ((wanted === 0 || wanted === false) && has === undefined) return;
   if (isObject(wanted) && isObject(has)) {
     for (const [key, value] of Object.entries(wanted)) compare(value, has[key], `${path}.${key}`, places);
@@ -46,7 +47,7 @@ function compare(wanted: unknown, has: unknown, path: string, places: string[]):
   if (!isSameScalar(wanted, has)) places.push(path);
 }
 
-/** Empty, or holds nothing but what is empty: left to the defaults. */
+/** Whether a value is empty or contains only empty values, and is therefore left to the defaults. */
 function saysNothing(value: unknown): boolean {
   if (value === undefined || value === null || value === '') return true;
   if (isObject(value)) return Object.values(value).every((one) => saysNothing(one));
@@ -81,7 +82,7 @@ const SUFFIXES: Record<string, number> = {
   Ei: 2 ** 60,
 };
 
-/** A Kubernetes quantity: `1000m` is stored as `1`. */
+/** Parses a Kubernetes quantity. The server normalizes them, so `1000m` is stored as `1`. */
 function quantityOf(value: string | number | boolean): number | undefined {
   const [, digits, suffix = ''] = /^([+-]?\d+(?:\.\d+)?)([a-zA-Z]{0,2})$/.exec(String(value)) ?? [];
   const factor = Object.hasOwn(SUFFIXES, suffix) ? SUFFIXES[suffix] : undefined;

@@ -8,8 +8,8 @@ import type { ObjectHandler } from '../objects/object-handler.js';
 import { createOverrideHandler } from './override-object.js';
 
 /**
- * Globalization actions: overrides of what Clusternet deploys to many clusters (the original's GlobalizationAction).
- * The object has no namespace; without a clusterAffinity it changes what every cluster runs.
+ * Handles Globalization actions, which override what Clusternet deploys to many clusters (GlobalizationAction in
+ * bcs-drplan-controller). The object is cluster-scoped. Without a clusterAffinity it affects every cluster.
  */
 export function createGlobalizationHandler(options: Partial<ObjectHandlerOptions> = {}): ObjectHandler {
   return createOverrideHandler(
@@ -27,14 +27,14 @@ export function createGlobalizationHandler(options: Partial<ObjectHandlerOptions
       async doubts({ spec }, { kube, signal }) {
         const affinity = isObject(spec) ? spec.clusterAffinity : undefined;
         if (affinity === undefined || affinity === null) return undefined;
-        // An account that may not list clusters may still write Globalizations; this is only a hint.
+        // Only a hint: an account may be allowed to write Globalizations without being allowed to list clusters.
         const clusters = await listClusters(kube, signal).catch(() => undefined);
         const matches = clusters?.some(({ metadata }) => {
           const selection = evaluateSelector(affinity, metadata.labels ?? {});
           return selection.ok && selection.matches;
         });
         return matches === false
-          ? 'no ManagedCluster matches its clusterAffinity, so it changes nothing; correct the labels'
+          ? 'no ManagedCluster matches its clusterAffinity, so it has no effect; correct the labels'
           : undefined;
       },
     },

@@ -17,24 +17,24 @@ import type { ObjectPlan, Rendered } from '../objects/object-handler.js';
 import { lookUp } from '../../objects/objects.js';
 import { operationOf } from '../objects/operations.js';
 
-/** Fields that a whole HelmChart needs. */
+/** Required fields of a complete HelmChart. */
 const NEEDED = ['repo', 'chart', 'targetNamespace'] as const;
-/** An attempt ends this long before its deadline, so that it can still say what it waited for. */
+/** An attempt stops this long before its deadline, so that it can still report what it was waiting for. */
 const MARGIN_MS = 1500;
-/** A phase that an existing chart had before a change counts only once nothing has changed for this long. */
+/** After a change to an existing chart, its phase is trusted only once the object has been unchanged for this long. */
 const QUIET_MS = 2000;
 const RECHECK_MS = 500;
 
 interface Plan extends ObjectPlan {
-  /** What was there before the effect. */
+  /** The object before the write. */
   former: KubeObject | undefined;
 }
 
 /**
- * HelmChart actions: charts that Subscriptions deploy (the original's HelmChartAction). With `waitReady` an action
- * waits until Clusternet has found the chart in its repository: one that is not found is not deployed, and only an
- * Event says so. Clusternet keeps a deleted chart while a Subscription still names it; the delete then fails in bounded
- * time, and says why.
+ * Handles HelmChart actions, which manage the charts that Subscriptions deploy (HelmChartAction in
+ * bcs-drplan-controller). With `waitReady`, the action waits until Clusternet has found the chart in its repository. A
+ * chart that is not found is not deployed, and only an Event reports that. Clusternet keeps a deleted chart while a
+ * Subscription still references it. The delete then times out and reports why.
  */
 export function createHelmChartHandler(options: Partial<ObjectHandlerOptions> = {}): ObjectHandler {
   const bounds = { finalizerWaitMs: options.finalizerWaitMs ?? FINALIZER_WAIT_MS };
@@ -58,7 +58,7 @@ export function createHelmChartHandler(options: Partial<ObjectHandlerOptions> = 
       return {
         kind: 'failed',
         reason: 'NotReady',
-        message: `${describeKey(keyOf(task.object))} is written, but Clusternet has not found the chart${reasonOf(found)}`,
+        message: `${describeKey(keyOf(task.object))} was written, but Clusternet has not found the chart${reasonOf(found)}`,
         effect: 'Done',
         ...(settled.outputs !== undefined && { outputs: settled.outputs }),
       };
@@ -69,7 +69,7 @@ export function createHelmChartHandler(options: Partial<ObjectHandlerOptions> = 
 async function render({ action, scope, kube, signal }: Attempt): Promise<Rendered<Plan>> {
   const block = action.helmChart;
   if (block === undefined) {
-    return invalid(`action "${action.name}" has no block "helmChart"; write the HelmChart to change`);
+    return invalid(`action "${action.name}" has no "helmChart" block; specify the HelmChart to change`);
   }
   const named = operationOf('HelmChart', block.operation, scope);
   if (!named.ok) return named;
@@ -133,14 +133,14 @@ async function conclude(
       return {
         kind: 'failed',
         reason: 'Replaced',
-        message: `${shown} was deleted by someone else while it was waited for`,
+        message: `${shown} was deleted by another client during the wait`,
         outputs,
         effect: 'Done',
       };
     case 'NotFound':
     case undefined: {
       const waited = formatDuration(Date.now() - started);
-      const message = `${shown} is written, but after ${waited} Clusternet has not found the chart${reasonOf(seen.last)}`;
+      const message = `${shown} was written, but after ${waited} Clusternet has not found the chart${reasonOf(seen.last)}`;
       return {
         kind: 'retry',
         reason: seen.found === undefined ? 'NotReady' : 'ChartNotFound',
@@ -153,15 +153,18 @@ async function conclude(
   }
 }
 
-/** What Clusternet says of a chart. */
+/** The chart status reported by Clusternet. */
 interface ChartSeen {
-  /** `gone`: the chart is not there, or another one; undefined: nothing yet. */
+  /** `gone`: the chart was deleted or recreated. Undefined: no result yet. */
   found: 'Found' | 'NotFound' | 'gone' | undefined;
-  /** The chart as it was last seen. */
+  /** The last observed object. */
   last: KubeObject | undefined;
 }
 
-/** Waits until Clusternet has looked for a chart. What it had said of the former one counts only after a while. */
+/**
+ * Waits until Clusternet has looked up a chart. A phase that may predate the write is trusted only after a quiet
+ * period.
+ */
 async function awaitChart(
   attempt: Attempt,
   key: ObjectKey,

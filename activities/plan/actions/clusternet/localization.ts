@@ -6,8 +6,8 @@ import type { ObjectHandler } from '../objects/object-handler.js';
 import { createOverrideHandler } from './override-object.js';
 
 /**
- * Localization actions: overrides of what Clusternet deploys to one cluster (in the original: LocalizationAction;
- * S3.31, S3.32).
+ * Handles Localization actions, which override what Clusternet deploys to one cluster (LocalizationAction in
+ * bcs-drplan-controller; S3.31, S3.32).
  */
 export function createLocalizationHandler(options: Partial<ObjectHandlerOptions> = {}): ObjectHandler {
   return createOverrideHandler(
@@ -26,10 +26,10 @@ export function createLocalizationHandler(options: Partial<ObjectHandlerOptions>
       async doubts({ metadata: { namespace = '' } }, { kube }) {
         const clusters = await kube
           .list({ apiVersion: CLUSTERS, kind: 'ManagedCluster' }, { namespace, limit: 1 })
-          // An account that may not list clusters may still write Localizations; this is only a hint.
+          // Only a hint: an account may be allowed to write Localizations without being allowed to list clusters.
           .catch(() => undefined);
         return clusters?.items.length === 0
-          ? `no ManagedCluster is in namespace ${namespace}, so it changes nothing; a Localization belongs into the namespace of its cluster`
+          ? `namespace ${namespace} has no ManagedCluster, so it has no effect; a Localization must be in its cluster's namespace`
           : undefined;
       },
     },

@@ -6,12 +6,12 @@ import { KubeError } from '../../../../kube/error.js';
 import { readOverrideSources } from './override-sources.js';
 import type { Attempt } from '../../attempt/handler.js';
 
-/** What was found: a reason not to write the object, or doubts to report. */
+/** Either a reason not to write the object, or warnings to report. */
 export type OverrideEffect = { ok: true; notes: string[] } | ({ ok: false } & Refusal);
 
 /**
- * Judges overrides against the Manifest of their feed, with what others change in it before, and against others of the
- * same kind and priority.
+ * Validates overrides against their feed's Manifest, after applying the overrides that precede them, and against other
+ * overrides of the same kind and priority.
  */
 export async function judgeOverrides(
   object: OverrideObject,
@@ -26,19 +26,19 @@ export async function judgeOverrides(
     const { notes, fault, doubts } = judgeOverride(object, sources);
     const where = sources.target?.name ?? '';
     if (fault !== undefined) {
-      const message = `${told(fault)}; it is judged by ${where}: correct the path, or use op add`;
+      const message = `${told(fault)}; checked against ${where}: correct the path, or use op add`;
       return { ok: false, reason: 'InvalidOverride', message };
     }
     return {
       ok: true,
-      notes: [...notes, ...doubts.map((doubt) => `${told(doubt)} ${where}: use op add to be sure`)],
+      notes: [...notes, ...doubts.map((doubt) => `${told(doubt)} ${where}: use op add to be safe`)],
     };
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError)) throw error;
-    // An account that may write Localizations need not be allowed to read all this.
+    // An account may be allowed to write Localizations without being allowed to read these objects.
     return {
       ok: true,
-      notes: [`whether its overrides have an effect could not be checked: ${error.message}`],
+      notes: [`could not check whether its overrides have an effect: ${error.message}`],
     };
   }
 }

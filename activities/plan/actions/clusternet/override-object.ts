@@ -1,7 +1,7 @@
 /**
- * What Localizations and Globalizations have in common: both change what Clusternet deploys, for one cluster or for
- * many (S3.32). Neither is ever replaced as a whole: their controller keeps labels on them
- * that make them effective.
+ * Logic shared by Localizations and Globalizations, which change what Clusternet deploys to one cluster or to many
+ * (S3.32). Neither is ever replaced as a whole, because their controller adds labels that they need in order to take
+ * effect.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
@@ -24,29 +24,28 @@ import { operationOf } from '../objects/operations.js';
 import { judgeOverrides } from './override-effect.js';
 import { checkOverrides } from './overrides.js';
 
-/** Priority of an override that is created without one. */
+/** Default priority of a new override. */
 const DEFAULT_PRIORITY = 500;
 
-/** What is written in an action. */
+/** An override as specified in an action. */
 export interface WrittenOverride {
   operation: string | undefined;
   name: string;
-  /** Absent for what has no namespace. */
+  /** Absent for a cluster-scoped object. */
   namespace?: string;
   body: Body;
 }
 
-/** One of the two kinds. */
+/** The behavior that differs between Localization and Globalization. */
 export interface OverrideKind {
   kind: 'Localization' | 'Globalization';
   outputs: 'localizationRef' | 'globalizationRef';
-  /** Undefined when the action lacks its block. */
+  /** Returns undefined if the action has no block for this kind. */
   read: (attempt: Attempt) => WrittenOverride | undefined;
-  /** What makes it doubtful that the object has an effect. */
+  /** Returns a warning if the object may have no effect. */
   doubts: (object: KubeObject, attempt: Attempt) => Promise<string | undefined>;
 }
 
-/** A handler of one of the two kinds. */
 export function createOverrideHandler(
   override: OverrideKind,
   options: Partial<ObjectHandlerOptions>,
@@ -76,11 +75,11 @@ export function createOverrideHandler(
 }
 
 interface Plan extends ObjectPlan {
-  /** What should be known about its effect. */
+  /** Warnings about the override's effect. */
   notes: string[];
 }
 
-/** A plan whose object, as it will be, does what it says. */
+/** Validates that the object, as it will be after the write, has the intended effect. */
 async function judged({ kind }: OverrideKind, plan: Plan, attempt: Attempt): Promise<Rendered<Plan>> {
   const [task] = plan.tasks;
   if (task === undefined || task.operation === 'Delete') return plan;
@@ -94,7 +93,7 @@ async function judged({ kind }: OverrideKind, plan: Plan, attempt: Attempt): Pro
   const effect = await judgeOverrides({ kind, name, namespace, spec }, attempt);
   if (!effect.ok) return effect;
   const { notes } = effect;
-  // Fields that an apply leaves out, and had set before, would fall back to Clusternet's ApplyLater.
+  // If an apply omitted fields that it had set before, they would revert to Clusternet's defaults, such as ApplyLater.
   return operation === 'Apply'
     ? { ...plan, notes, tasks: [{ ...task, object: { ...object, spec } }] }
     : { ...plan, notes };
@@ -106,7 +105,7 @@ async function render(override: OverrideKind, attempt: Attempt): Promise<Rendere
   if (written === undefined) {
     const field = kind.toLowerCase();
     return invalid(
-      `action "${attempt.action.name}" has no block "${field}"; write the ${kind} that it shall create or change`,
+      `action "${attempt.action.name}" has no "${field}" block; specify the ${kind} to create or change`,
     );
   }
   const named = operationOf(kind, written.operation, attempt.scope);
@@ -118,7 +117,7 @@ async function render(override: OverrideKind, attempt: Attempt): Promise<Rendere
   if (operation !== 'Delete') {
     const feed = isObject(spec.feed) ? spec.feed : undefined;
     if (operation === 'Create' && feed === undefined) {
-      return invalid(`feed is missing; a ${kind} that is created needs the source that it changes`);
+      return invalid(`feed is missing; a new ${kind} must name the object that it overrides`);
     }
     const problem = checkOverrides(spec.overrides, feed === undefined ? undefined : String(feed.kind));
     if (problem !== undefined) return { ok: false, ...problem };
@@ -159,7 +158,7 @@ async function perform(task: ObjectTask, attempt: Attempt, bounds: EffectBounds)
         return {
           kind: 'failed',
           reason: 'InvalidSpec',
-          message: `${describeKey(key)} changes ${show(now.feed)}; a change of its feed would leave that override in effect: delete it and create another one`,
+          message: `${describeKey(key)} overrides ${show(now.feed)}; changing its feed would leave the old override in effect: delete it and create a new one`,
           effect: 'None',
         };
       }
@@ -168,7 +167,10 @@ async function perform(task: ObjectTask, attempt: Attempt, bounds: EffectBounds)
   }
 }
 
-/** Values that are in effect, else our defaults: with Clusternet's ApplyLater a failover would change nothing. */
+/**
+ * Fills in the current values, or else Drover's defaults. With Clusternet's default, ApplyLater, a failover would
+ * change nothing.
+ */
 function withDefaults(
   spec: Record<string, unknown>,
   current: Record<string, unknown>,
@@ -184,7 +186,7 @@ const isToGo = ({ prior }: ObjectTask, current: KubeObject): boolean =>
   current.metadata.deletionTimestamp === undefined &&
   (prior === undefined || prior.object?.metadata.uid === current.metadata.uid);
 
-/** An override that is deleted as ApplyLater stays in effect until something else changes. */
+/** An override that is deleted while set to ApplyLater stays in effect until something else changes. */
 async function makeEffective(object: KubeObject, attempt: Attempt): Promise<void> {
   if (isObject(object.spec) && object.spec.overridePolicy === 'ApplyNow') return;
   attempt.beforeEffect();
@@ -209,7 +211,7 @@ async function doubts(
   return override.doubts(object, attempt);
 }
 
-/** Clusternet upgrades a release on top of its present values, so that those an override gave are never removed. */
+/** Clusternet upgrades a release on top of its current values, so values set by an override are never removed. */
 function keptValues({ kind, spec }: KubeObject): string | undefined {
   const { feed, overrides } = isObject(spec) ? spec : {};
   if (!isObject(feed) || feed.kind !== 'HelmChart' || !Array.isArray(overrides)) return undefined;
@@ -217,7 +219,7 @@ function keptValues({ kind, spec }: KubeObject): string | undefined {
     (one) => isObject(one) && one.type === 'Helm' && one.overrideChart !== true,
   );
   return gives
-    ? `Clusternet keeps the values of a release: those that this ${kind ?? 'override'} gives stay in it when the override goes; write the values of before to take them back`
+    ? `Clusternet reuses a release's values: those set by this ${kind ?? 'override'} remain after the override is deleted; write the previous values to revert them`
     : undefined;
 }
 

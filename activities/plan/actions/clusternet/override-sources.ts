@@ -1,25 +1,24 @@
-/** What Clusternet keeps in the parent about one feed: its Manifest, and the overrides that change it. */
+/** Reads a feed's Manifest, and the overrides that apply to it, from the parent cluster. */
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
-/** Namespace in which Clusternet keeps the objects that feeds name. */
+/** The namespace in which Clusternet stores the objects that feeds reference. */
 const MANIFESTS = 'clusternet-reserved';
 
 const APPS = 'apps.clusternet.io/v1alpha1';
 const CONFIG = 'apps.clusternet.io/config';
 
-/** What to read. */
 export interface OverrideQuery {
   kind: 'Localization' | 'Globalization';
   /** Namespace of a Localization. */
   namespace?: string | undefined;
   feed: Record<string, unknown>;
-  /** Whether the Manifest of the feed matters. */
+  /** Whether to read the feed's Manifest. */
   target: boolean;
 }
 
-/** What was found. Overrides of other feeds are among them. */
+/** The lists also include overrides for other feeds. */
 export interface FoundOverrides {
   target?: { name: string; document: unknown };
   local: KubeObject[];
@@ -27,9 +26,9 @@ export interface FoundOverrides {
 }
 
 /**
- * Reads what is needed to judge an override.
+ * Reads the objects needed to validate an override.
  *
- * @throws KubeError also where the kinds are not there
+ * @throws KubeError also if the CRDs are not installed
  */
 export async function readOverrideSources(
   kube: KubeClient,

@@ -2,7 +2,7 @@ import { isObject } from '../../../../api/core/json.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
 import { readYaml } from '../../../../api/core/yaml.js';
 
-/** What the value of each type of override must be. Field… exist in newer versions of Clusternet only. */
+/** The required shape of the value for each override type. The Field… types exist only in newer Clusternet versions. */
 const SHAPES: Record<string, 'operations' | 'map'> = {
   JSONPatch: 'operations',
   FieldJSONPatch: 'operations',
@@ -13,10 +13,10 @@ const SHAPES: Record<string, 'operations' | 'map'> = {
 const PATCH_OPERATIONS = ['add', 'remove', 'replace', 'move', 'copy', 'test'];
 
 /**
- * Checks rendered overrides of a Localization: one that cannot be read fails the whole deployment to its cluster, and
- * only an Event says so (therefore it is refused before it is sent).
+ * Validates the rendered overrides of a Localization before it is written. An override that cannot be parsed fails the
+ * whole deployment to its cluster, and only an Event reports that.
  *
- * @param feedKind kind of the source that is changed, where it is known
+ * @param feedKind the kind of the overridden object, if known
  */
 export function checkOverrides(overrides: unknown, feedKind: string | undefined): Refusal | undefined {
   if (overrides === undefined || overrides === null) return undefined;
@@ -35,13 +35,13 @@ function problemOf(override: unknown, feedKind: string | undefined): string | un
   const { type, value } = override;
   const shape = typeof type === 'string' && Object.hasOwn(SHAPES, type) ? SHAPES[type] : undefined;
   if (shape === undefined) {
-    return `type ${JSON.stringify(type)} is not known; allowed are ${Object.keys(SHAPES).join(', ')}`;
+    return `unknown type ${JSON.stringify(type)}; must be one of ${Object.keys(SHAPES).join(', ')}`;
   }
   // The reverse is accepted: Clusternet merges the map of a Helm override into any object.
   if (feedKind === 'HelmChart' && type !== 'Helm') {
     return `type ${String(type)} has no effect on a HelmChart; use Helm`;
   }
-  if (typeof value !== 'string') return 'value is not a text; write YAML or JSON as a text';
+  if (typeof value !== 'string') return 'value is not a string; provide YAML or JSON as a string';
   const read = readYaml(value);
   if (!read.ok) return `value is neither YAML nor JSON: ${read.problem}`;
   const content = read.value;
@@ -49,10 +49,10 @@ function problemOf(override: unknown, feedKind: string | undefined): string | un
   if (!Array.isArray(content)) return `value of type ${String(type)} must be a list of operations`;
   for (const [index, operation] of (content as unknown[]).entries()) {
     if (!isObject(operation) || !PATCH_OPERATIONS.includes(String(operation.op))) {
-      return `operation ${index + 1} has no valid op; allowed are ${PATCH_OPERATIONS.join(', ')}`;
+      return `operation ${index + 1} has no valid op; must be one of ${PATCH_OPERATIONS.join(', ')}`;
     }
     if (typeof operation.path !== 'string' || (operation.path !== '' && !operation.path.startsWith('/'))) {
-      return `operation ${index + 1} has no valid path; it begins with "/"`;
+      return `operation ${index + 1} has no valid path; it must begin with "/"`;
     }
   }
   return undefined;

@@ -1,7 +1,7 @@
 /**
- * Subscriptions per cluster: instead of one Subscription for all clusters an action writes one for each of them (the
- * original's `clusterExecutionMode: PerCluster`). To the code that carries out Subscriptions, each of them is one like
- * any other, with its own name and subscriber.
+ * Per-cluster Subscriptions: the action writes one Subscription for each cluster instead of one for all
+ * (`clusterExecutionMode: PerCluster` in bcs-drplan-controller). The Subscription handler treats each as an ordinary
+ * Subscription with its own name and subscriber.
  */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
@@ -19,10 +19,10 @@ import type { ObjectHandler } from '../objects/object-handler.js';
 import { operationOf } from '../objects/operations.js';
 import { chooseTargets } from './subscription-targets.js';
 
-/** Most clusters of one action: each has its part in status. */
+/** Maximum number of clusters per action. Each one adds an entry to status. */
 export const MAX_CLUSTERS = 200;
 
-/** What decides about several clusters has no meaning for one. */
+/** Fields that schedule across clusters and have no meaning for a single one. */
 const FOR_SEVERAL = new Set([
   'subscribers',
   'schedulingStrategy',
@@ -30,7 +30,7 @@ const FOR_SEVERAL = new Set([
   'schedulingBySubGroup',
 ]);
 
-/** Lets a handler of Subscriptions carry them out per cluster, too. */
+/** Adds per-cluster execution to a Subscription handler. */
 export function perCluster(handler: ObjectHandler): ObjectHandler & Required<Pick<Handler, 'targets'>> {
   return {
     targets: findTargets,
@@ -46,7 +46,8 @@ export function perCluster(handler: ObjectHandler): ObjectHandler & Required<Pic
 const isPart = ({ task }: Attempt): boolean => task.at.cluster !== undefined;
 
 /**
- * The attempt at the Subscription of one cluster. Placeholders are not filled in here, so that this happens only once.
+ * Derives the attempt for one cluster's Subscription. Placeholders are left in place so that they are rendered only
+ * once.
  */
 function partOf(attempt: Attempt): Attempt {
   const { action, scope, task } = attempt;
@@ -74,7 +75,7 @@ function childOf(
   child: { name: string; clusterId: string; operation: string },
 ): SubscriptionAction {
   const { operation, name: _, namespace, spec, ...flat } = block;
-  // A spec written in both forms is refused where it is carried out.
+  // A spec given in both forms is rejected later, when the action runs.
   if (spec !== undefined && Object.values(flat).some((value) => value !== undefined)) {
     return { ...block, name: child.name };
   }
@@ -94,7 +95,7 @@ function childOf(
   };
 }
 
-/** Which clusters there are; what becomes of others later does not matter to the action. */
+/** Selects the target clusters once. Later changes to the set of clusters do not affect the action. */
 async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
   const { action, kube, scope, signal, task } = attempt;
   const block = action.subscription;
@@ -106,7 +107,7 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
   if (block === undefined) {
     return failed({
       reason: 'InvalidSpec',
-      message: `action "${action.name}" has no block "subscription"; write the Subscription to change`,
+      message: `action "${action.name}" has no "subscription" block; specify the Subscription to change`,
     });
   }
   const named = operationOf('Subscription', block.operation, scope);
@@ -122,7 +123,7 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
     const namespace = renderString(block.namespace ?? '', scope) || task.run.namespace;
     const clusters = await clustersOfChildren(attempt, name, namespace);
     return clusters.length === 0
-      ? { kind: 'clusters', clusters, message: `no Subscription of a cluster is there for ${name}` }
+      ? { kind: 'clusters', clusters, message: `no per-cluster Subscriptions exist for ${name}` }
       : limited(clusters);
   }
   const targets = chooseTargets(subscribers, await listClusters(kube, signal));
@@ -133,7 +134,7 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
   if (odd !== undefined) {
     return failed({
       reason: 'ClusterNotSelectable',
-      message: `ManagedCluster ${bindingOf(odd)} does not carry its clusterId in the label ${CLUSTER_ID}, so a Subscription cannot name it alone; set the label to ${JSON.stringify(odd.spec?.clusterId ?? '')}`,
+      message: `ManagedCluster ${bindingOf(odd)} does not have its clusterId in the label ${CLUSTER_ID}, so a Subscription cannot select it alone; set the label to ${JSON.stringify(odd.spec?.clusterId ?? '')}`,
     });
   }
   const clusters = targets.matched.map((cluster) => ({
@@ -151,7 +152,7 @@ function limited(clusters: ClusterTarget[]): TargetsOutcome {
     return {
       kind: 'failed',
       reason: 'TooManyClusters',
-      message: `${clusters.length} clusters match, and an action per cluster can have ${MAX_CLUSTERS}; narrow the labels and split it over several actions`,
+      message: `${clusters.length} clusters match, but a per-cluster action supports at most ${MAX_CLUSTERS}; narrow the labels and split it into several actions`,
     };
   }
   return {
@@ -160,7 +161,7 @@ function limited(clusters: ClusterTarget[]): TargetsOutcome {
   };
 }
 
-/** Clusters that a Subscription of this name was written for, also those that are not there any more. */
+/** Lists the clusters that have a per-cluster Subscription for this name, including clusters that no longer exist. */
 async function clustersOfChildren(
   { kube, signal }: Attempt,
   name: string,
@@ -177,7 +178,7 @@ async function clustersOfChildren(
   });
 }
 
-/** Carries a part out, and stops waiting when its cluster is taken out: nothing will be deployed there any more. */
+/** Runs the action for one cluster. Stops waiting if the cluster is removed, because nothing will be deployed to it. */
 async function runPart(attempt: Attempt, handler: Handler): Promise<AttemptResult> {
   const part = partOf(attempt);
   const operation = renderString(attempt.action.subscription?.operation || 'Create', attempt.scope);
@@ -190,12 +191,12 @@ async function runPart(attempt: Attempt, handler: Handler): Promise<AttemptResul
   const gone = {
     kind: 'failed',
     reason: 'ClusterGone',
-    message: `ManagedCluster ${namespace}/${name} with clusterId ${task.clusterId ?? ''} is not there any more; a cluster that joins later is reached by another run`,
+    message: `ManagedCluster ${namespace}/${name} with clusterId ${task.clusterId ?? ''} no longer exists; start another run to include a cluster that joins later`,
   } as const;
   if (!isThere(await kube.get<ManagedCluster>(key, { signal: attempt.signal }))) {
     return { ...gone, effect: 'None' };
   }
-  // Held here, as Node 20 may collect the signals of `AbortSignal.any` before they fire.
+  // Uses explicit controllers because Node 20 may garbage-collect `AbortSignal.any` signals before they fire.
   const lost = new AbortController();
   const over = new AbortController();
   const stop = (): void => {
@@ -218,7 +219,7 @@ async function runPart(attempt: Attempt, handler: Handler): Promise<AttemptResul
       isGone = found === true;
       if (isGone) lost.abort('cluster gone');
     },
-    // Where clusters cannot be watched, the wait lasts until the time is up.
+    // If clusters cannot be watched, the wait lasts until the timeout.
     () => undefined,
   );
   try {

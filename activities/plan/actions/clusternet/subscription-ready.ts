@@ -1,7 +1,7 @@
 /**
- * Whether every cluster of a Subscription runs what its present spec says. Clusternet has no generation in a
- * Description and leaves Success standing while a change is on its way, so Success alone proves nothing: scheduling,
- * Base and content of the Description must have followed the spec, and Success must hold after the last change.
+ * Determines whether every cluster of a Subscription runs its current spec. A Description has no observed generation
+ * and stays at Success while a change rolls out, so Success alone proves nothing. The scheduling, the Base and the
+ * Description's content must all reflect the spec, and Success must still hold after the last change.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
@@ -11,7 +11,7 @@ import { APPS, bindingOf, CLUSTERS, isReachable, ORIGIN_UID, SUBSCRIPTION_UID } 
 import type { ManagedCluster } from './clusternet.js';
 import type { Attempt } from '../../attempt/handler.js';
 
-/** What readiness is judged by. */
+/** The objects that determine a Subscription's readiness. */
 export interface SubscriptionState {
   subscription: KubeObject | undefined;
   bases: KubeObject[];
@@ -19,35 +19,33 @@ export interface SubscriptionState {
   clusters: ManagedCluster[];
 }
 
-/** What the Subscription was like before it was written. */
+/** The Subscription's state before the write. */
 export interface Before {
   generation: number | undefined;
   specHash: unknown;
 }
 
-/** Answer of {@link judge}. */
 export type Readiness =
-  /** `stale` are Descriptions that do not follow the Subscription any more, as `namespace/name`. */
+  /** `stale` lists Descriptions, as `namespace/name`, that no longer track the Subscription. */
   | { kind: 'ready'; bindings: string[]; stale: string[] }
   | { kind: 'waiting'; for: string; failure?: string }
   | { kind: 'gone' };
 
-/** How a wait ended. */
 export type Waited =
   | Extract<Readiness, { kind: 'ready' }>
-  /** The Subscription was deleted or created anew. */
+  /** The Subscription was deleted or recreated. */
   | { kind: 'gone' }
-  /** The time is up. */
+  /** The wait timed out. */
   | { kind: 'waiting'; for: string; failure?: string };
 
-/** Time that a change by Clusternet to an existing Description needs to show, unless it fails. */
+/** How long Clusternet may take to update an existing Description after a change, unless the update fails. */
 const QUIET_MS = 2000;
 const RECHECK_MS = 500;
 
 /**
- * Waits by watch until the Subscription of this uid is ready. `progress` is called with what is waited for.
+ * Watches the Subscription with this UID until it is ready. Calls `progress` with what it is waiting for.
  *
- * @param before state before the write; undefined when the Subscription is new, so that nothing can be stale
+ * @param before the state before the write; undefined for a new Subscription, where nothing can be stale
  */
 export async function waitUntilReady(
   attempt: Attempt,
@@ -57,7 +55,7 @@ export async function waitUntilReady(
 ): Promise<Waited> {
   const { name, namespace, uid } = subscription;
   const labelSelector = `${SUBSCRIPTION_UID}=${uid}`;
-  let last: Waited = { kind: 'waiting', for: 'the first answer of the API server' };
+  let last: Waited = { kind: 'waiting', for: 'the first response from the API server' };
   let seen = '';
   let quietSince = Date.now();
   const found = await observe(
@@ -98,7 +96,7 @@ export async function waitUntilReady(
   return found ?? last;
 }
 
-/** Judges one moment. */
+/** Evaluates one snapshot of the watched objects. */
 export function judge(state: SubscriptionState, before: Before | undefined): Readiness {
   const { subscription } = state;
   if (subscription === undefined) return { kind: 'gone' };
@@ -147,10 +145,11 @@ function judgeBinding(
   const feeds = feedsOf(spec);
   const bases = state.bases.filter(inCluster);
   if (bases.length === 0) return { waiting: 'no Base yet' };
-  // A race of Clusternet's controllers often makes two. Changes reach one of them only, so the others do not count.
+  // A race between Clusternet's controllers often creates two Bases. Only one receives changes, so the others are
+  // ignored.
   const isCurrent = (base: KubeObject): boolean =>
     isDeepStrictEqual(feedsOf(isObject(base.spec) ? base.spec : {}), feeds);
-  if (!bases.some(isCurrent)) return { waiting: 'its Base does not have the present feeds yet' };
+  if (!bases.some(isCurrent)) return { waiting: 'its Base does not have the current feeds yet' };
   const left = new Set(bases.filter((base) => !isCurrent(base)).map(({ metadata }) => metadata.uid));
   const isLeft = ({ metadata }: KubeObject): boolean => {
     const origin = metadata.labels?.[ORIGIN_UID];
@@ -161,13 +160,13 @@ function judgeBinding(
   if (descriptions.length === 0) return { waiting: 'no Description yet' };
   const missing = feeds.find((feed) => !descriptions.some((description) => holds(description, feed)));
   if (missing !== undefined) {
-    return { waiting: `its Description does not hold ${missing.kind} ${missing.name} yet` };
+    return { waiting: `its Description does not contain ${missing.kind} ${missing.name} yet` };
   }
   for (const description of descriptions) {
     const status = isObject(description.status) ? description.status : {};
     if (status.phase === 'Success') continue;
     if (status.phase === 'Failure') {
-      return { failure: `deployment failed: ${textOf(status.reason) || 'Clusternet gives no reason'}` };
+      return { failure: `deployment failed: ${textOf(status.reason) || 'Clusternet reported no reason'}` };
     }
     const cluster = state.clusters.find((one) => bindingOf(one) === binding);
     const lost = cluster !== undefined && !isReachable(cluster) ? '; the cluster is not Ready' : '';
@@ -198,14 +197,14 @@ function feedsOf(spec: Record<string, unknown>): Feed[] {
     .sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 }
 
-/** The objects that a Description deploys as they are; none for charts. */
+/** The raw objects that a Description deploys. Empty for Helm charts. */
 export function objectsOf(description: KubeObject): KubeObject[] {
   const spec = isObject(description.spec) ? description.spec : {};
   if (spec.deployer === 'Helm' || !Array.isArray(spec.raw)) return [];
   return (spec.raw as unknown[]).map(decode).filter(isKubeObject);
 }
 
-/** Whether a Description deploys a feed: as a chart, or as an object among its raw ones. */
+/** Whether a Description deploys a feed, either as a chart or as a raw object. */
 function holds(description: KubeObject, feed: Feed): boolean {
   const spec = isObject(description.spec) ? description.spec : {};
   const charts = Array.isArray(spec.charts) ? (spec.charts as unknown[]) : [];

@@ -1,6 +1,6 @@
 /**
- * Whether what a Subscription action removed from clusters has really stopped there. Clusternet drops its records of a
- * cluster out of reach without waiting, so that "deleted" is not "stopped" (S3.41).
+ * Checks whether the workloads that a Subscription action removed have really stopped. Clusternet drops its records for
+ * an unreachable cluster without waiting, so "deleted" does not mean "stopped" (S3.41).
  */
 import { isObject } from '../../../../api/core/json.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -11,35 +11,35 @@ import type { ManagedCluster } from './clusternet.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { chosenBy } from './subscription-targets.js';
 
-/** Clusters in which something may still run, and why that is so. */
+/** Clusters in which workloads may still be running, and why. */
 export interface UnconfirmedStops {
   /** `namespace/name`, as in bindings. */
   clusters: string[];
   message: string;
 }
 
-/** Longest wait for what is on its way out of a cluster that can be looked into. */
+/** Maximum wait for objects to disappear from a cluster that can be inspected. */
 const LOOK_MS = 10_000;
 const PAUSE_MS = 500;
 const MARGIN_MS = 1500;
 const MAX_LEFT = 5;
 
-/** What was taken away. */
 export interface Removal {
-  /** Clusters that lost the Subscription, as `namespace/name`. */
+  /** Clusters that the Subscription was removed from, as `namespace/name`. */
   bindings: readonly string[];
-  /** Clusters that keep it, whether they are bound now or not. */
+  /** Clusters that it still selects, whether or not they are currently bound. */
   kept: readonly string[];
-  /** The Subscription as it was, for its feeds and for whom it chose. */
+  /** The previous Subscription, used for its feeds and subscribers. */
   former: KubeObject | undefined;
 }
 
 /**
- * Finds clusters that cannot confirm a removal. Clusternet unbinds a cluster by itself as soon as it is not Ready, so a
- * cluster that was chosen and is out of reach counts although it is bound no longer.
+ * Finds the clusters that cannot confirm a removal. Clusternet unbinds a cluster as soon as it is not Ready, so a
+ * selected cluster that is unreachable counts even though it is no longer bound.
  *
- * @param look whether Clusternet has been told to remove: then it is waited for, and clusters in reach are looked into
- * @returns undefined when nothing is in doubt
+ * @param inspect whether the removal has already been requested; if so, waits for it and inspects the reachable
+ *   clusters
+ * @returns undefined if every removal is confirmed
  */
 export async function findUnconfirmedStops(
   attempt: Attempt,
@@ -52,7 +52,7 @@ export async function findUnconfirmedStops(
   } catch (error) {
     if (attempt.signal.aborted || !(error instanceof KubeError)) throw error;
     if (bindings.length === 0) return undefined;
-    const message = `StopUnconfirmed: whether ${bindings.join(', ')} stopped what was deployed there is not known (${error.message})`;
+    const message = `StopUnconfirmed: cannot confirm that the workloads in ${bindings.join(', ')} have stopped (${error.message})`;
     return { clusters: [...bindings], message };
   }
   const abandoned = chosenBy(former, clusters)
@@ -63,7 +63,7 @@ export async function findUnconfirmedStops(
   const texts: string[] = [];
   if (lost.length > 0) {
     texts.push(
-      `${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} out of reach, so what was deployed there may still run`,
+      `${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} unreachable, so the workloads there may still be running`,
     );
   }
   const still: string[] = [];
@@ -77,21 +77,21 @@ export async function findUnconfirmedStops(
       if (left.length === 0 && pending === undefined) continue;
       still.push(bindingOf(cluster));
       const shown = `still has ${left.slice(0, MAX_LEFT).join(', ')}${left.length > MAX_LEFT ? ', …' : ''}`;
-      const open = `does not answer Clusternet, which has yet to remove it from there (Description ${pending ?? ''})`;
+      const open = `is not responding to Clusternet, which has not yet removed the workloads there (Description ${pending ?? ''})`;
       texts.push(`${bindingOf(cluster)} ${left.length > 0 ? shown : open}`);
     }
   }
   if (texts.length === 0) return undefined;
   return {
     clusters: [...lost, ...still],
-    message: `StopUnconfirmed: ${texts.join('; ')}; make sure that it is stopped before anything else takes its place`,
+    message: `StopUnconfirmed: ${texts.join('; ')}; make sure that they have stopped before starting a replacement`,
   };
 }
 
-/** What remains of a removal: in the cluster, where it can be looked into, and in Clusternet's own records. */
+/** What is left after a removal, in the cluster (if it can be inspected) and in Clusternet's records. */
 interface Remains {
   left: string[];
-  /** A Description that Clusternet has not finished with. */
+  /** A Description that Clusternet has not finished deleting. */
   pending: string | undefined;
 }
 
@@ -103,7 +103,7 @@ async function waitUntilStopped(
 ): Promise<Remains> {
   const end = Math.min(Date.now() + LOOK_MS, attempt.deadline - MARGIN_MS);
   for (;;) {
-    // While Clusternet has not finished with a Description, nothing is confirmed, whatever the cluster shows.
+    // While a Description remains, the removal is unconfirmed regardless of the cluster's state.
     const pending = uid === undefined ? undefined : await pendingRemoval(attempt, cluster, uid);
     const left =
       pending !== undefined || keys.length === 0 ? [] : ((await leftBehind(attempt, cluster, keys)) ?? []);
@@ -115,8 +115,8 @@ async function waitUntilStopped(
 }
 
 /**
- * Clusternet releases a Subscription and its Bases before it has removed anything from the clusters. The Descriptions
- * stay until that is done.
+ * Clusternet releases a Subscription and its Bases before it removes anything from the clusters. The Descriptions
+ * remain until the removal is complete.
  */
 async function pendingRemoval(
   { kube, signal }: Attempt,
@@ -131,12 +131,15 @@ async function pendingRemoval(
     return items[0]?.metadata.name;
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError)) throw error;
-    // An account that may change Subscriptions need not be allowed to read Descriptions.
+    // An account may be allowed to change Subscriptions without being allowed to read Descriptions.
     return undefined;
   }
 }
 
-/** Objects that a Subscription deploys; charts are not objects of the cluster. */
+/**
+ * Keys of the objects that a Subscription deploys. Charts are excluded because they are not objects in the child
+ * cluster.
+ */
 function feedKeys(subscription: KubeObject | undefined): ObjectKey[] {
   const spec = isObject(subscription?.spec) ? subscription.spec : {};
   const feeds = Array.isArray(spec.feeds) ? (spec.feeds as unknown[]) : [];

@@ -5,16 +5,16 @@ import { bindingOf, isReachable } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
 import { evaluateSelector } from '../../objects/label-selector.js';
 
-/** The clusters that subscribers choose, or why they cannot be sent. */
+/** The clusters that the subscribers select, or why the subscribers are rejected. */
 export type Targets = { ok: true; matched: ManagedCluster[]; warning?: string } | ({ ok: false } & Refusal);
 
 /**
- * Finds the clusters that subscribers choose. Choosing none, or none that is known, is refused: Clusternet acts on an
- * empty match too, and so removes everything everywhere (S3.39).
+ * Finds the clusters that the subscribers select. Rejects subscribers that match no known cluster, because Clusternet
+ * also acts on an empty match and would remove the feeds from every cluster (S3.39).
  */
 export function chooseTargets(subscribers: unknown, clusters: readonly ManagedCluster[]): Targets {
   if (!Array.isArray(subscribers) || subscribers.length === 0) {
-    return refuse('subscribers is empty; name the clusters by a clusterAffinity');
+    return refuse('subscribers is empty; select the clusters with a clusterAffinity');
   }
   const matched = new Set<ManagedCluster>();
   const unmatched: number[] = [];
@@ -22,7 +22,7 @@ export function chooseTargets(subscribers: unknown, clusters: readonly ManagedCl
     const affinity = isObject(subscriber) ? subscriber.clusterAffinity : undefined;
     if (affinity === undefined || affinity === null) {
       return refuse(
-        `subscribers[${index}] has no clusterAffinity; write the labels of the clusters, or {} for all of them`,
+        `subscribers[${index}] has no clusterAffinity; specify the cluster labels, or {} for all clusters`,
       );
     }
     let found = false;
@@ -42,7 +42,7 @@ export function chooseTargets(subscribers: unknown, clusters: readonly ManagedCl
     return {
       ok: false,
       reason: 'NoMatchingCluster',
-      message: `no ManagedCluster matches the clusterAffinity of the subscribers, which would remove the feeds from every cluster; known clusters are ${shown}: correct the labels, or use operation Delete if that is meant`,
+      message: `no ManagedCluster matches the clusterAffinity of the subscribers, which would remove the feeds from every cluster; known clusters are ${shown}: correct the labels, or use operation Delete if that is intended`,
     };
   }
   return {
@@ -55,12 +55,12 @@ export function chooseTargets(subscribers: unknown, clusters: readonly ManagedCl
 }
 
 /**
- * Why subscribers would stop what runs now: Clusternet binds no cluster that is not Ready, so choosing only such
- * clusters is the same as choosing none. A Subscription that tolerates their taint is bound to them, and stops what
- * runs, too.
+ * Returns a message if the new subscribers would stop running workloads without starting them elsewhere. Clusternet
+ * does not bind a cluster that is not Ready, so selecting only such clusters is the same as selecting none. A
+ * Subscription that tolerates their taint is bound to them, but still stops the running workloads.
  *
- * @param bound clusters that the Subscription is bound to now, as `namespace/name`
- * @returns undefined when nothing is stopped, or something takes its place
+ * @param bound the clusters that the Subscription is currently bound to, as `namespace/name`
+ * @returns undefined if nothing is stopped, or if a Ready cluster takes over
  */
 export function strandedBy(
   matched: readonly ManagedCluster[],
@@ -70,10 +70,10 @@ export function strandedBy(
   if (matched.some(isReachable)) return undefined;
   const running = clusters.filter((one) => isReachable(one) && bound.includes(bindingOf(one))).map(bindingOf);
   if (running.length === 0) return undefined;
-  return `no cluster that the subscribers choose is Ready (${matched.map(bindingOf).join(', ')}): Clusternet would remove the feeds from ${running.join(', ')} and bring them nowhere now; wait until one is Ready, choose others, or use operation Delete if a stop is meant`;
+  return `none of the clusters that the subscribers select is Ready (${matched.map(bindingOf).join(', ')}): Clusternet would remove the feeds from ${running.join(', ')} without deploying them elsewhere; wait until one is Ready, select others, or use operation Delete to stop them`;
 }
 
-/** Clusters that the subscribers of a Subscription choose, whether they are Ready or not. */
+/** The clusters that a Subscription's subscribers select, whether or not they are Ready. */
 export function chosenBy(
   subscription: KubeObject | undefined,
   clusters: readonly ManagedCluster[],

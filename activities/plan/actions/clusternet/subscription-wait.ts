@@ -1,4 +1,4 @@
-/** Waits for a Subscription: first for what Clusternet says of it, then for the clusters themselves. */
+/** Waits for a Subscription: first for Clusternet's status, then for the child clusters themselves. */
 import { formatDuration } from '../../../../api/core/duration.js';
 import { KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -9,10 +9,10 @@ import type { Attempt } from '../../attempt/handler.js';
 import { waitUntilReady } from './subscription-ready.js';
 import type { Before } from './subscription-ready.js';
 
-/** An attempt ends this long before its deadline, so that it can still say what it waited for. */
+/** An attempt stops this long before its deadline, so that it can still report what it was waiting for. */
 const MARGIN_MS = 1500;
 
-/** How a wait ended; `message` is for a person. */
+/** The outcome of a wait. `message` is shown to the user. */
 export type Ending =
   | { kind: 'ready'; message: string }
   | { kind: 'failed'; reason: 'Replaced'; message: string }
@@ -20,10 +20,10 @@ export type Ending =
   | { kind: 'interrupted'; message: string };
 
 /**
- * Waits until the Subscription of this uid is applied everywhere, and until its objects are ready in every cluster that
- * can be looked into. The message says which clusters could not be.
+ * Waits until the Subscription with this UID is applied to all clusters, and its objects are ready in every cluster
+ * that can be inspected. The message lists the clusters that could not be inspected.
  *
- * @param before state before the write; undefined when the Subscription is new
+ * @param before the state before the write; undefined for a new Subscription
  */
 export async function awaitSubscription(
   attempt: Attempt,
@@ -41,11 +41,11 @@ export async function awaitSubscription(
   };
   const late = async (text: string, failure: string | undefined): Promise<Ending> => {
     const complaints = await complaintsAbout(attempt, uid);
-    const said = complaints.length === 0 ? '' : `; Clusternet says: ${complaints.join('; ')}`;
+    const said = complaints.length === 0 ? '' : `; Clusternet reports: ${complaints.join('; ')}`;
     return {
       kind: 'retry',
       reason: failure === undefined ? 'NotReady' : 'DeploymentFailed',
-      message: `${what} is written, but after ${formatDuration(Date.now() - started)} not ready: ${failure ?? `it waits for ${text}`}${said}`,
+message: `${what} was written, but is not ready after ${formatDuration(Date.now() - started)}: ${failure ?? `waiting for ${text}`}${said}`,
     };
   };
   try {
@@ -54,7 +54,7 @@ export async function awaitSubscription(
       progress,
     });
     if (waited.kind === 'gone') {
-      const message = `${what} was deleted by someone else while it was waited for`;
+      const message = `${what} was deleted by another client during the wait`;
       return { kind: 'failed', reason: 'Replaced', message };
     }
     if (waited.kind === 'waiting') return await late(waited.for, waited.failure);
@@ -75,7 +75,10 @@ export async function awaitSubscription(
 
 const MAX_COMPLAINTS = 3;
 
-/** What Clusternet says when two of its controllers write one object at once. It tries again, and nothing is wrong. */
+/**
+ * The update conflict that Clusternet reports when two of its controllers write one object. It retries, so this is
+ * harmless.
+ */
 const CONFLICT = /the object has been modified/;
 
 interface Complaint {
@@ -85,8 +88,8 @@ interface Complaint {
 }
 
 /**
- * Warnings that Clusternet has reported about the Bases and Descriptions of a Subscription. An override that cannot be
- * applied, a feed that does not exist and missing credentials are reported nowhere else.
+ * Collects Clusternet's Warning Events for a Subscription's Bases and Descriptions. An override that cannot be applied,
+ * a missing feed and missing credentials are reported nowhere else.
  */
 async function complaintsAbout(attempt: Attempt, uid: string): Promise<string[]> {
   const { kube, signal } = attempt;
@@ -107,11 +110,11 @@ async function complaintsAbout(attempt: Attempt, uid: string): Promise<string[]>
       const { namespace, reason, message } = complaint;
       const culprit = await overrideAtFault(attempt, complaint);
       const text = `${namespace}: ${reason}: ${message}`.slice(0, 300);
-      return culprit === undefined ? text : `${text} (told of Localization ${culprit}, too)`;
+      return culprit === undefined ? text : `${text} (also reported for Localization ${culprit})`;
     });
     return [...new Set(await Promise.all(texts))].slice(0, MAX_COMPLAINTS);
   } catch (error) {
-    // An account that may deploy need not be allowed to read Events; this only helps to find the cause.
+    // Only a diagnostic aid: an account may be allowed to deploy without being allowed to read Events.
     if (error instanceof KubeError) return [];
     throw error;
   }
@@ -143,7 +146,7 @@ async function warningsOn(
     .filter(({ message }) => !CONFLICT.test(message));
 }
 
-/** The Localization with the same warning: for a Base, Clusternet does not say which override stops it. */
+/** Finds the Localization with the same warning. On a Base, Clusternet does not report which override failed. */
 async function overrideAtFault(attempt: Attempt, complaint: Complaint): Promise<string | undefined> {
   const events = await warningsOn(attempt, complaint.namespace, 'kind=Localization');
   return events.findLast(({ message }) => message !== '' && complaint.message.includes(message))?.name;
@@ -158,18 +161,17 @@ function readyMessage(
   for (const { binding, why } of unverified) reasons.set(why, [...(reasons.get(why) ?? []), binding]);
   return [
     `applied in ${bindings.join(', ')}`,
-    ...(verified.length > 0 ? [`seen ready in ${verified.join(', ')} itself`] : []),
-    ...[...reasons].map(([why, names]) => `not looked into ${names.join(', ')}: ${why}`),
+    ...(verified.length > 0 ? [`verified ready in ${verified.join(', ')}`] : []),
+    ...[...reasons].map(([why, names]) => `not verified in ${names.join(', ')}: ${why}`),
     ...(stale.length > 0
       ? [
-          `Clusternet has made more than one Base of it for a cluster, and its changes do not reach Description ${stale.join(', ')}: what only that one still holds may be deployed again; operation Replace clears it`,
+          `Clusternet created duplicate Bases for a cluster, so changes do not reach Description ${stale.join(', ')}: objects that remain only in it may be redeployed; use operation Replace to clear it`,
         ]
       : []),
     ...drift.slice(0, 5).map((text) => `drift, which Clusternet does not repair: ${text}`),
   ].join('; ');
 }
 
-/** Key of a Subscription. */
 export const subscriptionKey = (name: string, namespace: string): ObjectKey => ({
   apiVersion: APPS,
   kind: 'Subscription',
