@@ -8,6 +8,7 @@ import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime } from '@t
 import type { WorkflowBundle } from '@temporalio/worker';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { poll } from '../support/poll.js';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { createActivities } from '../../activities/index.js';
 import type { ActionInput, Retry } from '../../api/plan/snapshot/run.js';
@@ -138,14 +139,6 @@ function start(
   });
 }
 
-async function until(look: () => boolean): Promise<void> {
-  for (let tries = 0; tries < 400; tries += 1) {
-    if (look()) return;
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-  throw new Error('did not happen within 10 s');
-}
-
 const rounds = (): number[] => calls.map(({ key }) => Number(key.slice(key.lastIndexOf('/') + 1)));
 
 describe('attempts on a real server', () => {
@@ -192,7 +185,7 @@ describe('attempts on a real server', () => {
     answers = [null];
     const { outcome, took } = await worker.runUntil(async () => {
       const handle = await start({});
-      await until(() => calls.length === 1);
+      await poll(() => calls.length === 1);
       const asked = Date.now();
       await handle.cancel();
       const result: ActionOutcome = await handle.result();
@@ -201,7 +194,7 @@ describe('attempts on a real server', () => {
     expect(outcome).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Unknown', round: 0 });
     // Far below the minutes it would wait; the figure itself is the benchmark's business.
     expect(took).toBeLessThan(15_000);
-    await until(() => calls[0]?.closed === true);
+    await poll(() => calls[0]?.closed === true);
     expect(calls).toHaveLength(1);
   });
 
@@ -209,7 +202,7 @@ describe('attempts on a real server', () => {
     answers = [null];
     const first = await startWorker({ shutdownGraceTime: 200 });
     const handle = await start({}, { retry: { limit: 0 } });
-    await until(() => calls.length === 1);
+    await poll(() => calls.length === 1);
     await first.stop();
     answers = [200];
     const second = await startWorker();

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
 import type { LocalizationAction, SubscriptionAction } from '../../api/plan/types.js';
@@ -33,8 +34,8 @@ beforeAll(async () => {
     });
   }
   for (const name of ['web', 'shop']) await bench.kube.create(configMapManifest(id, name));
-  await eventually(() => clusterReady('a'), 'True');
-  await eventually(() => clusterReady('b'), 'True');
+  await pollUntilEqual(() => clusterReady('a'), 'True');
+  await pollUntilEqual(() => clusterReady('b'), 'True');
 });
 
 afterAll(async () => {
@@ -43,7 +44,7 @@ afterAll(async () => {
     { namespace: bench.namespace },
   );
   for (const { metadata } of items) await bench.kube.delete(subscriptionKey(metadata.name));
-  await eventually(async () => (await basesOf('a')).length + (await basesOf('b')).length, 0);
+  await pollUntilEqual(async () => (await basesOf('a')).length + (await basesOf('b')).length, 0);
   for (const name of ['web', 'shop']) {
     await bench.kube.delete({
       apiVersion: APPS,
@@ -57,10 +58,6 @@ afterAll(async () => {
   }
   await bench.close();
 });
-
-async function eventually(read: () => Promise<unknown>, expected: unknown): Promise<void> {
-  await vi.waitFor(async () => expect(await read()).toEqual(expected), { timeout: 60_000, interval: 50 });
-}
 
 /** Feeds carry the run's own namespace, so that runs do not meet. */
 const feed = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, namespace: `app-${id}` });
@@ -277,7 +274,7 @@ describe('Subscription', () => {
     const base = subscription({ name: 'lost', feeds: [feed('web')], subscribers: toSites('a', 'b') });
     await base.run();
     await annotate('b', NOT_READY, 'yes');
-    await eventually(() => clusterReady('b'), 'Unknown');
+    await pollUntilEqual(() => clusterReady('b'), 'Unknown');
     const narrow = subscription(
       { operation: 'Patch', name: 'lost', subscribers: toSites('a') },
       { waitReady: false },
@@ -288,12 +285,12 @@ describe('Subscription', () => {
       message: containing(`StopUnconfirmed: ${siteNamespace('b')}/site-b is out of reach`),
     });
     await narrow.undo();
-    await eventually(async () => (await getSubscription('lost'))?.spec.subscribers, toSites('a', 'b'));
+    await pollUntilEqual(async () => (await getSubscription('lost'))?.spec.subscribers, toSites('a', 'b'));
     const remove = subscription({ operation: 'Delete', name: 'lost' });
     await remove.capture();
     const result = await remove.run();
     await annotate('b', NOT_READY, null);
-    await eventually(() => clusterReady('b'), 'True');
+    await pollUntilEqual(() => clusterReady('b'), 'True');
     expect(result).toMatchObject({ kind: 'succeeded' });
     expect(await getSubscription('lost')).toBeUndefined();
     expect(await remove.undo()).toMatchObject({ kind: 'succeeded' });
@@ -353,9 +350,9 @@ describe('Localization', () => {
       overridePolicy: 'ApplyNow',
       priority: 500,
     });
-    await eventually(() => deployed('a'), { web: { mode: 'active' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'active' } });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    await eventually(() => deployed('a'), { web: { mode: 'standby' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'standby' } });
   });
 
   it('patches only what is written, keeps labels and finalizers, and restores [S3.32]', async () => {
@@ -364,7 +361,7 @@ describe('Localization', () => {
       spec: { priority: 600, feed: feed('web'), overrides: override('data: {mode: first}') },
     });
     await base.run();
-    await eventually(
+    await pollUntilEqual(
       async () => Object.keys((await getLocalization('patched'))?.metadata.labels ?? {}).length,
       3,
     );
@@ -380,9 +377,9 @@ describe('Localization', () => {
     expect(patched?.spec).toMatchObject({ priority: 600, overridePolicy: 'ApplyNow' });
     expect(Object.keys(patched?.metadata.labels ?? {})).toEqual(Object.keys(before?.metadata.labels ?? {}));
     expect(patched?.metadata.finalizers).toEqual(before?.metadata.finalizers);
-    await eventually(() => deployed('a'), { web: { mode: 'second' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'second' } });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    await eventually(() => deployed('a'), { web: { mode: 'first' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'first' } });
     expect((await getLocalization('patched'))?.spec).toEqual(before?.spec);
     await base.undo();
   });
@@ -408,9 +405,9 @@ describe('Localization', () => {
       overridePolicy: 'ApplyNow',
       priority: 500,
     });
-    await eventually(() => deployed('a'), { web: { mode: 'two' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'two' } });
     await second.undo();
-    await eventually(() => deployed('a'), { web: { mode: 'one' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'one' } });
     await first.undo();
     expect(await getLocalization('applied')).toBeUndefined();
   });
@@ -423,7 +420,7 @@ describe('Localization', () => {
       overrides: override('data: {mode: later}'),
     });
     expect(await base.run()).toMatchObject({ message: containing('ApplyLater') });
-    await eventually(
+    await pollUntilEqual(
       async () => Object.keys((await getLocalization('later'))?.metadata.labels ?? {}).length,
       3,
     );
@@ -433,7 +430,7 @@ describe('Localization', () => {
       kind: 'succeeded',
       outputs: { localizationRef: { name: 'later' } },
     });
-    await eventually(() => deployed('a'), { web: { mode: 'standby' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'standby' } });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await getLocalization('later'))?.spec).toMatchObject({ overridePolicy: 'ApplyLater' });
     await bench.kube.delete(localizationKey('later'));

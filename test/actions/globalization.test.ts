@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { createGlobalizationHandler } from '../../activities/plan/actions/clusternet/globalization.js';
 import type { GlobalizationAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { containing, openBench, startLife } from '../support/attempts.js';
 import type { Bench, Life } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
-import { APPS, eventually, openSites } from '../support/sites.js';
+import { APPS, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
 
 const globalizations = createGlobalizationHandler({ finalizerWaitMs: 10_000 });
@@ -24,7 +25,7 @@ beforeAll(async () => {
       subscribers: [{ clusterAffinity: sites.affinity('a', 'b') }],
     },
   });
-  await eventually(() => modes(), ['standby', 'standby']);
+  await pollUntilEqual(() => modes(), ['standby', 'standby']);
 });
 
 afterAll(async () => {
@@ -34,8 +35,8 @@ afterAll(async () => {
     namespace: bench.namespace,
     name: 'base',
   });
-  await eventually(() => sites.deployed('a'), {});
-  await eventually(() => sites.deployed('b'), {});
+  await pollUntilEqual(() => sites.deployed('a'), {});
+  await pollUntilEqual(() => sites.deployed('b'), {});
   await sites.close();
   await bench.close();
 });
@@ -77,11 +78,11 @@ describe('Globalization', () => {
       },
     });
     expect(await get('all')).toMatchObject({ spec: { overridePolicy: 'ApplyNow', priority: 500 } });
-    await eventually(modes, ['active', 'active']);
+    await pollUntilEqual(modes, ['active', 'active']);
     expect(await action.settle()).toMatchObject({ kind: 'succeeded' });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await get('all')).toBeUndefined();
-    await eventually(modes, ['standby', 'standby']);
+    await pollUntilEqual(modes, ['standby', 'standby']);
   });
 
   it('patches only what is written, restores it, and brings a deleted one back [S3.30] [S3.33]', async () => {
@@ -97,7 +98,7 @@ describe('Globalization', () => {
     });
     await base.capture();
     expect(await base.run()).toMatchObject({ kind: 'succeeded' });
-    await eventually(modes, ['first', 'standby']);
+    await pollUntilEqual(modes, ['first', 'standby']);
 
     const patch = globalization({
       name: 'some',
@@ -107,16 +108,16 @@ describe('Globalization', () => {
     await patch.capture();
     expect(await patch.run()).toMatchObject({ kind: 'succeeded' });
     expect(await get('some')).toMatchObject({ spec: { priority: 600, overridePolicy: 'ApplyNow' } });
-    await eventually(modes, ['second', 'standby']);
+    await pollUntilEqual(modes, ['second', 'standby']);
     expect(await patch.undo()).toMatchObject({ kind: 'succeeded' });
-    await eventually(modes, ['first', 'standby']);
+    await pollUntilEqual(modes, ['first', 'standby']);
 
     const removal = globalization({ name: 'some', operation: 'Delete' });
     await removal.capture();
     expect(await removal.run()).toMatchObject({ kind: 'succeeded' });
-    await eventually(modes, ['standby', 'standby']);
+    await pollUntilEqual(modes, ['standby', 'standby']);
     expect(await removal.undo()).toMatchObject({ kind: 'succeeded' });
-    await eventually(modes, ['first', 'standby']);
+    await pollUntilEqual(modes, ['first', 'standby']);
     // What was recreated is not what the first action made, which so leaves it alone.
     await base.undo();
     await bench.kube.delete({ apiVersion: APPS, kind: 'Globalization', name: named('some') });

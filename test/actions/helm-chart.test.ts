@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { createHelmChartHandler } from '../../activities/plan/actions/clusternet/helm-chart.js';
 import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
 import type { HelmChartAction } from '../../api/plan/types.js';
@@ -6,7 +7,7 @@ import type { KubeObject } from '../../kube/object.js';
 import { containing, openBench, startLife } from '../support/attempts.js';
 import type { Bench, Life } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
-import { APPS, eventually, FAIL, openSites } from '../support/sites.js';
+import { APPS, FAIL, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
 
 const charts = createHelmChartHandler({ finalizerWaitMs: 3000 });
@@ -112,7 +113,7 @@ describe('HelmChart', () => {
       message: containing('HelmChart'),
     });
     await bench.kube.delete({ ...subscription, namespace: bench.namespace, name: 'user' });
-    await eventually(() => get('used'), undefined);
+    await pollUntilEqual(() => get('used'), undefined);
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 

@@ -1,3 +1,4 @@
+import { pollFor } from '../support/poll.js';
 import { DEFAULT_RETRY } from '../../api/plan/actions/default-retry.js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { AbortReason } from '../../activities/core/abort.js';
@@ -89,15 +90,6 @@ function controlled(
   return { attempt, abort: (reason) => controller.abort(reason), memo: () => memo };
 }
 
-async function until<T>(look: () => Promise<T | undefined> | T | undefined): Promise<T> {
-  for (let tries = 0; tries < 200; tries += 1) {
-    const found = await look();
-    if (found !== undefined) return found;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw new Error('did not happen within 10 s');
-}
-
 const HANG = { [podAnnotations.hang]: '1' };
 
 describe('a Job', () => {
@@ -117,7 +109,7 @@ describe('a Job', () => {
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await get(name)).toBeUndefined();
     // Pods that have ended are no longer waited for; Kubernetes takes them away a moment later.
-    await until(async () => ((await pods(uid)).length === 0 ? true : undefined));
+    await pollFor('the Job', async () => ((await pods(uid)).length === 0 ? true : undefined));
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
@@ -143,7 +135,7 @@ describe('a Job', () => {
     const action = life({ annotations: { [podAnnotations.duration]: '1500ms' } });
     const first = controlled(action);
     const lost = jobHandler.run(first.attempt);
-    await until(() => first.memo());
+    await pollFor('the Job', () => first.memo());
     const second = await jobHandler.run(action.attempt({ remembered: first.memo() }));
     const third = await jobHandler.run(action.attempt());
     expect(second).toMatchObject({ kind: 'succeeded' });
@@ -171,7 +163,7 @@ describe('a Job', () => {
     const action = life({ annotations: HANG });
     const { attempt, memo } = controlled(action);
     const running = jobHandler.run(attempt);
-    await until(() => memo());
+    await pollFor('the Job', () => memo());
     const key = { apiVersion: 'batch/v1', kind: 'Job' };
     const [job] = (
       await bench.kube.list<Job>(key, {
@@ -215,8 +207,10 @@ describe('a Job that does not end', () => {
     const action = life({ annotations: HANG, timeoutMs: 60_000 });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
-    await until(() => memo());
-    await until(async () => ((await pods(String(memo()?.jobUid))).length > 0 ? true : undefined));
+    await pollFor('the Job', () => memo());
+    await pollFor('the Job', async () =>
+      (await pods(String(memo()?.jobUid))).length > 0 ? true : undefined,
+    );
     abort('timeout');
     const result = await running;
     expect(result).toMatchObject({ kind: 'failed', reason: 'Timeout', effect: 'Unknown' });
@@ -229,7 +223,7 @@ describe('a Job that does not end', () => {
   it('is deleted on cancel [S3.26]', async () => {
     const { attempt, abort, memo } = controlled(life({ annotations: HANG }));
     const running = jobHandler.run(attempt);
-    await until(() => memo());
+    await pollFor('the Job', () => memo());
     abort('cancelled');
     const result = await running;
     expect(result).toMatchObject({ kind: 'interrupted', effect: 'Unknown', unsettled: false });
@@ -240,7 +234,7 @@ describe('a Job that does not end', () => {
     const action = life({ annotations: HANG });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
-    await until(() => memo());
+    await pollFor('the Job', () => memo());
     abort('shutdown');
     const result = await running;
     expect(result).toMatchObject({ kind: 'interrupted' });
@@ -258,7 +252,7 @@ describe('a Job that does not end', () => {
     const action = life({ annotations: HANG });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
-    await until(() => memo());
+    await pollFor('the Job', () => memo());
     abort('shutdown');
     const { name } = jobOf(await running);
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
@@ -270,10 +264,10 @@ describe('a Job that does not end', () => {
     const action = life({ annotations: { ...HANG, [podAnnotations.stop]: '2s' } });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
-    await until(() => memo());
+    await pollFor('the Job', () => memo());
     abort('shutdown');
     const { name, uid } = jobOf(await running);
-    await until(async () => ((await pods(uid)).length > 0 ? true : undefined));
+    await pollFor('the Job', async () => ((await pods(uid)).length > 0 ? true : undefined));
     await bench.kube.delete(
       { apiVersion: 'batch/v1', kind: 'Job', namespace: bench.namespace, name },
       { propagationPolicy: 'Background' },

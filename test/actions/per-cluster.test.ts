@@ -1,5 +1,6 @@
 /** Subscriptions per cluster, through bridge, Temporal and worker, against the simulator of Clusternet. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
 import { perCluster } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
@@ -9,7 +10,7 @@ import { containing, openBench, startLife } from '../support/attempts.js';
 import type { Bench } from '../support/attempts.js';
 import { heal, kill, mend } from '../support/parts.js';
 import { servers } from '../support/servers.js';
-import { APPS, eventually, openSites } from '../support/sites.js';
+import { APPS, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
 import { actionAt, condition, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
@@ -99,7 +100,7 @@ describe('a Subscription per cluster', () => {
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'True' });
     expect(phases(revert)).toEqual(['a Succeeded', 'b Succeeded', 'c Succeeded']);
     for (const site of ['a', 'b', 'c']) expect(await child('each', site)).toBeUndefined();
-    await eventually(() => sites.deployed('a'), {});
+    await pollUntilEqual(() => sites.deployed('a'), {});
   });
 
   it(
@@ -110,7 +111,7 @@ describe('a Subscription per cluster', () => {
       await stack.simplePlan('killed', [roll('killed', { maxConcurrentClusters: 1 })]);
       const execution = await stack.execute('killed');
       await shown(execution, ['a Succeeded', 'b Running', 'c Pending']);
-      await eventually(async () => (await uidOf('killed', 'b')) !== undefined, true);
+      await pollUntilEqual(async () => (await uidOf('killed', 'b')) !== undefined, true);
       const before = [await uidOf('killed', 'a'), await uidOf('killed', 'b')];
       await kill('worker');
       await sites.fail('b', null);
@@ -133,7 +134,7 @@ describe('a Subscription per cluster', () => {
     await stack.simplePlan('stopped', [roll('stopped', { maxConcurrentClusters: 1 })]);
     const execution = await stack.execute('stopped');
     await shown(execution, ['a Succeeded', 'b Running', 'c Pending']);
-    await eventually(async () => (await uidOf('stopped', 'b')) !== undefined, true);
+    await pollUntilEqual(async () => (await uidOf('stopped', 'b')) !== undefined, true);
     await stack.kube.patch(
       {
         apiVersion: API_VERSION,
@@ -254,7 +255,7 @@ describe('one cluster of several', () => {
         clusterId: sites.clusterIdOf('f'),
       },
     });
-    await eventually(
+    await pollUntilEqual(
       async () => (await child('lost', 'f', bench.namespace))?.metadata.uid !== undefined,
       true,
     );

@@ -8,6 +8,7 @@ import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime } from '@t
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { poll } from '../support/poll.js';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { createActivities } from '../../activities/index.js';
 import type { Action, ActionStatus } from '../../api/plan/types.js';
@@ -169,14 +170,6 @@ function killServer(): () => Promise<void> {
   };
 }
 
-async function until(what: () => Promise<boolean>): Promise<void> {
-  const end = Date.now() + 20_000;
-  while (!(await what())) {
-    if (Date.now() > end) throw new Error('did not happen within 20 s');
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-}
-
 describe('actions with a target', () => {
   it('act on that cluster only, and are undone there [S3.54]', async () => {
     const made = await start({ type: 'KubernetesResource', resource: { manifest: configMap('one') } });
@@ -197,7 +190,7 @@ describe('actions with a target', () => {
     const heal = killServer();
     const action = await start({ type: 'KubernetesResource', resource: { manifest: configMap('two') } });
     let message = '';
-    await until(async () => {
+    await poll(async () => {
       const { raw } = await action.handle.describe();
       message = JSON.stringify(raw.pendingActivities?.map(({ lastFailure }) => lastFailure) ?? []);
       return message.includes('cannot be reached');
@@ -222,7 +215,7 @@ describe('actions with a target', () => {
       job: { namespace: bench.namespace, template: { spec: { backoffLimit: 0, template: pod } } },
     });
     const jobs = () => there.list({ apiVersion: 'batch/v1', kind: 'Job' }, { namespace: bench.namespace });
-    await until(async () => (await jobs()).items.length === 1);
+    await poll(async () => (await jobs()).items.length === 1);
     await killServer()();
     expect(await action.result()).toMatchObject({ phase: 'Succeeded' });
     expect((await jobs()).items).toHaveLength(1);

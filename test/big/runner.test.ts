@@ -2,11 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import {
   createRig,
   gone,
   kill,
-  until,
   verdictOf,
   type Piece,
   type PlanCache,
@@ -150,7 +150,7 @@ it('a state of almost 256 MiB is mirrored and becomes final, and the runner stay
   });
   const pid = await apply.start();
   let largest = 0;
-  const result = await until(
+  const result = await pollFor(
     'the end',
     async () => {
       const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');

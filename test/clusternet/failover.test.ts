@@ -1,12 +1,13 @@
 /** A plan moves an application between two member clusters and back, seen in the clusters themselves. */
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { APPS, eventually, openRig } from './rig.js';
+import { APPS, openRig } from './rig.js';
 import type { Feed, Rig, Site } from './rig.js';
 
 let rig: Rig;
@@ -43,7 +44,7 @@ async function application(...sites: Site[]): Promise<Feed> {
     metadata: { name, namespace: stack.namespace },
     spec: { feeds: [feed], subscribers: rig.to(...sites) },
   });
-  for (const site of sites) await eventually(() => modeIn(site, feed), 'standby');
+  for (const site of sites) await pollUntilEqual(() => modeIn(site, feed), 'standby');
   return feed;
 }
 
@@ -89,13 +90,13 @@ describe('a failover', () => {
     const done = await run('shop', [move(feed, ['a'], ['b']), promote(feed, 'b')]);
     expect(done.status).toMatchObject({ phase: 'Succeeded' });
     expect(actionAt(done, 0, 0, 0)?.message).toContain(`seen ready in ${rig.binding('b')} itself`);
-    await eventually(() => modeIn('b', feed), 'active');
+    await pollUntilEqual(() => modeIn('b', feed), 'active');
     expect(await modeIn('a', feed)).toBeUndefined();
 
     const reverted = await stack.ended(await stack.revert(done));
     expect(reverted.status).toMatchObject({ phase: 'Succeeded' });
     expect(await modeIn('a', feed)).toBe('standby');
-    await eventually(() => modeIn('b', feed), undefined);
+    await pollUntilEqual(() => modeIn('b', feed), undefined);
     expect(
       await rig.parent.get({
         apiVersion: APPS,
@@ -115,7 +116,7 @@ describe('a failover', () => {
     expect(stop).toMatchObject({ status: 'True', reason: 'ClusterDidNotConfirm' });
     expect(stop?.message).toContain(`"${rig.binding('b')}" (removed by action "move" in stage "stage")`);
     expect(actionAt(done, 0, 0, 0)?.outputs?.stopUnconfirmed).toEqual([rig.binding('b')]);
-    await eventually(async () => {
+    await pollUntilEqual(async () => {
       const events = await rig.parent.list<KubeObject & { reason: string; note: string }>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
         { namespace: stack.namespace },

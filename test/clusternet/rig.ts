@@ -1,6 +1,7 @@
 /** Two member clusters with real API servers under the stack's own one as the parent. */
 import { randomUUID } from 'node:crypto';
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
 import { simulatorAnnotations } from '../../local/clusternet/labels.js';
@@ -50,15 +51,6 @@ export interface Feed {
   kind: string;
   name: string;
   namespace: string;
-}
-
-/** Waits until a look gives what is expected. */
-export async function eventually(
-  look: () => Promise<unknown>,
-  expected: unknown,
-  timeout = 20_000,
-): Promise<void> {
-  await vi.waitFor(async () => expect(await look()).toEqual(expected), { timeout, interval: 50 });
 }
 
 /** Opens a rig; the stack must be up. */
@@ -129,7 +121,7 @@ export async function openRig(): Promise<Rig> {
       spec: { clusterId: ids[site], syncMode: 'Dual' },
     });
   }
-  for (const site of sites) await eventually(() => ready(site), 'True');
+  for (const site of sites) await pollUntilEqual(() => ready(site), 'True');
 
   return {
     parent,
@@ -185,7 +177,7 @@ export async function openRig(): Promise<Rig> {
     async quirk(site, quirk, value) {
       const annotations = { [simulatorAnnotations[quirk]]: value };
       await parent.patch(clusterKey(site), { metadata: { annotations } }, { kind: 'merge' });
-      if (quirk === 'notReady') await eventually(() => ready(site), value === null ? 'True' : 'Unknown');
+      if (quirk === 'notReady') await pollUntilEqual(() => ready(site), value === null ? 'True' : 'Unknown');
     },
     credentials,
     async close() {
@@ -199,7 +191,7 @@ export async function openRig(): Promise<Rig> {
         );
         return all.reduce((sum, list) => sum + list.items.length, 0);
       };
-      await eventually(left, 0);
+      await pollUntilEqual(left, 0);
       for (const name of manifests) {
         await parent.delete({ apiVersion: APPS, kind: 'Manifest', namespace: 'clusternet-reserved', name });
       }

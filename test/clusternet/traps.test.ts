@@ -3,6 +3,7 @@
  * of it.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
 import type { LocalizationAction, SubscriptionAction } from '../../api/plan/types.js';
@@ -11,7 +12,7 @@ import { containing, matching, openBench, startLife } from '../support/attempts.
 import type { Bench, Life } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { unique } from '../support/stack.js';
-import { APPS, eventually, openRig } from './rig.js';
+import { APPS, openRig } from './rig.js';
 import type { Feed, Rig, Site } from './rig.js';
 
 const subscriptions = createSubscriptionHandler({ finalizerWaitMs: 15_000, driftAfterMs: 2000 });
@@ -76,7 +77,7 @@ describe('clusterAffinity that matches no cluster', () => {
     expect(await modeIn('b', feed)).toBe('standby');
 
     await bench.kube.patch(key(feed.name), { spec: { subscribers: rig.to('nowhere') } }, { kind: 'merge' });
-    await eventually(() => modeIn('b', feed), undefined);
+    await pollUntilEqual(() => modeIn('b', feed), undefined);
     await base.undo();
   });
 });
@@ -132,7 +133,10 @@ describe('a Success that is older than the spec', () => {
     await rig.quirk('a', 'lag', '4');
     const change = subscription({ operation: 'Patch', name: feed.name, feeds: [feed, second] });
     const result = change.run();
-    await eventually(async () => (await bench.kube.get<KubeObject>(key(feed.name)))?.metadata.generation, 2);
+    await pollUntilEqual(
+      async () => (await bench.kube.get<KubeObject>(key(feed.name)))?.metadata.generation,
+      2,
+    );
     expect(await modeIn('a', second)).toBeUndefined();
     expect(await result).toMatchObject({ kind: 'succeeded' });
     expect(await modeIn('a', second)).toBe('standby');
@@ -237,9 +241,9 @@ describe('Localizations of equal priority', () => {
       message: matching(/Localization .*-first in .* same priority 600/),
     });
     expect(await higher.run()).not.toHaveProperty('message');
-    await eventually(() => modeIn('a', feed), 'higher');
+    await pollUntilEqual(() => modeIn('a', feed), 'higher');
     for (const life of [higher, equal, first]) await life.undo();
-    await eventually(() => modeIn('a', feed), 'standby');
+    await pollUntilEqual(() => modeIn('a', feed), 'standby');
     await base.undo();
   });
 });
@@ -287,9 +291,9 @@ describe('a JSONPatch whose path does not exist', () => {
       kind: 'succeeded',
       message: matching(/operation 1 replaces \/data\/extra, which .* v0\.18 adds/),
     });
-    await eventually(async () => (await rig.seen('a', feed))?.data, { mode: 'standby', extra: 'x' });
+    await pollUntilEqual(async () => (await rig.seen('a', feed))?.data, { mode: 'standby', extra: 'x' });
     await adds.undo();
-    await eventually(async () => (await rig.seen('a', feed))?.data, { mode: 'standby' });
+    await pollUntilEqual(async () => (await rig.seen('a', feed))?.data, { mode: 'standby' });
     await base.undo();
   });
 
@@ -303,7 +307,7 @@ describe('a JSONPatch whose path does not exist', () => {
       '[{op: test, path: /data/extra, value: x}, {op: remove, path: /data/extra}]',
     );
     expect(await uses.run()).toMatchObject({ kind: 'succeeded' });
-    await eventually(async () => (await rig.seen('a', feed))?.data, { mode: 'standby' });
+    await pollUntilEqual(async () => (await rig.seen('a', feed))?.data, { mode: 'standby' });
     await uses.undo();
     await adds.undo();
     await base.undo();
@@ -328,9 +332,12 @@ describe('a JSONPatch whose path does not exist', () => {
       ],
     });
     expect(await field.run()).toMatchObject({ kind: 'succeeded' });
-    await eventually(async () => JSON.parse((await rig.seen('a', feed))?.data?.config ?? 'null') as unknown, {
-      level: 2,
-    });
+    await pollUntilEqual(
+      async () => JSON.parse((await rig.seen('a', feed))?.data?.config ?? 'null') as unknown,
+      {
+        level: 2,
+      },
+    );
     await field.undo();
     await base.undo();
   });
@@ -363,7 +370,7 @@ describe('a removal', () => {
     expect(await bench.kube.get(key(feed.name))).toBeUndefined();
     expect(await modeIn('a', feed)).toBe('standby');
     await rig.quirk('a', 'lag', null);
-    await eventually(() => modeIn('a', feed), undefined);
+    await pollUntilEqual(() => modeIn('a', feed), undefined);
   });
 
   it('that leaves the object in the cluster is not confirmed [S3.40]', async () => {

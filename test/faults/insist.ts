@@ -34,19 +34,3 @@ export async function insistOnCreating(create: () => Promise<unknown>): Promise<
     }
   });
 }
-
-/** Looks again and again. */
-export async function eventually<T>(
-  what: string,
-  look: () => T | undefined | Promise<T | undefined>,
-  timeoutMs: number,
-  last: () => string = () => '',
-): Promise<T> {
-  const end = Date.now() + timeoutMs;
-  for (;;) {
-    const found = await look();
-    if (found !== undefined) return found;
-    if (Date.now() > end) throw new Error(`not within ${timeoutMs / 1000} s: ${what}; ${last()}`);
-    await sleep(150);
-  }
-}

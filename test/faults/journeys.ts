@@ -1,4 +1,5 @@
 /** Runs one plan through its life while faults strike, and checks what is left. */
+import { pollFor } from '../support/poll.js';
 import { hasEffects } from '../../api/plan/undo/effects.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { runWorkflowId } from '../../api/plan/naming.js';
@@ -6,7 +7,7 @@ import { isTerminalExecution } from '../../api/core/phase.js';
 import type { ActionStatus, DRPlan, DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Endpoint } from './endpoint.js';
-import { eventually, insist, insistOnCreating } from './insist.js';
+import { insist, insistOnCreating } from './insist.js';
 import { actFromOutside } from './outside.js';
 import type { OutsideAct, OutsideTargets } from './outside.js';
 import type { Objects, WatchedKind } from './objects.js';
@@ -67,11 +68,10 @@ export async function travel(
       await insistOnCreating(() => kube.create(dr('DRWorkflow', name, spec)));
     }
     await insistOnCreating(() => kube.create(dr('DRPlan', id, definition.plan)));
-    await eventually(
-      `plan ${id} is Ready`,
+    await pollFor(
+      () => `plan ${id} is Ready: ${JSON.stringify(objects.get<DRPlan>('DRPlan', id)?.status)}`,
       () => (objects.get<DRPlan>('DRPlan', id)?.status?.phase === 'Ready' ? true : undefined),
       300_000,
-      () => JSON.stringify(objects.get<DRPlan>('DRPlan', id)?.status),
     );
   }
 
@@ -88,11 +88,10 @@ export async function travel(
     phase?: string,
     run?: 'COMPLETED' | 'TERMINATED',
   ): Promise<DRPlanExecution> {
-    await eventually(
-      `execution ${name} has ended`,
+    await pollFor(
+      () => `execution ${name} has ended: ${JSON.stringify(watched(name)?.status)}`,
       () => (isTerminalExecution(watched(name)?.status?.phase) ? true : undefined),
       RUN_MS,
-      () => JSON.stringify(watched(name)?.status),
     );
     const found = await insist(() =>
       kube.get<DRPlanExecution>({ ...DR, kind: 'DRPlanExecution', namespace: NAMESPACE, name }),
@@ -121,7 +120,7 @@ export async function travel(
 
   /** What has happened is seen later by a watch that was broken a moment ago. */
   const seen = (look: () => boolean): Promise<unknown> =>
-    eventually('it is seen', () => look() || undefined, SEEN_MS).catch(() => undefined);
+    pollFor('it is seen', () => look() || undefined, SEEN_MS).catch(() => undefined);
 
   async function once(of: WatchedKind, name: string): Promise<void> {
     await seen(() => objects.life(of, name).uids.length > 0);
@@ -137,17 +136,14 @@ export async function travel(
     }
   }
   const gone = (of: WatchedKind, name: string): Promise<void> =>
-    eventually(
-      `${of} ${name} is gone`,
-      () => (objects.life(of, name).exists ? undefined : true),
-      300_000,
-    ).then(() => undefined);
+    pollFor(`${of} ${name} is gone`, () => (objects.life(of, name).exists ? undefined : true), 300_000).then(
+      () => undefined,
+    );
   const jobRuns = (): Promise<true> =>
-    eventually(
-      `the Job of ${id} is there`,
+    pollFor(
+      () => `the Job of ${id} is there: ${JSON.stringify(watched(`${id}-x`)?.status)}`,
       () => (jobs().length > 0 ? true : undefined),
       RUN_MS,
-      () => JSON.stringify(watched(`${id}-x`)?.status),
     );
   async function oneJob(): Promise<void> {
     await seen(() => jobs().length > 0);
@@ -171,14 +167,13 @@ export async function travel(
       isDone = true;
     };
     outside.set(id, { act, workflowId, done });
-    await eventually(
-      `${act} of ${id}`,
+    await pollFor(
+      () => `${act} of ${id}: ${JSON.stringify(watched(name)?.status)}`,
       () => (isDone || endpoint.hits(`/${id}/open`) > 0 ? true : undefined),
       RUN_MS,
-      () => JSON.stringify(watched(name)?.status),
     );
     const late = Date.now() + LAST_CALL_MS;
-    await eventually(
+    await pollFor(
       `${act} of ${id}`,
       async () => {
         if (isDone) return true;
@@ -312,19 +307,17 @@ export async function travel(
           .delete({ ...DR, kind: 'DRPlanExecution', namespace: NAMESPACE, name: `${id}-x` })
           .then(() => undefined),
       );
-      await eventually(
-        `execution ${id}-x is gone`,
+      await pollFor(
+        () => `execution ${id}-x is gone: ${JSON.stringify(watched(`${id}-x`))}`,
         () => (objects.life('DRPlanExecution', `${id}-x`).exists ? undefined : true),
         RUN_MS,
-        () => JSON.stringify(watched(`${id}-x`)),
       );
       await oneJob();
       checkEffects(endpoint, id, ['open'], report);
-      await eventually(
-        `plan ${id} is free`,
+      await pollFor(
+        () => `plan ${id} is free: ${JSON.stringify(objects.get<DRPlan>('DRPlan', id)?.status)}`,
         () => (objects.get<DRPlan>('DRPlan', id)?.status?.currentExecution === undefined ? true : undefined),
         300_000,
-        () => JSON.stringify(objects.get<DRPlan>('DRPlan', id)?.status),
       );
       await checkPlan(plant, id, uid, 'Cancelled', report);
       if (objects.life('ConfigMap', `${id}-new`).uids.length > 0)
@@ -345,7 +338,7 @@ export async function travel(
       await endedFromOutside('Cancelled', 'Cancelled');
       break;
     case 'reset': {
-      const first = await eventually(
+      const first = await pollFor(
         `the run of ${id} is recorded`,
         () => watched(`${id}-x`)?.status?.temporal?.runId,
         RUN_MS,

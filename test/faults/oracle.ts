@@ -1,4 +1,5 @@
 /** Says what is wrong with what a journey has left behind. */
+import { pollFor } from '../support/poll.js';
 import { canTransition, isTerminalExecution, isTerminalItem } from '../../api/core/phase.js';
 import type { ItemPhase } from '../../api/core/phase.js';
 import { runWorkflowId } from '../../api/plan/naming.js';
@@ -6,7 +7,7 @@ import type { DRPlan, DRPlanExecution, StageStatus } from '../../api/plan/types.
 import { QUERIES } from '../../workflows/plan/contract.js';
 import type { RunProgress, RunResult } from '../../workflows/plan/contract.js';
 import type { Endpoint } from './endpoint.js';
-import { eventually, insist } from './insist.js';
+import { insist } from './insist.js';
 import type { Objects } from './objects.js';
 import type { Plant } from './plant.js';
 
@@ -117,7 +118,7 @@ export async function checkRun(
   // Temporal is killed every now and then, and a query needs a worker.
   const ask = async <T>(what: string, question: () => Promise<T>): Promise<T> => {
     let last: unknown;
-    const answered = eventually(
+    const answered = pollFor(
       what,
       () =>
         question().catch((error: unknown) => {
@@ -130,7 +131,7 @@ export async function checkRun(
       throw new Error(`${String(error)}; last answer: ${describeError(last)}`, { cause: last });
     });
   };
-  const description = await eventually(
+  const description = await pollFor(
     `${workflowId} is closed`,
     () =>
       handle.describe().then(

@@ -4,6 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pollFor } from '../support/poll.js';
 import { clusterId } from '../../api/core/cluster-id.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -15,7 +16,7 @@ import { startDetached, stopProcess, waitReady } from '../../local/processes.js'
 import type { ProcessSpec } from '../../local/processes.js';
 import { isPortFree } from '../../local/ports.js';
 import { writeWhole } from '../../local/state.js';
-import { eventually, insistOnCreating } from './insist.js';
+import { insistOnCreating } from './insist.js';
 import type { Plant } from './plant.js';
 import { createTenant } from './tenant.js';
 
@@ -61,7 +62,7 @@ export async function startSecondCluster(plant: Plant): Promise<SecondCluster> {
       await insistOnCreating(() => kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
     }
     await createTenant(kube, 'faults');
-    const uid = await eventually(
+    const uid = await pollFor(
       'the second cluster has its system namespace',
       () => readClusterUid(kube).catch(() => undefined),
       60_000,

@@ -6,6 +6,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, Connection } from '@temporalio/client';
+import { pollFor } from '../support/poll.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { runWorkflowId } from '../../api/plan/naming.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
@@ -17,7 +18,7 @@ import type { ProcessSpec } from '../../local/processes.js';
 import { isPortFree } from '../../local/ports.js';
 import { checkTemporal } from '../../local/temporal-server.js';
 import { compressingConverter } from '../../runtime/compression.js';
-import { eventually, insist, insistOnCreating } from './insist.js';
+import { insist, insistOnCreating } from './insist.js';
 import { checkEffects, checkPlan, checkRun, DR } from './oracle.js';
 import type { Report } from './oracle.js';
 import { startSecondCluster } from './second-cluster.js';
@@ -71,7 +72,7 @@ async function begin(kube: KubeClient, kind: JourneyKind, id: string, url: strin
     await insistOnCreating(() => kube.create(dr('DRWorkflow', name, spec)));
   }
   await insistOnCreating(() => kube.create(dr('DRPlan', id, definition.plan)));
-  await eventually(
+  await pollFor(
     `plan ${id} is Ready`,
     async () => {
       const plan = await insist(() =>
@@ -97,14 +98,13 @@ const shows = (
   is: (execution: DRPlanExecution) => boolean,
 ): Promise<DRPlanExecution> => {
   let last: DRPlanExecution | undefined;
-  return eventually(
-    `${name} ${what}`,
+  return pollFor(
+    () => `${name} ${what}: ${JSON.stringify(last?.status)}`,
     async () => {
       last = await read(kube, name);
       return is(last) ? last : undefined;
     },
     END_MS,
-    () => JSON.stringify(last?.status),
   );
 };
 const ended = (kube: KubeClient, name: string): Promise<DRPlanExecution> =>
@@ -134,7 +134,7 @@ async function otherTemporal(
   const other = await startTemporal(plant.temporalProgram, plant.root, plant.temporalNamespace);
   try {
     await begin(kube, 'cancel', first, endpoint.url);
-    await eventually(
+    await pollFor(
       `the Job of ${first} is there`,
       () => (objects.names('Job', `${first}-`).length > 0 ? true : undefined),
       END_MS,
@@ -210,7 +210,7 @@ async function otherTemporal(
 async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Report): Promise<void> {
   const id = 'j9005';
   await begin(plant.kube, 'cancel', id, endpoint.url);
-  await eventually(
+  await pollFor(
     `the Job of ${id} is there`,
     () => (objects.names('Job', `${id}-`).length > 0 ? true : undefined),
     END_MS,

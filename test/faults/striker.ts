@@ -1,8 +1,8 @@
 /** Waits at the boundaries for what the schedule wants struck there. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pollFor } from '../support/poll.js';
 import type { Boundary, Referee, Passage, Role, Ruling, Side } from './boundaries.js';
 import { PASS } from './boundaries.js';
-import { eventually } from './insist.js';
 import { actFromOutside } from './outside.js';
 import type { OutsideTargets } from './outside.js';
 import type { Plant } from './plant.js';
@@ -146,7 +146,7 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
         outside.delete(passage.journey);
         const workflowId = target?.workflowId();
         if (workflowId === undefined) throw new Error(`${passage.journey} has no run to act upon`);
-        await eventually(
+        await pollFor(
           `${strike.act} of ${workflowId}`,
           () =>
             actFromOutside(on.temporal, workflowId, strike.act).then(

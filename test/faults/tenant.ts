@@ -1,11 +1,12 @@
 /** Whom plans act as, and the secret that their actions send: neither may get further than it should. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pollFor } from '../support/poll.js';
 import { API_VERSION } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createAccount } from '../support/accounts.js';
 import { historyTexts } from '../support/histories.js';
-import { eventually, insist, insistOnCreating } from './insist.js';
+import { insist, insistOnCreating } from './insist.js';
 import type { Report } from './oracle.js';
 import type { Plant } from './plant.js';
 
@@ -48,7 +49,7 @@ export async function checkSecrecy(
 ): Promise<void> {
   look(`execution ${name}`, JSON.stringify(object), report);
   // Temporal is killed every now and then.
-  const texts = await eventually(
+  const texts = await pollFor(
     `the history of ${workflowId}`,
     () => historyTexts(plant.temporal, workflowId).catch(() => undefined),
     300_000,

@@ -5,18 +5,19 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer, stringSerializers } from '@platformatic/kafka';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { poll } from '../support/poll.js';
 import { encodeMessage } from '../../api/migration/event-codecs.js';
 import { dataPaths } from '../../local/paths.js';
 import { readState } from '../../local/state.js';
 import { historiesOf, record, textOf } from './support/histories.js';
-import { fresh, openStand, reasonsOf, until, type Stand } from './support/stand.js';
+import { fresh, openStand, reasonsOf, type Stand } from './support/stand.js';
 
 let stand: Stand;
 const KAFKA = { transport: 'kafka' } as const;
 
 const ports = async () => (await readState(dataPaths(stand.dataDir).state))?.ports;
 const isOn = (cluster: string, hub: string | null) =>
-  until(
+  poll(
     () => stand.oracle(),
     ({ clusters }) => clusters[cluster] === hub,
   );
@@ -130,7 +131,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
       });
       await producer.send({ compression: 'snappy', messages });
       await producer.close();
-      const metrics = await until(
+      const metrics = await poll(
         async () => (await fetch(`http://127.0.0.1:${gateway}/metrics`)).text(),
         (page) => page.includes('fate="wrong_sender"'),
       );

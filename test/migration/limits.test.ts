@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { poll } from '../support/poll.js';
 import { droverIn } from '../support/drover.js';
 import { restrictRights } from './support/rights.js';
-import { openStand, until, type Stand } from './support/stand.js';
+import { openStand, type Stand } from './support/stand.js';
 
 const SHORT = { supportedConfigs: { stageTimeout: '8s' } };
 let stand: Stand;
@@ -33,7 +34,7 @@ describe('with short limits', { tags: ['nightly'] }, () => {
     }
     await migration.event('CompensationIncomplete');
     await stand.setKnobs([cluster], { return: '0s' });
-    await until(migration.locks, (locks) => locks.length === 0);
+    await poll(migration.locks, (locks) => locks.length === 0);
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
   });
 

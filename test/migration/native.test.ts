@@ -6,6 +6,7 @@ import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { poll } from '../support/poll.js';
 import { ANNOTATIONS, LABELS } from '../../api/core/group.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { linkOf } from '../../api/migration/hub-link.js';
@@ -17,16 +18,7 @@ import { hubQueues, type MigrationInput } from '../../workflows/migration/contra
 import { createWorkflows } from '../../client/runs/workflows.js';
 import { droverIn } from '../support/drover.js';
 import { historiesOf, record, textOf } from './support/histories.js';
-import {
-  DOOMED,
-  fresh,
-  openStand,
-  reasonsOf,
-  UNADMITTED,
-  until,
-  type Handle,
-  type Stand,
-} from './support/stand.js';
+import { DOOMED, fresh, openStand, reasonsOf, UNADMITTED, type Handle, type Stand } from './support/stand.js';
 
 const NIGHTLY = { tags: ['nightly'] };
 let stand: Stand;
@@ -311,7 +303,7 @@ describe('deletion', NIGHTLY, () => {
     await stand.global.delete(migration.key);
     await migration.gone();
     expect(await migration.event('CompensationIncomplete')).toEqual([expect.stringContaining(cluster)]);
-    await until(migration.locks, (locks) => locks.length === 0);
+    await poll(migration.locks, (locks) => locks.length === 0);
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
   });
 
@@ -320,7 +312,7 @@ describe('deletion', NIGHTLY, () => {
     await stand.global.create({ ...HUB_KINDS.namespace, metadata: { name: DOOMED } });
     const { cluster, migration } = await held({ namespace: DOOMED });
     await stand.global.delete(namespace);
-    await until(
+    await poll(
       () => stand.global.get(namespace),
       (found) => found === undefined,
     );
@@ -364,7 +356,7 @@ describe('bad input', () => {
     const migration = await stand.migrate(['a'], { to: 'nowhere' }, { namespace: UNADMITTED });
     const { metadata } = await migration.ended();
     await migration.annotate({ [MIGRATION_ANNOTATIONS.runId]: 'edited', [ANNOTATIONS.stamp]: 'edited' });
-    const restored = await until(
+    const restored = await poll(
       migration.read,
       (now) => now.metadata.annotations?.[ANNOTATIONS.stamp] !== 'edited',
     );
@@ -391,7 +383,7 @@ describe('bad input', () => {
     const source = stand.hub('hub-a');
     const hive = { apiVersion: 'hive.openshift.io/v1', kind: 'ClusterDeployment' };
     await applyDefinitions(source, [thinDefinition(hive)]);
-    await until(
+    await poll(
       () => source.raw({ method: 'GET', path: '/apis' }),
       (groups) => JSON.stringify(groups).includes(hive.apiVersion),
     );

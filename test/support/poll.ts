@@ -1,23 +1,43 @@
-/** How long a test waits for what takes a second or two on an idle machine: one that is busy may take long. */
-export const PATIENCE_MS = 120_000;
+/** The polling loop of all tests. */
+import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Quick at first, then so that asking is not what the machine is busy with, in milliseconds. */
-const POLL_MS = { first: 40, factor: 1.15, longest: 250 };
+/** The default timeout. What takes a second or two on an idle machine can take far longer on a busy one. */
+export const PATIENCE_MS = 170_000;
 
-/** Asks again and again; the last answer is in the error. */
+/** The interval grows so that polling does not become the machine's main load. */
+const INTERVAL_MS = { first: 20, factor: 1.15, longest: 250 };
+
+export interface PollOptions {
+  timeoutMs?: number | undefined;
+  /** Describes the awaited state in the timeout error. */
+  expected?: string | (() => string);
+}
+
+/** Calls `read` until `isDone` accepts the value, and returns that value. The timeout error shows the last one. */
 export async function poll<T>(
-  read: () => Promise<T>,
-  done: (value: T) => boolean,
-  timeoutMs = PATIENCE_MS,
+  read: () => T | Promise<T>,
+  isDone: (value: T) => unknown = (value) => value !== undefined && value !== false,
+  options: number | PollOptions = {},
 ): Promise<T> {
-  const end = Date.now() + timeoutMs;
-  for (let pause = POLL_MS.first; ; pause = Math.min(pause * POLL_MS.factor, POLL_MS.longest)) {
+  const { timeoutMs = PATIENCE_MS, expected = String(isDone) }: PollOptions =
+    typeof options === 'number' ? { timeoutMs: options } : options;
+  const deadline = Date.now() + timeoutMs;
+  for (let interval = INTERVAL_MS.first; ;) {
     const value = await read();
-    if (done(value)) return value;
-    if (Date.now() > end)
-      throw new Error(
-        `not within ${timeoutMs} ms; last seen: ${JSON.stringify((value as { status?: unknown } | undefined)?.status ?? value, undefined, 1)}`,
-      );
-    await new Promise((resolve) => setTimeout(resolve, pause));
+    if (isDone(value)) return value;
+    if (Date.now() > deadline) {
+      const last = JSON.stringify((value as { status?: unknown } | undefined)?.status ?? value, undefined, 1);
+      const description = typeof expected === 'string' ? expected : expected();
+      throw new Error(`timed out after ${timeoutMs} ms waiting for ${description}; last value: ${last}`);
+    }
+    await sleep(interval);
+    interval = Math.min(interval * INTERVAL_MS.factor, INTERVAL_MS.longest);
   }
 }
+
+/** Polls until `read` returns something other than `undefined` or `false`, and returns it. */
+export const pollFor = <T>(
+  expected: string | (() => string),
+  read: () => T | false | undefined | Promise<T | false | undefined>,
+  timeoutMs?: number,
+): Promise<T> => poll(read, undefined, { timeoutMs, expected }) as Promise<T>;

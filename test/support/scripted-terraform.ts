@@ -11,6 +11,7 @@ import { Client, Connection } from '@temporalio/client';
 import type { WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
+import { pollFor } from './poll.js';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import { taskDigest } from '../../api/terraform/task-digest.js';
@@ -243,15 +244,6 @@ type BridgeActivities = TfRunBridgeActivities &
 const HOST = 'host-1';
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Waits for something that comes about. */
-export async function eventually<T>(what: string, look: () => T | undefined, ms = 120_000): Promise<T> {
-  for (const end = Date.now() + ms; Date.now() < end; await pause(20)) {
-    const found = look();
-    if (found !== undefined && found !== false) return found;
-  }
-  throw new Error(`never: ${what}`);
-}
-
 /** What the tests lead. */
 export interface ScriptedTerraform {
   client: Client;
@@ -409,9 +401,9 @@ function scriptedRun(handle: WorkflowHandle, { recording, script, operations, se
     request: (id) =>
       handle.executeUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDATE, { args: [{ id }] }),
     operation: (name) =>
-      eventually(`${name}; saw ${recording.events.join(', ')}`, () => operations.get(`${self.run}-${name}`)),
+      pollFor(`${name}; saw ${recording.events.join(', ')}`, () => operations.get(`${self.run}-${name}`)),
     until: (what, test) =>
-      eventually(what, () => {
+      pollFor(what, () => {
         const whole = wholeOf(recording);
         return test(whole) ? whole : undefined;
       }),

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CancelledFailure, Context } from '@temporalio/activity';
 import { Client, Connection } from '@temporalio/client';
+import { poll } from './poll.js';
 import { endOf, updateOf } from '../../crd-bridge/plan/status/mirror-row.js';
 import type { WorkflowHandle } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
@@ -332,11 +333,11 @@ export const stages = (...list: (Partial<StageInput> & { name: string })[]): Sta
 
 /** Waits until a run has recorded an event; says what it has recorded when it never does. */
 export async function until(run: ScriptedRun, event: string): Promise<void> {
-  for (let i = 0; i < 400; i += 1) {
-    if (run.recording.events.includes(event)) return;
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-  throw new Error(`never: ${event}; saw ${run.recording.events.join(', ')}`);
+  await poll(
+    () => run.recording.events,
+    (events) => events.includes(event),
+    { expected: event },
+  );
 }
 
 /** Waits in an activity until it is cancelled or the time is over, as a well-behaved handler does. */

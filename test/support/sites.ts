@@ -3,7 +3,8 @@
  * run's own id, so that runs do not meet.
  */
 import { randomUUID } from 'node:crypto';
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
+import { pollUntilEqual } from './poll-expect.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 
@@ -128,7 +129,7 @@ export async function openSites(
         },
         spec: { clusterId, syncMode: 'Dual' },
       });
-      await eventually(() => readiness(site), 'True');
+      await pollUntilEqual(() => readiness(site), 'True');
     },
     async remove(site) {
       await kube.delete(clusterKey(site));
@@ -136,7 +137,7 @@ export async function openSites(
     fail: (site, reason) => annotate(site, FAIL, reason),
     async reach(site, reachable) {
       await annotate(site, NOT_READY, reachable ? null : 'yes');
-      await eventually(() => readiness(site), reachable ? 'True' : 'Unknown');
+      await pollUntilEqual(() => readiness(site), reachable ? 'True' : 'Unknown');
     },
     async deployed(site) {
       const list = await kube.list<KubeObject & { spec: { raw?: string[] } }>(
@@ -173,9 +174,4 @@ export async function openSites(
     await kube.create(configMapManifest(id, name));
   }
   return sites;
-}
-
-/** Waits until something is as expected. */
-export async function eventually(read: () => Promise<unknown>, expected: unknown): Promise<void> {
-  await vi.waitFor(async () => expect(await read()).toEqual(expected), { timeout: 20_000, interval: 100 });
 }

@@ -4,13 +4,14 @@ import { randomUUID } from 'node:crypto';
 import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import { sweepHost } from '../../activities/terraform/sweep.js';
 import { createLog } from '../../runtime/log.js';
 import { processesOfSession } from '../../components/terraform/runner/process-session.js';
 import { firstAndSlow, noting } from './support/configurations.js';
 import { call, openHostBench, type HostBench } from './support/hosts.js';
 import { good } from './support/own-server.js';
-import { gone, kill, until } from './support/rig.js';
+import { gone, kill } from './support/rig.js';
 
 let bench: HostBench;
 let workspace: string;
@@ -168,7 +169,7 @@ output "long" { value = "${'x'.repeat(2000)}" }
     await planned(slow);
     const worker = await bench.worker('one', settings);
     // The runner of the plan needs a moment to end.
-    await until('room', async () => (await worker.start(slow, `${slow}-apply`)).kind === 'started');
+    await pollFor('room', async () => (await worker.start(slow, `${slow}-apply`)).kind === 'started');
     const other = await bench.run(randomUUID(), '', { type: 'plan_only' });
     expect(await worker.start(other, `${other}-plan-1`)).toMatchObject({ kind: 'full' });
     // What it has already it goes on with.
@@ -200,7 +201,7 @@ describe('a runner that dies', () => {
     const worker = await bench.worker();
     await worker.start(run, apply);
     const pid = await bench.runner(apply);
-    await until('the first resource', async () => (await happened('done')).includes('first'));
+    await pollFor('the first resource', async () => (await happened('done')).includes('first'));
     kill(pid, 'SIGKILL');
     const { end } = await worker.untilOver(run, apply);
     expect(end?.verdict).toMatchObject({ verdict: { phase: 'apply_unknown', reason: 'RunnerLost' } });

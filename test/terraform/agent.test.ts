@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import { clusterId } from '../../api/core/cluster-id.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
@@ -15,7 +16,6 @@ import { openStack, type Stack } from '../support/stack.js';
 import { servers } from '../support/servers.js';
 import { firstAndSlow } from './support/configurations.js';
 import { ringIn } from './support/own-server.js';
-import { until } from './support/rig.js';
 
 const POOL = 'north';
 const API = `${TERRAFORM_GROUP}/v1alpha1`;
@@ -78,7 +78,7 @@ it('carries out the runs of its pool; killed in an apply, the next one of the ho
   });
   await create('TerraformRun', 'one', { workspaceRef: { name: 'network' } });
   await start();
-  await until('the slow resource', async () => (await happened('created')).includes('slow'));
+  await pollFor('the slow resource', async () => (await happened('created')).includes('slow'));
   await end('SIGKILL');
   await start();
   const phase = (): Promise<string | undefined> =>
@@ -90,7 +90,7 @@ it('carries out the runs of its pool; killed in an apply, the next one of the ho
         name: 'one',
       })
       .then((found) => found?.status?.phase);
-  await until('the end of the run', async () => !['pending', 'running', undefined].includes(await phase()));
+  await pollFor('the end of the run', async () => !['pending', 'running', undefined].includes(await phase()));
   expect(await phase()).toBe('applied');
   expect(await happened('created')).toEqual(['first', 'slow']);
 });

@@ -3,13 +3,13 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import { firstAndSlow, noting } from './support/configurations.js';
 import {
   createRig,
   exists,
   gone,
   kill,
-  until,
   verdictOf,
   type Piece,
   type PlanCache,
@@ -26,8 +26,8 @@ afterEach(() => rig.close());
 
 /** Waits until the slow resource is being made, and the first one is in a stored state. */
 async function inTheMiddle(apply: Piece): Promise<void> {
-  await until('the slow resource', async () => (await rig.happened('created')).includes('slow'));
-  await until('a state with the first one', () => {
+  await pollFor('the slow resource', async () => (await rig.happened('created')).includes('slow'));
+  await pollFor('a state with the first one', () => {
     const last = apply.seen().states.at(-1);
     return last?.bytes.includes('"name": "first"');
   });
@@ -136,7 +136,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     // Before that it does not take signals yet.
     await inTheMiddle(apply);
     kill(engine, 'SIGSTOP');
-    await until('the interrupt', () => exists(apply.paths.interrupted));
+    await pollFor('the interrupt', () => exists(apply.paths.interrupted));
     await sleep(500);
     kill(engine, 'SIGCONT');
     const result = await apply.result();
@@ -154,7 +154,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     kill(await apply.engine(), 'SIGSTOP');
     await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'asked' } });
     await apply.control({ kind: 'kill', reason: 'asked too' });
-    await until('the interrupt', () => exists(apply.paths.interrupted));
+    await pollFor('the interrupt', () => exists(apply.paths.interrupted));
     const interrupted = Date.now();
     const result = await apply.result();
     expect(Date.now() - interrupted).toBeGreaterThanOrEqual(600);

@@ -1,8 +1,9 @@
 /** Runner and engine killed at each step; duplicates; a server that is away: nothing lost, nothing twice (T16.2). */
 import { readFile } from 'node:fs/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import { firstAndSlow, noting } from './support/configurations.js';
-import { createRig, exists, gone, kill, until, verdictOf, type PlanCache, type Rig } from './support/rig.js';
+import { createRig, exists, gone, kill, verdictOf, type PlanCache, type Rig } from './support/rig.js';
 
 let rig: Rig;
 const plans: PlanCache = new Map();
@@ -48,7 +49,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
   it('while the engine works: that goes on, its state is brought home, and the outcome is unknown [T8.6] [T8.7]', async () => {
     const apply = await rig.planned({ files: firstAndSlow(2) });
     const pid = await apply.start();
-    await until('the slow one', async () => (await rig.happened('created')).includes('slow'));
+    await pollFor('the slow one', async () => (await rig.happened('created')).includes('slow'));
     const engine = await apply.engine();
     kill(pid, 'SIGKILL');
     await gone(pid);
@@ -66,7 +67,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
   it('and its engine is killed too: the first one is saved, the slow one named as in doubt [T8.9]', async () => {
     const apply = await rig.planned({ files: firstAndSlow(30) });
     const pid = await apply.start();
-    await until('the slow one', async () => (await rig.happened('created')).includes('slow'));
+    await pollFor('the slow one', async () => (await rig.happened('created')).includes('slow'));
     const engine = await apply.engine();
     kill(pid, 'SIGKILL');
     kill(engine, 'SIGKILL');
@@ -81,7 +82,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
   it('and its engine goes on: an interrupt reaches that once [T7.7]', async () => {
     const apply = await rig.planned({ files: firstAndSlow(30) });
     const pid = await apply.start();
-    await until('the slow one', async () => (await rig.happened('created')).includes('slow'));
+    await pollFor('the slow one', async () => (await rig.happened('created')).includes('slow'));
     await apply.engine();
     kill(pid, 'SIGKILL');
     await gone(pid);
@@ -137,7 +138,7 @@ it('a folder without a runner, or with one that lives, is not salvaged [T7.5]', 
   await apply.prepare();
   expect(await apply.salvage()).toEqual({ kind: 'free' });
   await apply.start();
-  await until('the lock', () => exists(apply.paths.lock));
+  await pollFor('the lock', () => exists(apply.paths.lock));
   expect(await apply.salvage()).toEqual({ kind: 'running' });
   expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
 });
@@ -145,10 +146,10 @@ it('a folder without a runner, or with one that lives, is not salvaged [T7.5]', 
 it('without a server the engine goes on, and all is brought when that is back [T7.3]', async () => {
   const apply = await rig.planned({ files: firstAndSlow(1) });
   await apply.start();
-  await until('the engine', async () => (await rig.happened('created')).length > 0);
+  await pollFor('the engine', async () => (await rig.happened('created')).length > 0);
   rig.proxy.meddle = () => Promise.resolve('cut');
-  await until('the end of the engine', async () => (await rig.happened('done')).includes('slow'));
-  await until('the result in the folder', () => exists(apply.paths.result));
+  await pollFor('the end of the engine', async () => (await rig.happened('done')).includes('slow'));
+  await pollFor('the result in the folder', () => exists(apply.paths.result));
   expect(await rig.state()).toBeUndefined();
   rig.heal();
   expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });

@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import { createIdentityCheck } from '../../activities/core/identity.js';
 import { openIacServer, type IacServer } from '../../activities/terraform/iac-server.js';
 import { JOB_LABEL } from '../../activities/terraform/job.js';
@@ -25,7 +26,6 @@ import { firstAndSlow, noting } from './support/configurations.js';
 import { archiveOf, call } from './support/hosts.js';
 import { startJobPlayer, type JobPlayer } from './support/job-player.js';
 import { good, startOwnServer, type OwnServer } from './support/own-server.js';
-import { until } from './support/rig.js';
 import { makeRun, preparePlan } from './support/runs.js';
 
 const ACCOUNT = 'engine';
@@ -108,7 +108,7 @@ const start = (run: string, operation: string) =>
   call(jobs.tfStartOperation, { run, operation, place: PLACE });
 async function untilOver(run: string, operation: string): Promise<OperationNews> {
   let revision = 0;
-  return until('the end', async () => {
+  return pollFor('the end', async () => {
     const news = await call(jobs.tfWatchOperation, {
       run,
       operation,
@@ -173,9 +173,9 @@ describe('a Job', () => {
     const apply = `${run}-apply`;
     await start(run, apply);
     await player.play(jobName(apply));
-    await until('the second resource', async () => (await happened('created')).includes('slow'));
+    await pollFor('the second resource', async () => (await happened('created')).includes('slow'));
     // What its runner has not told yet nobody knows of, once its folder is gone.
-    const before = await until('the server to be told of it', async () => {
+    const before = await pollFor('the server to be told of it', async () => {
       const news = await call(jobs.tfWatchOperation, {
         run,
         operation: apply,
@@ -186,7 +186,7 @@ describe('a Job', () => {
       return news.moves.some(({ address }) => address === 'terraform_data.slow') ? news : undefined;
     });
     expect(before.state).toBe('started');
-    await until('the state of the first', async () =>
+    await pollFor('the state of the first', async () =>
       (await server.store.versions.list(workspace)).find(({ resourceCount }) => resourceCount === 1),
     );
     player.crash(jobName(apply));
@@ -235,12 +235,12 @@ describe('a Job', () => {
     const { kube, namespace } = bench;
     const pods = { namespace, labelSelector: `batch.kubernetes.io/job-name=${jobName(plan)}` };
     const list = async () => (await kube.list({ apiVersion: 'v1', kind: 'Pod' }, pods)).items;
-    await until('a pod', async () => (await list()).length === 1);
+    await pollFor('a pod', async () => (await list()).length === 1);
     await kube.delete(
       { apiVersion: 'batch/v1', kind: 'Job', namespace, name: jobName(plan) },
       { propagationPolicy: 'Background' },
     );
-    await until('no pod', async () => (await list()).length === 0);
+    await pollFor('no pod', async () => (await list()).length === 0);
     const watched = { run, operation: plan, revision: 100, place: PLACE, waitMs: 2000 };
     expect(await call(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
   });

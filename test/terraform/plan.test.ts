@@ -2,11 +2,12 @@
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
 import { noting } from './support/configurations.js';
 import { good } from './support/own-server.js';
-import { createRig, filesIn, gone, until, verdictOf, type PieceOptions, type Rig } from './support/rig.js';
+import { createRig, filesIn, gone, verdictOf, type PieceOptions, type Rig } from './support/rig.js';
 
 let rig: Rig;
 beforeEach(async () => {
@@ -199,7 +200,7 @@ it('a plan that is cancelled ends at once, and what it left is discarded [T7.7]'
     order: { engine: await hanging('plan', 'trap "exit 1" INT; sleep 30 & wait') },
   });
   await plan.start();
-  await until('the plan', async () => (await plan.record()).state === 'started');
+  await pollFor('the plan', async () => (await plan.record()).state === 'started');
   await plan.control({ kind: 'interrupt', order: { by: 'request', reason: 'somebody asked' } });
   const result = await plan.result();
   expect(verdictOf(result)).toMatchObject({ phase: 'cancelled', message: 'somebody asked' });

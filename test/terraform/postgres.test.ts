@@ -2,12 +2,12 @@
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import type { Backend } from '../../components/terraform/store/backend.js';
 import { openPostgresBackend } from '../../components/terraform/store/postgres/postgres-backend.js';
 import { MIGRATIONS } from '../../components/terraform/store/postgres/schema.js';
 import { describeStore } from '../../components/terraform/store/testing/store.suite.js';
 import { startPostgres, type OwnPostgres } from './support/own-postgres.js';
-import { until } from './support/rig.js';
 
 let postgres: OwnPostgres;
 beforeAll(async () => {
@@ -91,7 +91,7 @@ it('a database that is away is told apart from a refusal, and is back when it is
     name: 'StoreUnavailable',
   });
   await postgres.start();
-  const kept = await until('the database', () =>
+  const kept = await pollFor('the database', () =>
     backend.transact(workspace, ({ get }) => get('kept')).catch(() => undefined),
   );
   expect(kept.toString()).toBe('yes');

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { KeyRing } from '../../runtime/encryption/key-ring.js';
 import { mintToken, type TokenBearer } from '../../components/terraform/shared/server-tokens.js';
@@ -12,7 +13,6 @@ import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
 import type { TaskRequestFacts } from '../../api/terraform/run-task.js';
 import { startPostgres, type OwnPostgres } from './support/own-postgres.js';
 import { askWith, digestOf, good, makeKeys, ringIn, type Ask, type OwnServer } from './support/own-server.js';
-import { until } from './support/rig.js';
 import { bringPlan, makeRun, prepareApply } from './support/runs.js';
 import { ServerEnded, startServerProcess, type ServerProcess } from './support/server-process.js';
 
@@ -133,8 +133,8 @@ async function strike(rounds: number, kill: () => Promise<void>, heal: () => Pro
     await kill();
     const acknowledged = (await writing) ?? 0;
     await heal();
-    server = await until('a server', () => (running === undefined ? start() : server));
-    const found = await until('the store', () =>
+    server = await pollFor('a server', () => (running === undefined ? start() : server));
+    const found = await pollFor('the store', () =>
       newestSerial(server.worker, workspace).catch(() => undefined),
     );
     // What nobody was told of may be there too.

@@ -1,5 +1,6 @@
 /** Actions that are conditions of the workflow itself: timers, approvals, nested plans. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollFor } from '../support/poll.js';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { ActionInput, StageInput } from '../../api/plan/snapshot/run.js';
 import { planUndo } from '../../api/plan/undo/undo.js';
@@ -34,11 +35,7 @@ const timer = (name: string, ms?: number, extra: Partial<ActionInput> = {}) =>
 
 /** Waits until status shows this text. */
 async function shows(run: ScriptedRun, text: string): Promise<void> {
-  const end = Date.now() + 60_000;
-  while (!JSON.stringify(run.recording.mirrors).includes(text)) {
-    if (Date.now() > end) throw new Error(`status never showed ${text}`);
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
+  await pollFor(`status to show ${text}`, () => JSON.stringify(run.recording.mirrors).includes(text));
 }
 
 describe('a wait for a time', () => {

@@ -53,17 +53,12 @@ function follow(over: Partial<MirrorOptions> = {}): StateMirror {
   });
 }
 
-async function until(done: () => boolean): Promise<void> {
-  for (let i = 0; i < 1000 && !done(); i += 1) await sleep(5);
-  expect(done()).toBe(true);
-}
-
 it('each whole content is stored once, and the last is the end [T8.4]', async () => {
   const mirror = follow();
   await writeFile(file, state(1));
-  await until(() => stored.length === 1);
+  await expect.poll(() => stored.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
   await writeFile(file, state(2));
-  await until(() => stored.length === 2);
+  await expect.poll(() => stored.length === 2, { interval: 5, timeout: 30_000 }).toBe(true);
   await sleep(50);
   expect(stored).toEqual([state(1), state(2)]);
   expect(await mirror.finish()).toEqual({ state: { kind: 'whole', ...factsOf(state(2)) }, path: file });
@@ -88,7 +83,7 @@ describe('torn reads are repeated, never stored [T8.4]', () => {
   ])('%s', async (_, torn) => {
     const mirror = follow();
     await writeFile(file, state(1));
-    await until(() => stored.length === 1);
+    await expect.poll(() => stored.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
     await writeFile(file, torn);
     await sleep(50);
     expect(stored).toEqual([state(1)]);
@@ -100,11 +95,11 @@ describe('torn reads are repeated, never stored [T8.4]', () => {
   it('a content that was torn when it was read first is stored when it is whole, though the file looks the same', async () => {
     const mirror = follow();
     await writeFile(file, state(1));
-    await until(() => stored.length === 1);
+    await expect.poll(() => stored.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
     await truncate(file, 0);
     await sleep(30);
     await writeFile(file, state(2));
-    await until(() => stored.length === 2);
+    await expect.poll(() => stored.length === 2, { interval: 5, timeout: 30_000 }).toBe(true);
     await mirror.finish();
     expect(stored).toEqual([state(1), state(2)]);
   });
@@ -160,11 +155,11 @@ it('a content that could not be stored is stored later, or the next one in its p
     },
   });
   await writeFile(file, state(1));
-  await until(() => problems.length === 1);
+  await expect.poll(() => problems.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
   await writeFile(file, state(2));
   await sleep(30);
   isDown = false;
-  await until(() => stored.length === 1);
+  await expect.poll(() => stored.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
   await mirror.finish();
   expect(stored).toEqual([state(2)]);
   expect(problems).toEqual(['nobody there']);

@@ -1,5 +1,6 @@
 /** Scripted Terraform runs whose histories are recorded, with those of their workspaces. */
-import { applyEnd, begun, eventually, pinnedTask, planEnd } from '../../support/scripted-terraform.js';
+import { pollFor } from '../../support/poll.js';
+import { applyEnd, begun, pinnedTask, planEnd } from '../../support/scripted-terraform.js';
 import type {
   ScriptedTerraform,
   ScriptedTfRun,
@@ -71,12 +72,9 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
     await run.handle.terminate();
     const closed = { run: run.uid, name: 'x', workflowId: run.handle.workflowId, how: 'terminated' };
     await workspace.handle().signal('runClosed', closed);
-    await eventually(
-      'it is followed',
-      () => run.recording.events.includes('revoke apply: begun') || undefined,
-    );
+    await pollFor('it is followed', () => run.recording.events.includes('revoke apply: begun') || undefined);
     apply.end(applyEnd({ phase: 'apply_unknown', reason: 'RunnerLost', message: 'lost' }));
-    await eventually('its end', () => workspace.events.includes('end apply_unknown RunnerLost') || undefined);
+    await pollFor('its end', () => workspace.events.includes('end apply_unknown RunnerLost') || undefined);
     const next = await scripted.run(
       { turn: 'workspace', pin: { autoApply: true } },
       { workspaceOf: workspace, isReconcile: true },

@@ -1,7 +1,7 @@
 /** A global hub with hubs, agents and simulated clusters, all as real processes. */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, Connection } from '@temporalio/client';
+import { poll } from '../../support/poll.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import {
@@ -38,21 +38,8 @@ const SETTINGS = {
   DROVER_ORPHAN_CONFIRM: '1s',
   DROVER_PREVIOUS_CONTROLLER_CHECK: '2s',
 };
-const PATIENCE_MS = 170_000;
 
 export const fresh = (prefix: string): string => `${prefix}-${randomBytes(3).toString('hex')}`;
-
-/** Reads until the value is as wanted; the last one is in the error. */
-export async function until<T>(read: () => Promise<T>, isWanted: (value: T) => unknown): Promise<T> {
-  for (const end = Date.now() + PATIENCE_MS; ; await sleep(150)) {
-    const value = await read();
-    if (isWanted(value)) return value;
-    if (Date.now() > end)
-      throw new Error(
-        `still not ${String(isWanted)}: ${JSON.stringify((value as Migration | undefined)?.status ?? value)}`,
-      );
-  }
-}
 
 /** @param options.durable keeps Temporal on disk, so that it may be killed */
 export async function openStand(
@@ -105,7 +92,7 @@ export async function openStand(
     },
     /** Waits until the clusters have left their hub. */
     flipped: (...names: string[]) =>
-      until(
+      poll(
         () => hubs.oracle(),
         ({ clusters }) => names.every((name) => clusters[name] === null),
       ),
@@ -124,7 +111,7 @@ export async function openStand(
     async kill(name: ProcessName, hub?: string): Promise<void> {
       const record = await processOf(name, hub);
       if (await isAlive(record)) process.kill(record.pid, 'SIGKILL');
-      await until(
+      await poll(
         () => isAlive(record),
         (alive) => !alive,
       );
@@ -155,7 +142,7 @@ function handleOf(hubs: HubControl, created: Migration) {
       )
     ).items;
   const ended = () =>
-    until(
+    poll(
       read,
       ({ metadata, status }) =>
         isEndPhase(status?.phase) &&
@@ -172,23 +159,22 @@ function handleOf(hubs: HubControl, created: Migration) {
     events,
     ended,
     results: async () => readResults(await data()),
-    says: (type: string, text: string) =>
-      until(read, (now) => conditionOf(now, type)?.message.includes(text)),
+    says: (type: string, text: string) => poll(read, (now) => conditionOf(now, type)?.message.includes(text)),
     cancel: () => annotate({ [ANNOTATIONS.cancel]: 'true' }),
     request: (what: string) => annotate({ [MIGRATION_ANNOTATIONS.request]: what }),
     gone: () =>
-      until(
+      poll(
         () => global.get(key),
         (now) => now === undefined,
       ),
     /** Messages of the Events with a reason, once there are so many. */
     event: (reason: string, count = 1) =>
-      until(
+      poll(
         async () => (await events()).filter((event) => event.reason === reason).map(({ message }) => message),
         (found) => found.length >= count,
       ),
     workflowId: async () =>
-      (await until(
+      (await poll(
         async () => (await read()).metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId],
         Boolean,
       )) ?? '',

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { pack } from 'tar-stream';
+import { pollFor } from '../../support/poll.js';
 import { createHostActivities } from '../../../activities/terraform/activities.js';
 import { createServerActivities } from '../../../activities/terraform/server-activities.js';
 import { openHost, type Host, type HostSettings } from '../../../activities/terraform/host.js';
@@ -15,7 +16,7 @@ import { processesOfSession } from '../../../components/terraform/runner/process
 import type { OperationNews, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
 import { folderPaths } from '../../../components/terraform/runner/folder.js';
 import { startOwnServer, type OwnServer } from './own-server.js';
-import { kill, until } from './rig.js';
+import { kill } from './rig.js';
 import { makeRun, type RunInputs } from './runs.js';
 
 /** A worker: all that it has is in its folder, and with the server. */
@@ -71,7 +72,7 @@ export async function openHostBench(): Promise<HostBench> {
 
   async function runner(operation: string, name = 'one'): Promise<number> {
     const { lock } = folderPaths(folderOf(name, operation));
-    const text = await until('a runner', () => readFile(lock, 'utf8').catch(() => undefined));
+    const text = await pollFor('a runner', () => readFile(lock, 'utf8').catch(() => undefined));
     const { pid } = JSON.parse(text) as { pid: number };
     runners.add(pid);
     return pid;
@@ -103,7 +104,7 @@ export async function openHostBench(): Promise<HostBench> {
         start: (run, operation) => call(tfStartOperation, { run, operation, place }),
         async untilOver(run, operation) {
           let news = await watch(run, operation);
-          await until('the end', async () => {
+          await pollFor('the end', async () => {
             if (news.end === undefined) news = await watch(run, operation, news.revision);
             return news.end !== undefined;
           });
@@ -132,7 +133,7 @@ export async function openHostBench(): Promise<HostBench> {
     async close() {
       for (const pid of runners) {
         for (const each of [pid, ...(await processesOfSession(pid))]) kill(each, 'SIGKILL');
-        await until('the end of a runner', async () => (await processStart(pid)) === undefined);
+        await pollFor('the end of a runner', async () => (await processStart(pid)) === undefined);
       }
       iac.close();
       await server.close();

@@ -3,12 +3,13 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pollFor } from '../../support/poll.js';
 import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { endSession } from '../../../components/terraform/runner/process-session.js';
 import { runnerProgram } from '../../../components/terraform/runner/start.js';
-import { kill, until } from './rig.js';
+import { kill } from './rig.js';
 
 interface Pod extends KubeObject {
   spec: {
@@ -106,7 +107,7 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
   return {
     token,
     async play(job) {
-      const pod = await until(`a pod of ${job}`, async () => (await podsOf(job))[0]);
+      const pod = await pollFor(`a pod of ${job}`, async () => (await podsOf(job))[0]);
       await kube.raw({
         method: 'POST',
         path: `/api/v1/namespaces/${namespace}/pods/${pod.metadata.name}/binding`,
@@ -125,7 +126,7 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
       if (pid !== undefined) kill(pid, 'SIGKILL');
     },
     async fail(job) {
-      await tell(await until(`a pod of ${job}`, async () => (await podsOf(job))[0]), { phase: 'Failed' });
+      await tell(await pollFor(`a pod of ${job}`, async () => (await podsOf(job))[0]), { phase: 'Failed' });
     },
     async close() {
       for (const { pid, exitCode } of running.values()) {

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { pack } from 'tar-stream';
+import { pollFor } from '../../support/poll.js';
 import {
   judgeApply,
   judgePlan,
@@ -35,21 +35,6 @@ import { digestOf, good, startOwnServer, type OwnServer } from './own-server.js'
 import { HOST, bringPlan, makeRun, prepareApply, preparePlan, takePlan, type BakedPlan } from './runs.js';
 
 /** Waits as long as a busy machine may take. */
-const PATIENCE_MS = 60_000;
-
-export async function until<T>(
-  what: string,
-  look: () => Promise<T | false | undefined> | T | false | undefined,
-  patienceMs = PATIENCE_MS,
-): Promise<T> {
-  const deadline = Date.now() + patienceMs;
-  for (;;) {
-    const found = await look();
-    if (found !== undefined && found !== false) return found;
-    if (Date.now() > deadline) throw new Error(`waited for ${what} in vain`);
-    await sleep(20);
-  }
-}
 
 /** An operation, and how to look at it. */
 export interface Piece {
@@ -200,7 +185,7 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
         return pid;
       },
       result: () =>
-        until(`the result of ${id}`, async () => {
+        pollFor(`the result of ${id}`, async () => {
           const now = await record();
           if (now.state === 'ended') return now.result;
           return now.state === 'lost' ? now.found : undefined;
@@ -213,7 +198,7 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
           client.close();
         }
       },
-      engine: () => until('the engine', () => enginePid(paths)),
+      engine: () => pollFor('the engine', () => enginePid(paths)),
       enginePid: () => enginePid(paths),
       log: async () => (await server.worker('GET', `/ops/v1/${id}/log/out`)).bytes.toString('utf8'),
     };
@@ -325,7 +310,7 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
     async close() {
       for (const pid of started) {
         for (const each of [pid, ...(await processesOfSession(pid))]) kill(each, 'SIGKILL');
-        await until('the end of a runner', async () => (await processStart(pid)) === undefined);
+        await pollFor('the end of a runner', async () => (await processStart(pid)) === undefined);
       }
       await proxy.close();
       await server.close();
@@ -353,7 +338,7 @@ async function enginePid({ engine }: FolderPaths): Promise<number | undefined> {
 
 /** Waits for the end of a process. */
 export const gone = (pid: number): Promise<boolean> =>
-  until(`the end of process ${pid}`, async () => (await processStart(pid)) === undefined);
+  pollFor(`the end of process ${pid}`, async () => (await processStart(pid)) === undefined);
 
 export const verdictOf = (result: OperationResult): ApplyVerdict | PlanVerdict =>
   result.kind === 'apply' ? judgeApply(result) : judgePlan(result);

@@ -2,7 +2,8 @@
 import { fileURLToPath } from 'node:url';
 import { Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { eventually, startScriptedTerraform } from '../../support/scripted-terraform.js';
+import { pollFor } from '../../support/poll.js';
+import { startScriptedTerraform } from '../../support/scripted-terraform.js';
 import type { ScriptedTerraform } from '../../support/scripted-terraform.js';
 import { servers } from '../../support/servers.js';
 
@@ -30,7 +31,7 @@ it('an entity that is queried while it verifies one spec after another can be re
       await workspace.desire(generation, {});
       await new Promise((resolve) => setTimeout(resolve, generation % 30));
     }
-    await eventually('the last generation is shown', () =>
+    await pollFor('the last generation is shown', () =>
       workspace.updates.find(({ observedGeneration }) => observedGeneration === GENERATIONS),
     );
   } finally {

@@ -1,13 +1,8 @@
 /** Whose turn it is in a workspace, and what becomes of runs that are lost (T3, T16.3). */
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import { poll, pollFor } from '../../support/poll.js';
 import type { QueueView } from '../../../workflows/terraform/contract.js';
-import {
-  applyEnd,
-  begun,
-  eventually,
-  planned,
-  startScriptedTerraform,
-} from '../../support/scripted-terraform.js';
+import { applyEnd, begun, planned, startScriptedTerraform } from '../../support/scripted-terraform.js';
 import type {
   ScriptedTerraform,
   ScriptedTfRun,
@@ -35,23 +30,16 @@ const add = (
 ): Promise<ScriptedTfRun> =>
   scripted.run({ turn: 'workspace', ...script }, { workspaceOf: workspace, ...input });
 const has = (run: ScriptedTfRun, event: string): Promise<unknown> =>
-  eventually(
+  pollFor(
     `${event}; saw ${run.recording.events.join(', ')}`,
     () => run.recording.events.includes(event) || undefined,
   );
 const queueOf = (workspace: ScriptedWorkspace): Promise<QueueView> => workspace.handle().query('queue');
-const view = async (
+const view = (
   workspace: ScriptedWorkspace,
   what: string,
   test: (view: QueueView) => boolean,
-): Promise<QueueView> => {
-  for (let i = 0; i < 2000; i += 1) {
-    const found = await queueOf(workspace);
-    if (test(found)) return found;
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-  throw new Error(`never: ${what}`);
-};
+): Promise<QueueView> => poll(() => queueOf(workspace), test, { expected: what });
 const HELD: TfScript = { pin: { autoApply: true }, held: ['apply'] };
 
 describe.concurrent('a workspace', () => {
@@ -101,7 +89,7 @@ describe.concurrent('a workspace', () => {
     const { progress } = await run.until('it knows', (whole) => whole.progress?.waiting?.reason === 'Locked');
     expect(progress?.waiting?.message).toContain('audit');
     expect((await queueOf(workspace)).locked).toEqual({ reason: 'audit' });
-    await eventually(
+    await pollFor(
       'it is shown',
       () => workspace.updates.some(({ waiting }) => waiting?.reason === 'Locked') || undefined,
     );
@@ -109,7 +97,7 @@ describe.concurrent('a workspace', () => {
     expect(new Set(run.recording.events)).toEqual(new Set(['enqueue']));
     await workspace.desire(2, {});
     expect(await run.result()).toMatchObject({ phase: 'success' });
-    await eventually(
+    await pollFor(
       'it is shown',
       () =>
         (workspace.updates.at(-1)?.waiting === null && workspace.updates.at(-1)?.observedGeneration === 2) ||
@@ -126,7 +114,7 @@ describe.concurrent('a workspace', () => {
     expect(await bad.result()).toMatchObject({ phase: 'apply_unknown' });
     const next = await add(workspace, { pin: { autoApply: true } }, { createdAt: second(1) });
     await next.until('it knows why', ({ progress }) => progress?.waiting?.reason === 'NeedsReconcile');
-    await eventually('it is shown', () => workspace.updates.at(-1)?.state === 'needs_reconcile' || undefined);
+    await pollFor('it is shown', () => workspace.updates.at(-1)?.state === 'needs_reconcile' || undefined);
     const reconcile = await add(workspace, { pin: { autoApply: true } }, { isReconcile: true });
     expect(await reconcile.result()).toMatchObject({ phase: 'applied' });
     expect(await next.result()).toMatchObject({ phase: 'applied' });
@@ -155,7 +143,7 @@ describe.concurrent('a workspace', () => {
     // It asks again from time to time.
     expect(new Set(next.recording.events)).toEqual(new Set(['enqueue']));
     apply.end(applyEnd({ phase: 'applied' }));
-    await eventually('its end', () => workspace.events.includes('end failed RunTerminated') || undefined);
+    await pollFor('its end', () => workspace.events.includes('end failed RunTerminated') || undefined);
     expect(run.recording.events).toContain('slot free');
     expect(run.recording.events.filter((event) => event === 'start apply')).toHaveLength(1);
     expect(await next.result()).toMatchObject({ phase: 'applied' });
@@ -180,7 +168,7 @@ describe.concurrent('a workspace', () => {
     expect(next.recording.events).not.toContain('start apply');
     workspace.found = {};
     apply.end(applyEnd({ phase: 'applied' }));
-    await eventually('the slot', () => run.recording.events.includes('slot free') || undefined);
+    await pollFor('the slot', () => run.recording.events.includes('slot free') || undefined);
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
@@ -204,7 +192,7 @@ describe.concurrent('a workspace', () => {
     plan.end({
       verdict: { kind: 'plan', verdict: { phase: 'cancelled', reason: 'Killed', message: 'killed' } },
     });
-    await eventually('its end', () => workspace.events.includes('end failed RunTerminated') || undefined);
+    await pollFor('its end', () => workspace.events.includes('end failed RunTerminated') || undefined);
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
@@ -227,7 +215,7 @@ describe.concurrent('a workspace', () => {
     await has(run, 'revoke apply: begun');
     expect(workspace.events.filter((event) => event.startsWith('end'))).toEqual([]);
     apply.end(applyEnd({ phase: 'applied' }));
-    await eventually('its end', () => workspace.ends.length > 0 || undefined);
+    await pollFor('its end', () => workspace.ends.length > 0 || undefined);
     expect(workspace.ends).toMatchObject([
       {
         phase: 'failed',
@@ -250,7 +238,7 @@ describe.concurrent('a workspace', () => {
       .signal('runClosed', { run: uid, name: 'x', workflowId: handle.workflowId, how: 'lost' });
     await has(run, 'revoke apply: begun');
     apply.end(applyEnd({ phase: 'apply_unknown', reason: 'RunnerLost', message: 'lost' }));
-    await eventually('its end', () => workspace.events.includes('end apply_unknown RunnerLost') || undefined);
+    await pollFor('its end', () => workspace.events.includes('end apply_unknown RunnerLost') || undefined);
     expect(run.recording.events).toContain('slot kept');
   });
 
@@ -263,7 +251,7 @@ describe.concurrent('a workspace', () => {
     await view(workspace, 'both wait', ({ waiting }) => waiting.length === 2);
     await lost.handle.terminate();
     apply.end(applyEnd({ phase: 'applied' }));
-    await eventually('its end', () => workspace.events.includes('end failed RunLost') || undefined);
+    await pollFor('its end', () => workspace.events.includes('end failed RunLost') || undefined);
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
@@ -275,7 +263,7 @@ describe.concurrent('a workspace', () => {
     await workspace
       .handle()
       .signal('runClosed', { run: run.uid, name: 'x', workflowId: run.handle.workflowId, how: 'lost' });
-    await eventually('it asks', () => workspace.events.includes('confirm lost: alive') || undefined);
+    await pollFor('it asks', () => workspace.events.includes('confirm lost: alive') || undefined);
     expect((await queueOf(workspace)).current?.run).toBe(run.uid);
     apply.end(applyEnd({ phase: 'applied' }));
     expect(await run.result()).toMatchObject({ phase: 'applied' });
@@ -317,7 +305,7 @@ describe.concurrent('a workspace', () => {
     await workspace.startEpoch(1, {
       drift: { intervalMs: 3_001_500, startTime: '00:00', endTime: '23:59:59', timeZone: 'Europe/Berlin' },
     });
-    await eventually('a check', () => workspace.events.includes('drift') || undefined);
+    await pollFor('a check', () => workspace.events.includes('drift') || undefined);
     expect(workspace.events.filter((event) => event === 'drift')).toHaveLength(1);
   });
 
@@ -326,7 +314,7 @@ describe.concurrent('a workspace', () => {
     workspace.found = { state: { serial: 1, lineage: 'l', turn: 1, resourceCount: 3 } };
     await workspace.retire();
     const blocked = () => workspace.updates.at(-1)?.waiting;
-    await eventually('it is blocked', () => blocked()?.reason === 'DeletionBlocked' || undefined);
+    await pollFor('it is blocked', () => blocked()?.reason === 'DeletionBlocked' || undefined);
     expect(blocked()?.message).toContain('3 resources');
     workspace.found = { state: { serial: 2, lineage: 'l', turn: 2, resourceCount: 0 } };
     const destroy = await add(workspace, { pin: { autoApply: true, isDestroy: true } });
@@ -339,7 +327,7 @@ describe.concurrent('a workspace', () => {
     const workspace = await open();
     workspace.found = { state: { serial: 1, lineage: 'l', turn: 1, resourceCount: 3 } };
     await workspace.retire();
-    await eventually(
+    await pollFor(
       'it is blocked',
       () => workspace.updates.at(-1)?.waiting?.reason === 'DeletionBlocked' || undefined,
     );
