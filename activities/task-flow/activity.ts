@@ -1,4 +1,7 @@
-/** The frame around every function of a definition: who calls, whether anything may be done, lanes, heartbeats and timeouts. */
+/**
+ * Wraps every function of a definition: verifies the caller, checks that work is allowed, and applies concurrency
+ * limits, heartbeats and timeouts.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../api/core/duration.js';
 import { canonicalJson } from '../../api/core/json.js';
@@ -20,9 +23,12 @@ import type { Timing } from './outline.js';
 import { perform } from './perform.js';
 import { standingOf } from './standing.js';
 
-/** How long an attempt may go on after its signal has aborted. Its effects are fenced off from the abort on. */
+/**
+ * How long an attempt may keep running after its signal aborts. Its side effects are fenced from the moment of the
+ * abort.
+ */
 const GRACE_MS = 10_000;
-/** A cancel need not arrive quickly, for the fence stops the next effect at once. */
+/** Cancellation does not need to arrive quickly, because the fence stops the next side effect immediately. */
 const HEARTBEAT_MS = 1500;
 
 export interface FlowActivityOptions extends Surroundings {
@@ -33,7 +39,10 @@ export interface FlowActivityOptions extends Surroundings {
 
 type WorkerCall = FlowCall<WorkerRequest>;
 
-/** The one activity of an operator's worker. Registered as `default`, it serves a type for each task, so the Web UI shows them by name. */
+/**
+ * Creates the only activity of an operator's worker. It is registered as `default` and handles one activity type per
+ * task, so the Temporal Web UI shows tasks by name.
+ */
 export function createFlowActivity(options: FlowActivityOptions): (call: WorkerCall) => Promise<FlowReply> {
   const { guard, log, operator } = options;
   const heartbeats = steadyHeartbeats(HEARTBEAT_MS);
@@ -45,7 +54,7 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
       return {
         kind: 'stalled',
         reason: 'TaskUnknown',
-        message: 'this version of the operator does not have the kind',
+        message: 'this version of the operator does not define the kind',
       };
     const found = await guard.admit(definition.kind, call.object);
     if (found.kind !== 'own') return found;
@@ -64,7 +73,7 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
       return {
         kind: 'transient',
         reason: 'Timeout',
-        message: `no end within ${formatDuration(timeoutOf(request))}`,
+        message: `timed out after ${formatDuration(timeoutOf(request))}`,
       };
     if (signal.aborted) return { kind: 'lost' };
     const reply = replyTo(error);
@@ -81,7 +90,7 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
     try {
       return await admitted(call, pulse.signal);
     } catch (error) {
-      // The task was not reached, so it has not failed.
+      // The error occurred before the task ran, so it does not count as a task failure.
       const reply = replyFor(call, pulse.signal, error);
       return reply.kind === 'failed' ? { ...reply, kind: 'stalled' } : reply;
     } finally {
@@ -128,11 +137,11 @@ async function carryOut(
     withEffects: (step, place) =>
       createAttempt(options, step, { kind: definition.kind, place, beforeEffect }),
   });
-  // A run keeps its spec only if that is valid.
+  // A run records its spec only if the spec is valid.
   return reply.kind === 'opened' && problems.length > 0 ? { ...reply, spec: undefined } : reply;
 }
 
-/** Gives up on work that ignores its signal. */
+/** Rejects if `work` is still running {@link GRACE_MS} after the signal aborts. */
 async function unlessStuck<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   const aborted = new Promise((resolve) => {
     if (signal.aborted) resolve(undefined);
@@ -140,7 +149,7 @@ async function unlessStuck<T>(signal: AbortSignal, work: Promise<T>): Promise<T>
   });
   const stuck = aborted.then(async (): Promise<never> => {
     await sleep(GRACE_MS, undefined, { ref: false });
-    throw new Error('the attempt does not end');
+    throw new Error('the attempt did not stop after it was aborted');
   });
   return Promise.race([work, stuck]);
 }

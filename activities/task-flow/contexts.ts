@@ -1,4 +1,4 @@
-/** What the functions of a definition are given. */
+/** Builds the contexts that are passed to the functions of a definition. */
 import type { Logger } from 'pino';
 import { isGoing } from '../../api/task-flow/context.js';
 import type { Attempt, Look, Peer, Ref, Step } from '../../api/task-flow/context.js';
@@ -10,7 +10,7 @@ import type { KubeObject, ObjectKey } from '../../kube/object.js';
 import { listPages } from '../../kube/pages.js';
 import type { Place } from '../../workflows/task-flow/contract.js';
 
-/** What all contexts of a process share. */
+/** Dependencies shared by all contexts in a process. */
 export interface Surroundings {
   kube: KubeClient;
   log: Logger;
@@ -18,10 +18,10 @@ export interface Surroundings {
   use: <T>(peer: Peer<T>) => T;
 }
 
-/** How a look reads one namespace. */
+/** Read access to one namespace. */
 export type Reader = Pick<Look, 'get' | 'list' | 'shared'>;
 
-/** All objects of a kind, page by page. */
+/** Lists all objects of a kind, following pagination. */
 export async function listAll<T extends Resource>(
   kube: KubeClient,
   type: ResourceType<T>,
@@ -32,9 +32,9 @@ export async function listAll<T extends Resource>(
   return items;
 }
 
-/** Reads from the API server. */
+/** Creates a reader that queries the API server directly. */
 export const liveReader = (kube: KubeClient, namespace: string, signal: AbortSignal): Reader => ({
-  // No object has such a name, and the request would be one for a list or a subresource.
+  // No object can have such a name, and the request would address a list or a subresource instead.
   get: ({ apiVersion, kind }, name) =>
     /^\.{0,2}$|\//.test(name)
       ? Promise.resolve(undefined)
@@ -50,7 +50,7 @@ export const liveReader = (kube: KubeClient, namespace: string, signal: AbortSig
   shared: (_key, ask) => ask(),
 });
 
-/** The context of what only reads. */
+/** Creates the read-only context. */
 export function createLook(
   { log, ownerLabel, use }: Surroundings,
   reader: Reader,
@@ -72,7 +72,7 @@ export function createLook(
   };
 }
 
-/** A label can be copied; where there is an owner reference, that decides. */
+/** Labels can be copied, so owner references take precedence when the object has any. */
 function isChild(
   { metadata: { ownerReferences = [], labels } }: Resource,
   { metadata: { uid } }: FlowObject,
@@ -83,7 +83,7 @@ function isChild(
     : ownerReferences.some((owner) => owner.uid === uid);
 }
 
-/** The context of what has effects. */
+/** Creates the context for functions that have side effects. */
 export function createAttempt(
   { kube, ownerLabel }: Pick<Surroundings, 'kube' | 'ownerLabel'>,
   step: Step,
@@ -95,7 +95,7 @@ export function createAttempt(
     if (!ref.name || !ref.uid)
       throw failed(
         'InvalidReference',
-        `a reference to a ${type.kind} needs a name and a uid; make it with refOf`,
+        `a reference to a ${type.kind} needs a name and a uid; create it with refOf`,
       );
     return { apiVersion: type.apiVersion, kind: type.kind, namespace, name: ref.name };
   };
@@ -141,7 +141,7 @@ export function createAttempt(
       try {
         await kube.delete(keyOf(type, ref), { uid: ref.uid, propagationPolicy: 'Background', signal });
       } catch (error) {
-        // A conflict may mean that another object has the name by now; only a look can tell.
+        // A conflict can mean that another object now has this name. Read it to find out.
         if (!isConflict(error) || (await step.get(type, ref.name))?.metadata.uid === ref.uid) throw error;
       }
     },

@@ -1,4 +1,4 @@
-/** What a status leads to (F2.1). */
+/** Decides what follows from an object's status (F2.1). */
 import { isGoing } from '../../api/task-flow/context.js';
 import type { Look } from '../../api/task-flow/context.js';
 import { isEnd } from '../../api/task-flow/definition.js';
@@ -14,7 +14,10 @@ import { unknownTo } from './take-up.js';
 
 type Shown = FlowReply['shown'];
 
-/** The author's fields of the status. Outside an idle status nothing depends on them, so a failed look leaves them as they are. */
+/**
+ * Returns the status fields that the operator's author defines. Nothing depends on them outside an idle status, so a
+ * failed `observe` leaves them unchanged.
+ */
 export async function observeForStatus(definition: Definition, look: Look): Promise<Shown> {
   try {
     return bounded('the status from observe', (await definition.observe(look)).status);
@@ -24,7 +27,10 @@ export async function observeForStatus(definition: Definition, look: Look): Prom
   }
 }
 
-/** Observes, asks `select` in an idle status, and answers with the flow itself where there is one. */
+/**
+ * Calls `observe`, then `select` if the status is idle. If the resulting status has a flow, the reply includes that
+ * flow.
+ */
 export async function decide(definition: Definition, look: Look, timing: Timing): Promise<FlowReply> {
   const { idle, kind, run } = definition;
   const { status, spec, object } = look;
@@ -43,9 +49,9 @@ export async function decide(definition: Definition, look: Look, timing: Timing)
     );
   }
   if (isGoing(object)) return decided({ next: 'end', succeeded: false });
-  // The bridge has checked this when it started the workflow, but no worker may have run since.
+  // The bridge checked this when it started the workflow, but no worker may have been running since then.
   if (run !== undefined && timing.now() - Date.parse(requestedAt(kind, object)) > MAX_REQUEST_AGE_MS) {
-    const message = `it was requested at ${requestedAt(kind, object)} and had to begin within ${MAX_REQUEST_AGE_MS / 1000} s; create a new one`;
+    const message = `the request was made at ${requestedAt(kind, object)} and did not start within ${MAX_REQUEST_AGE_MS / 1000} s; create a new one`;
     return decided({ next: 'status', status: run.failed, why: { reason: 'RequestTooOld', message } });
   }
   const observed = await definition.observe(look);
@@ -66,12 +72,12 @@ export async function decide(definition: Definition, look: Look, timing: Timing)
   );
 }
 
-/** @throws the failure `InvalidResult` for anything but a status of the kind */
+/** @throws an `InvalidResult` failure if the kind does not define `status` */
 export function knownStatus({ kind }: Definition, who: string, status: string): string {
   if (kind.statuses.includes(status)) return status;
   throw failed(
     'InvalidResult',
-    `${who} answered ${JSON.stringify(status)}; the statuses are: ${kind.statuses.join(', ')}`,
+    `${who} returned ${JSON.stringify(status)}; valid statuses are: ${kind.statuses.join(', ')}`,
   );
 }
 
@@ -87,6 +93,6 @@ async function flowOf(
       return { next: 'flow', flow: outlineOf(definition, flow, timing) };
   }
   if (flows.length > 0)
-    throw failed('NoFlow', `every flow of status "${status}" says that it does not apply`);
+    throw failed('NoFlow', `no flow of status "${status}" applies: every "when" returned false`);
   return undefined;
 }

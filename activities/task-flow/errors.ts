@@ -1,4 +1,4 @@
-/** Which errors count (F3.5). */
+/** Classifies errors: which ones count as task failures (F3.5). */
 import { errorMessage } from '../../api/core/errors.js';
 import { failed, TaskError } from '../../api/task-flow/outcomes.js';
 import { KubeError } from '../../kube/error.js';
@@ -8,11 +8,11 @@ const MAX_MESSAGE = 600;
 const MAX_VALUE_BYTES = 16 * 1024;
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([401, 408, 409, 425, 429]);
 
-/** A message of a length that history and status can take. */
+/** Truncates a message so that it fits in the workflow history and the status. */
 export const clip = (message: string): string =>
   message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE - 1)}…` : message;
 
-/** What an exception means to the entity. */
+/** Converts an exception into a reply to the workflow. */
 export function replyTo(error: unknown): FlowReply {
   const message = clip(errorMessage(error));
   if (error instanceof TaskError) return { kind: error.kind, reason: error.reason, message };
@@ -23,10 +23,13 @@ export function replyTo(error: unknown): FlowReply {
   return { kind: 'failed', reason: error.reason, message };
 }
 
-/** A value that goes into the history. @throws the failure `TooLarge` */
+/**
+ * Checks the size of a value that is recorded in the workflow history.
+ * @throws a `TooLarge` failure
+ */
 export function bounded<T>(what: string, value: T): T {
   const bytes = Buffer.byteLength(JSON.stringify(value) ?? '');
   if (bytes > MAX_VALUE_BYTES)
-    throw failed('TooLarge', `${what} has ${bytes} bytes as JSON; at most ${MAX_VALUE_BYTES} are allowed`);
+    throw failed('TooLarge', `${what} is ${bytes} bytes as JSON; at most ${MAX_VALUE_BYTES} are allowed`);
   return value;
 }

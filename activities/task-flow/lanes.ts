@@ -1,13 +1,15 @@
-/** Most calls of one lane at once (F3.8). */
+/** Maximum number of concurrent calls per lane (F3.8). */
 const MAX_CALLS = 8;
 
-/** Keeps the objects of one slow peer from occupying a worker. */
+/**
+ * A lane is a group of objects that share a concurrency limit. It keeps the objects of one slow peer from using up a
+ * worker.
+ */
 export interface Lanes {
-  /** Does the work; answers undefined at once if the lane is full. */
+  /** Runs `work`, or returns undefined immediately if the lane is full. */
   run<T>(lane: string, work: () => Promise<T>): Promise<T | undefined>;
 }
 
-/** The lanes of one worker. */
 export function createLanes(): Lanes {
   const lanes = new Map<string, { calls: number }>();
   return {

@@ -3,20 +3,20 @@ import type { Definition } from '../../api/task-flow/definition.js';
 import type { AnyTask, Duration, Flow, Task, Wait } from '../../api/task-flow/flow.js';
 import type { FlowOutline, StepOutline } from '../../workflows/task-flow/contract.js';
 
-/** Times that an administrator may set, in milliseconds. */
+/** Timing settings that an administrator can configure, in milliseconds. */
 export interface Timing {
-  /** The first back-off after a counted failure. */
+  /** Initial backoff after a counted failure. */
   backoffMs: number;
-  /** How long an epoch waits for the attempts of the one before. */
+  /** How long a new epoch waits for the previous epoch's attempts to end. */
   quietMs: number;
-  /** The clock of the API server. */
+  /** The API server's clock. */
   now: () => number;
 }
 
 const DEFAULT_MAX_RETRY = 32;
 const ms = (duration: Duration): number => parseDuration(duration) ?? 0;
 
-/** A flow as data, with all defaults filled in. */
+/** Converts a flow to plain data, with all defaults applied. */
 export function outlineOf(definition: Definition, flow: Flow, { backoffMs }: Timing): FlowOutline {
   const { name, on, onFailure = {} } = flow;
   const {
@@ -32,7 +32,7 @@ export function outlineOf(definition: Definition, flow: Flow, { backoffMs }: Tim
     tasks: flow.tasks.map(taskOutline),
     strategy,
     failureStatus,
-    // An idle status would call the work done (F4.2).
+    // Moving to an idle status would report the work as done (F4.2).
     leavesOnFailure: failureStatus !== on && !definition.idle.includes(failureStatus),
     maxRetry,
     backoffMs,

@@ -1,4 +1,4 @@
-/** Calls the function of a definition that a request names, and checks what it answers. */
+/** Calls the definition function that a request names, and validates its result. */
 import { canonicalJson, isObject } from '../../api/core/json.js';
 import type { Attempt, Look, Step } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
@@ -20,7 +20,7 @@ export interface Performance {
   withEffects: (step: Step, place: Place) => Attempt;
 }
 
-/** Carries out one request. Rejects with whatever the author's function throws. */
+/** Executes one request. Rejects with whatever the author's function throws. */
 export async function perform(
   call: FlowCall<WorkerRequest>,
   { definition, look, timing, withEffects }: Performance,
@@ -60,7 +60,7 @@ export async function perform(
     case 'until': {
       const result = await taskAt(definition, request.place, 'wait').until(step);
       if (result === false)
-        return { kind: 'pending', reason: 'Waiting', message: `"${request.place.task}" does not hold yet` };
+        return { kind: 'pending', reason: 'Waiting', message: `the condition of "${request.place.task}" is not met yet` };
       return result === true ? { kind: 'done' } : replyOf(definition, result, notes);
     }
     case 'run': {
@@ -73,12 +73,12 @@ export async function perform(
   }
 }
 
-/** What this version of the operator lacks is waited for, never skipped (F1.3). */
+/** If this version of the operator lacks a flow or task, the workflow waits. It never skips it (F1.3). */
 const missing = (what: string): TaskError =>
   new TaskError(
     'stalled',
     'TaskUnknown',
-    `this version of the operator has no ${what}; run one that has it, or skip or reset with a rescue`,
+    `this version of the operator has no ${what}; run a version that has it, or use a rescue to skip or reset`,
   );
 
 function flowNamed({ flows }: Definition, name: string): Flow {
@@ -104,18 +104,18 @@ function checkedItems(items: readonly string[]): string[] {
     distinct.length < items.length ||
     distinct.some((item) => typeof item !== 'string')
   )
-    throw failed('InvalidResult', 'items has to answer a list of distinct strings');
+    throw failed('InvalidResult', 'items must return a list of distinct strings');
   if (items.length > MAX_ITEMS)
     throw failed('TooLarge', `there are ${items.length} items; at most ${MAX_ITEMS} are allowed`);
   return bounded('the list of items', distinct);
 }
 
 function replyOf(definition: Definition, result: Pending | GoTo, before: unknown): FlowReply {
-  // The value is not shown: it may be anything that the task has read.
+  // The message omits the value, which could be anything that the task has read.
   if (!isObject(result) || !['pending', 'goTo'].includes(result.kind))
     throw failed(
       'InvalidResult',
-      `the task answered a value of type ${typeof result}; run answers nothing, until a boolean, or either pending() or goTo()`,
+      `the task returned a value of type ${typeof result}; run must return nothing and until a boolean, or either may return pending() or goTo()`,
     );
   const why = { reason: result.reason, message: clip(result.message) };
   const notes = bounded('the notes', result.notes);

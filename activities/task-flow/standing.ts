@@ -8,7 +8,7 @@ import { holderOf, markKey, markOf } from '../../api/task-flow/marks.js';
 import type { Notice, Standing } from '../../workflows/task-flow/contract.js';
 import { clip } from './errors.js';
 
-/** Whether anything may be done for an object, and how it is to go if it is being deleted. */
+/** Determines whether work on an object is blocked and, if the object is being deleted, how the deletion proceeds. */
 export async function standingOf(
   definition: Definition,
   look: Look,
@@ -24,21 +24,21 @@ export async function standingOf(
   return { blocked, deletion: { way: 'flow', status: deletion.status } };
 }
 
-/** What keeps everything from beginning (F6.1, F6.2, F8.2). A spec that is invalid does not keep an object from going. */
+/** Returns the reason why no work may start (F6.1, F6.2, F8.2). An invalid spec does not block deletion. */
 export function blockOf(kind: Kind, object: FlowObject, problems: readonly Problem[]): Notice | undefined {
   const holder = holderOf(kind, object);
   if (holder !== undefined)
-    return { reason: 'Taken', message: `${holder.kind} "${holder.name}" is working on it` };
+    return { reason: 'Taken', message: `${holder.kind} "${holder.name}" has locked this object` };
   if (markOf(kind, object, 'pause-reconciling') === 'true')
     return {
       reason: 'Paused',
-      message: `remove the annotation ${markKey(kind, 'pause-reconciling')} to go on`,
+      message: `remove the annotation ${markKey(kind, 'pause-reconciling')} to resume`,
     };
   if (!isGoing(object))
     return problems[0] && { reason: problems[0].reason, message: clip(describeProblems(problems)) };
   if (markOf(kind, object, 'ignore-deletion') !== 'true') return undefined;
   return {
     reason: 'Protected',
-    message: `remove the annotation ${markKey(kind, 'ignore-deletion')} to let it go`,
+    message: `remove the annotation ${markKey(kind, 'ignore-deletion')} to allow deletion`,
   };
 }

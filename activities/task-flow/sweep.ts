@@ -1,4 +1,7 @@
-/** Finds what no watch tells: idle objects whose peer has changed. It only reads and wakes, so it needs no workflow (F2.5). */
+/**
+ * Finds changes that no watch reports: idle objects whose peer has changed. The sweep only reads and sends refresh
+ * signals, so it needs no workflow (F2.5).
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { isGoing } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
@@ -21,7 +24,7 @@ export interface SweepOptions extends FlowActivityOptions {
   wake: (object: FlowObject) => Promise<unknown>;
 }
 
-/** One round: a list of each kind and of its children, then `observe` and `select` for every idle object. */
+/** Runs one sweep: lists each kind and its children, then calls `observe` and `select` for every idle object. */
 export async function sweep(options: SweepOptions, signal: AbortSignal): Promise<void> {
   if ((await options.guard.rival()) !== undefined) return;
   const round = createRound(options, signal);
@@ -56,7 +59,7 @@ async function differs(
   );
   const reply = await Promise.race([decide(definition, look, options.timing).catch(replyTo), timedOut]);
   const ready = conditions?.find(({ type }) => type === 'Ready');
-  // An entity that knows of the trouble tries again by itself.
+  // A workflow that already reports the problem retries on its own.
   if (reply.kind !== 'decided') return ready === undefined || ready.status === 'True';
   if (reply.decision.next !== 'idle') return true;
   if (ready !== undefined && (ready.status === 'True') !== (reply.decision.unready === undefined))
@@ -64,7 +67,7 @@ async function differs(
   return !isDeepStrictEqual(JSON.parse(JSON.stringify({ ...object.status, ...reply.shown })), object.status);
 }
 
-/** Asks each question once. */
+/** Creates the read cache for one sweep, so that each distinct read happens only once. */
 function createRound({ kube, operator, ownerLabel }: SweepOptions, signal: AbortSignal) {
   const answers = new Map<string, Promise<unknown>>();
   function once<T>(key: unknown[], ask: () => Promise<T>): Promise<T> {

@@ -1,4 +1,6 @@
-/** Where an entity begins: at the initial status, or where the status of the object says that the work stood (F2.6). */
+/**
+ * Determines where a workflow starts: at the initial status, or at the position recorded in the object's status (F2.6).
+ */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import type { Look } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
@@ -8,7 +10,7 @@ import { bounded, clip } from './errors.js';
 import { outlineOf } from './outline.js';
 import type { Timing } from './outline.js';
 
-/** Says that the definition does not know something that the status shows. */
+/** Builds the outcome for a status field whose value the definition does not know. */
 export const unknownTo = (
   status: string,
   path: string,
@@ -18,11 +20,11 @@ export const unknownTo = (
   kind: 'unknown',
   status,
   message: clip(
-    `${path} is "${value ?? ''}"; reset the status with a rescue. Known are: ${known.join(', ')}`,
+    `${path} is "${value ?? ''}"; reset the status with a rescue. Known values: ${known.join(', ')}`,
   ),
 });
 
-/** The first answer that an entity gets. */
+/** Builds the reply to `open`, a workflow's first request. */
 export function takeUp(definition: Definition, { object, spec }: Look, timing: Timing): Outcome {
   const { initial, kind, run } = definition;
   const { status = '', operationContext: context, conditions = [] } = object.status ?? {};
@@ -40,7 +42,8 @@ export function takeUp(definition: Definition, { object, spec }: Look, timing: T
   if (context === undefined || flows.length === 0) return opened;
   const flow = flows.find(({ name }) => name === context.name);
   if (flow === undefined) {
-    // A context that the status has left behind, as when an object is deleted in the middle of a flow.
+    // The context is stale and belongs to an earlier status, for example when the object was deleted in the middle of a
+    // flow.
     if (definition.flows.some(({ name }) => name === context.name)) return opened;
     return unknownTo(
       status,
@@ -53,7 +56,7 @@ export function takeUp(definition: Definition, { object, spec }: Look, timing: T
   const names = flow.tasks.map(({ name }) => name);
   const at = task === '' ? 0 : names[idx - 1] === task ? idx - 1 : names.indexOf(task);
   if (at < 0) return unknownTo(status, 'status.operationContext.task', task, names);
-  // This version may have tasks before that one which the other did not have there.
+  // This version of the operator may have tasks before the current one that the previous version did not have there.
   const passed = context.tasks?.slice(0, Math.max(0, idx - 1)) ?? names;
   const missed = names.slice(0, at).findIndex((name) => !passed.includes(name));
   const index = missed >= 0 ? missed : at + Number(task !== '' && taskStatus === 'successful');

@@ -1,4 +1,6 @@
-/** Kinds of Kubernetes that most operators use. Their types have the fields that are commonly read, and admit all others. */
+/**
+ * Built-in Kubernetes kinds that most operators use. Their types declare the commonly read fields and allow all others.
+ */
 import { isGoing } from './context.js';
 import { resourceType } from './kind.js';
 import type { ObjectOf } from './kind.js';
@@ -19,7 +21,7 @@ export const Service = resourceType<{ spec: Open<{ clusterIP?: string }> }>('v1'
 export const PersistentVolumeClaim = resourceType<{ spec: Open }>('v1', 'PersistentVolumeClaim');
 export const Job = resourceType<{ spec: Open; status?: { conditions?: Conditions } }>('batch/v1', 'Job');
 
-/** Whether a Pod is there, is Ready and is not being deleted. */
+/** Whether a Pod exists, is Ready and is not being deleted. */
 export const isPodReady = (pod: ObjectOf<typeof Pod> | undefined): boolean =>
   pod !== undefined &&
   !isGoing(pod) &&

@@ -1,41 +1,51 @@
-/** What the functions of a definition are given. Everything here keeps to the namespace of the object. */
+/**
+ * The contexts that are passed to the functions of a definition. All operations are limited to the object's namespace.
+ */
 import type { Kind, ObjectOf, Resource, ResourceType, SpecOf, StatusOf } from './kind.js';
 
-/** Makes the client of something that tasks talk to beside the API server. Called once in a process. */
+/**
+ * Creates the client for a peer: an external system, other than the API server, that tasks call. Called once per
+ * process.
+ */
 export type Peer<T> = (env: Readonly<Record<string, string | undefined>>) => T;
 
-/** Can read, and nothing else: for `observe`, `plan`, `when`, `items` and `until`. */
+/** The read-only context, passed to `observe`, `plan`, `when`, `items` and `until`. */
 export interface Look<K extends Kind = Kind> {
-  /** The object, as the API server has it now. */
+  /** The object as it currently is on the API server. */
   readonly object: ObjectOf<K>;
   readonly name: string;
-  /** Its spec, checked and with defaults. */
+  /** The validated spec, with defaults applied. */
   readonly spec: SpecOf<K>;
   readonly status: StatusOf<K>;
-  /** Whether the work under way was begun by another workflow, or by the operator that this one replaces. */
+  /** Whether the work in progress was started by another workflow, or by the operator that this one replaces. */
   readonly takenUp: boolean;
-  /** Aborts at the timeout, and when the task is cut. */
+  /** Aborts when the attempt times out or the task is interrupted. */
   readonly signal: AbortSignal;
   readonly log: Record<'debug' | 'info' | 'warn', (message: string) => void>;
   get: <T extends Resource>(type: ResourceType<T>, name: string) => Promise<T | undefined>;
   list: <T extends Resource>(type: ResourceType<T>, labels?: Record<string, string>) => Promise<T[]>;
-  /** What this object owns of a kind, in order of name. */
+  /** Lists the objects of a kind that this object owns, sorted by name. */
   children: <T extends Resource>(type: ResourceType<T>) => Promise<T[]>;
-  /** The client of a peer. */
+  /** Returns the client for a peer. */
   use: <T>(peer: Peer<T>) => T;
-  /** Asks once for all objects of a namespace in a round of the sweep. Elsewhere it just asks. */
+  /**
+   * During a sweep, calls `load` once per key and namespace and shares the result. Outside a sweep, always calls
+   * `load`.
+   */
   shared: <T>(key: string, ask: () => Promise<T>) => Promise<T>;
 }
 
-/** A look from inside a flow. */
+/** The read-only context inside a flow. */
 export interface Step<K extends Kind = Kind, Plan = unknown> extends Look<K> {
-  /** What the flow's `plan` has decided. */
+  /** The result of the flow's `plan`. */
   readonly plan: Plan;
-  /** Inside `each`: the item. Empty elsewhere. */
+  /** The current item inside `each`; empty elsewhere. */
   readonly item: string;
-  /** What a task has last passed to `pending` or `goTo` as notes. They last until the object comes to rest or is reset. */
+  /**
+   * The notes that a task last passed to `pending` or `goTo`. They are kept until the object becomes idle or is reset.
+   */
   readonly notes: unknown;
-  /** Whether an attempt has ended without an answer since the notes were written. */
+  /** Whether an attempt has ended without a result since the notes were written. */
   readonly interrupted: boolean;
 }
 
@@ -44,38 +54,41 @@ export type Manifest<T extends Resource> = Omit<T, 'metadata' | 'status'> & {
   metadata: Pick<Resource['metadata'], 'name' | 'labels' | 'annotations' | 'finalizers'>;
 };
 
-/** One object, never a later one of the same name. */
+/** Identifies one object by name and uid, so it never matches a later object with the same name. */
 export interface Ref {
   name: string;
   uid: string;
 }
 
-/** Can have effects: for `run` and `settle`. */
+/** The context that allows side effects, passed to `run` and `settle`. */
 export interface Attempt<K extends Kind = Kind, Plan = unknown> extends Step<K, Plan> {
-  /** The same for all attempts that stand for one effect. Pass it to peers that take an idempotency key. */
+  /** The same for all attempts at one side effect. Pass it to peers that accept an idempotency key. */
   readonly key: string;
-  /** Rises with each failure and rescue. */
+  /** Increases with each failure and each rescue. */
   readonly round: number;
   /**
-   * Creates an object unless it is there. While one of that name is being deleted, the task is pending.
-   * One that belongs to somebody else fails the task with `NotOurs`.
+   * Creates an object unless it exists. While an object with that name is being deleted, the task is pending. If the
+   * object has another owner, the task fails with `NotOurs`.
    *
-   * @param options.outlives the object gets no owner reference, so it stays when its owner is deleted
+   * @param options.outlives omits the owner reference, so the object remains when its owner is deleted
    */
   ensure: <T extends Resource>(
     type: ResourceType<T>,
     manifest: NoInfer<Manifest<T>>,
     options?: { outlives?: boolean },
   ) => Promise<T>;
-  /** Changes an object by a JSON merge patch. */
+  /** Applies a JSON merge patch to an object. */
   patch: (type: ResourceType, ref: Ref, patch: object) => Promise<void>;
-  /** Deletes an object. It is no failure if it is gone, or if another one has its name by now. */
+  /** Deletes an object. Succeeds if the object no longer exists or another object now has its name. */
   remove: (type: ResourceType, ref: Ref) => Promise<void>;
-  /** Await it before each effect on a peer: it throws if Temporal has given this attempt up. The three above do it themselves. */
+  /**
+   * Await this before each side effect on a peer: it throws if Temporal has abandoned this attempt. `ensure`, `patch`
+   * and `remove` call it themselves.
+   */
   beforeEffect: () => Promise<void>;
 }
 
-/** The reference to an object, fit for a plan. */
+/** Returns a reference to an object that can be stored in a plan. */
 export const refOf = ({ metadata: { name, uid = '' } }: Resource): Ref => ({ name, uid });
 
 /** Whether an object is being deleted. */

@@ -4,21 +4,21 @@ import type { Definition, ResourceOptions } from './definition.js';
 import type { AnyTask, Flow } from './flow.js';
 import type { Kind } from './kind.js';
 
-/** Most statuses, flows, and tasks of one flow. */
+/** Maximum number of statuses, of flows, and of tasks per flow. */
 const MAX_PARTS = 64;
 const MAX_PARALLEL = 32;
 const NAME = /^[A-Za-z0-9 _-]{1,63}$/;
 
 /**
- * Says how the objects of a kind are looked after.
+ * Defines how the objects of a kind are reconciled.
  *
- * @throws Error that lists everything that is wrong with the definition
+ * @throws Error that lists every problem in the definition
  */
 export function defineResource<K extends Kind, Facts>(
   kind: K,
   options: ResourceOptions<NoInfer<K>, Facts>,
 ): Definition {
-  // From here on the kit passes values that it has checked against the kind's schema.
+  // From here on, the kit passes only values that it has validated against the kind's schema.
   const { formerTasks = [], ...untyped } = options as unknown as ResourceOptions<Kind, unknown>;
   const listed = [...untyped.flows.flatMap((flow) => flow.tasks), ...(formerTasks as AnyTask[])].filter(
     isTask,
@@ -47,7 +47,7 @@ export function defineResource<K extends Kind, Facts>(
     ...tasks.flatMap((task) => [...checkTask(task)]),
   ];
   if (problems.length > 0)
-    throw new Error([`the definition of ${kind.kind} cannot be used:`, ...problems].join('\n- '));
+    throw new Error([`the definition of ${kind.kind} is invalid:`, ...problems].join('\n- '));
   return definition;
 }
 
@@ -56,7 +56,7 @@ const isTask = (task: AnyTask | undefined): boolean => task?.sort !== undefined;
 function* checkNames(what: string, names: readonly string[], max = MAX_PARTS): Generator<string> {
   if (names.length > max) yield `there are ${names.length} ${what} names; at most ${max} are allowed`;
   for (const [index, name] of names.entries()) {
-    if (!NAME.test(name)) yield `${what} "${name}": a name has 1 to 63 letters, digits, spaces, "_" and "-"`;
+    if (!NAME.test(name)) yield `${what} "${name}": a name must be 1 to 63 letters, digits, spaces, "_" and "-"`;
     if (names.indexOf(name) < index) yield `${what} "${name}" is defined twice`;
   }
 }
@@ -64,7 +64,7 @@ function* checkNames(what: string, names: readonly string[], max = MAX_PARTS): G
 function* checkKnown({ kind }: Definition, path: string, statuses: readonly unknown[]): Generator<string> {
   for (const status of statuses) {
     if (typeof status === 'string' && !kind.statuses.includes(status))
-      yield `${path} is "${status}"; the statuses are: ${kind.statuses.join(', ')}`;
+      yield `${path} is "${status}"; valid statuses are: ${kind.statuses.join(', ')}`;
   }
 }
 
@@ -75,19 +75,19 @@ function* checkStatuses(definition: Definition): Generator<string> {
   yield* checkKnown(definition, 'terminal', terminal);
   yield* checkKnown(definition, 'run', [run?.succeeded, run?.failed]);
   if (kind.statuses.includes('Failed'))
-    yield `status "Failed" is the kit's own, for archived flows; use another name`;
+    yield 'status "Failed" is reserved for archived flows; use another name';
   if (kind.status?.safeParse({}).success === false)
-    yield 'every field of the status has to be optional or to have a default';
-  if (deletion !== undefined && run !== undefined) yield 'a run has no deletion flow; use onCut';
+    yield 'every status field must be optional or have a default';
+  if (deletion !== undefined && run !== undefined) yield 'a run cannot have a deletion flow; use onCut';
   if (deletion !== undefined && !flows.some(({ on }) => on === deletion.status))
     yield `deletion.status "${deletion.status}" has no flow`;
   for (const status of kind.statuses) {
     const own = flows.filter(({ on }) => on === status);
     const rests = idle.includes(status) || terminal.includes(status) || isEnd(definition, status);
     if (own.length === 0 && !rests)
-      yield `status "${status}" leads nowhere; give it a flow, or list it as idle or terminal`;
+      yield `status "${status}" is a dead end; give it a flow, or list it as idle or terminal`;
     if (own.length > 0 && rests)
-      yield `status "${status}" has a flow, so it cannot be idle, terminal or an end`;
+      yield `status "${status}" has a flow, so it cannot be idle, terminal or the final status of a run`;
     if (own.slice(0, -1).some(({ when }) => when === undefined))
       yield `status "${status}" has several flows; all but the last need "when"`;
   }
@@ -102,7 +102,7 @@ function* checkFlow(definition: Definition, { name, on, to, tasks, onFailure }: 
   const isDeletion = on === definition.deletion?.status;
   if (to === on && !isDeletion) yield `${path} leads to its own status, so it would never end`;
   if (isDeletion && onFailure !== undefined)
-    yield `${path} cleans up, so it always starts over; remove onFailure`;
+    yield `${path} is the deletion flow, which always restarts after a failure; remove onFailure`;
 }
 
 function* checkList(path: string, tasks: readonly AnyTask[]): Generator<string> {
@@ -110,7 +110,7 @@ function* checkList(path: string, tasks: readonly AnyTask[]): Generator<string> 
     yield `${path} has ${tasks.length} tasks; 1 to ${MAX_PARTS} are allowed`;
   for (const [index, task] of tasks.entries()) {
     if (!isTask(task))
-      yield `${path}: tasks[${index}] is ${JSON.stringify(task)}; make it with task, wait or each`;
+      yield `${path}: tasks[${index}] is ${JSON.stringify(task)}; create it with task, wait or each`;
   }
 }
 
@@ -125,6 +125,6 @@ function* checkTask(task: AnyTask): Generator<string> {
   }
   for (const time of [task.deadline, task.sort === 'task' ? task.timeout : undefined]) {
     if (time !== undefined && (parseDuration(time) ?? 0) <= 0)
-      yield `${path}: "${time}" is no duration such as 30s or 5m`;
+      yield `${path}: "${time}" is not a duration such as 30s or 5m`;
   }
 }

@@ -1,93 +1,102 @@
-/** What an operator's author writes about one kind. */
+/** The definition that an operator's author writes for one kind. */
 import type { Look } from './context.js';
 import type { AnyTask, Awaitable, Flow } from './flow.js';
 import type { Kind, ObjectOf, Resource, ResourceType, ShownOf, SpecOf, StatusOf } from './kind.js';
 import type { GoTo, Pending } from './outcomes.js';
 
-/** A rule that a spec breaks. */
+/** A validation error in a spec. */
 export interface Violation {
-  /** Such as `spec.topology[1].zone`. */
+  /** For example, `spec.topology[1].zone`. */
   path: string;
-  /** The value, and what is allowed. */
+  /** States the value and what is allowed. */
   message: string;
-  /** Default `Invalid`. */
+  /** Defaults to `Invalid`. */
   reason?: string;
 }
 
-/** Objects that are not children, but whose changes matter. */
+/** Watches objects that are not children but whose changes trigger a reconcile. */
 export interface Watch<K extends Kind> {
   type: ResourceType;
-  /** Asked for the objects in the namespace of the one that has changed. */
+  /** Called for each object in the same namespace as the changed object. */
   concerns: (changed: Resource, object: ObjectOf<K>) => boolean;
 }
 
-/** Makes each object one piece of work that ends, like a Job. It keeps the spec that it began with. */
+/** Makes each object a run: one piece of work that finishes, like a Job. A run keeps the spec that it started with. */
 export interface RunOptions<K extends Kind> {
   succeeded: StatusOf<K>;
-  /** Also the end of a run that is too old, is a restored copy, or cannot take what it needs. */
+  /** Also the final status of a run that is too old, is a restored copy, or cannot lock the objects that it needs. */
   failed: StatusOf<K>;
-  /** Held until the end. */
+  /** Stays on the object until the run ends. */
   finalizer: string;
-  /** Objects of this operator that begin nothing while the run lasts. Each has to be idle, unless `force` is set. */
+  /** Objects of this operator to lock: they start no work during the run. Each must be idle unless `force` is set. */
   takes?: (spec: SpecOf<K>) => { type: ResourceType; name: string; force?: boolean }[];
 }
 
 export interface ResourceOptions<K extends Kind, Facts> {
-  /** The first status. */
+  /** The status of a new object. */
   initial: StatusOf<K> | ((spec: SpecOf<K>) => StatusOf<K>);
-  /** The statuses in which `select` is asked. */
+  /** The statuses in which `select` is called. */
   idle: readonly [StatusOf<K>, ...StatusOf<K>[]];
-  /** The statuses that only a person or a deletion leads out of. */
+  /** The statuses that an object leaves only through manual intervention or deletion. */
   terminal?: readonly StatusOf<K>[];
-  /** Reads how things are: `facts` for `select`, and fields for the status. */
+  /** Reads the current state. Returns `facts` for `select`, and fields to write to the status. */
   observe: (c: Look<K>) => Promise<{ facts: Facts; status?: Partial<ShownOf<K>> }>;
-  /** Chooses the next status; the present one if there is nothing to do. A pure function. */
+  /** Returns the next status, or the current one if there is nothing to do. Must be a pure function. */
   select: (now: {
     status: StatusOf<K>;
     spec: SpecOf<K>;
     facts: Facts;
   }) => StatusOf<K> | Pending | GoTo<StatusOf<K>>;
   flows: readonly Flow<K>[];
-  /** Without it, a deleted object is simply gone, and its children follow. */
+  /** If omitted, a deleted object is removed immediately and its children are garbage collected. */
   deletion?: {
     finalizer: string;
     /** The status whose flow cleans up. */
     status: StatusOf<K>;
-    /** Whether there is no need to, as when the owner is gone too. */
+    /** Whether to skip the cleanup, for example because the owner was deleted too. */
     skip?: (c: Look<K>) => Awaitable<boolean>;
   };
   run?: RunOptions<K>;
-  /** Pure functions. They hold also where no webhook is served: an invalid object says so, and nothing is done for it. */
+  /**
+   * Pure functions. They also apply when no webhook is served: an invalid object reports the errors in its status and
+   * is not reconciled.
+   */
   admission?: {
     defaults?: (spec: SpecOf<K>, metadata: Resource['metadata']) => SpecOf<K>;
     validate?: (spec: SpecOf<K>, metadata: Resource['metadata']) => Violation[];
     /** Only a webhook can check this. */
     validateChange?: (spec: SpecOf<K>, old: SpecOf<K>) => Violation[];
   };
-  /** Kinds of children whose changes wake the object. The operator's roles are made from this and the next three. */
+  /**
+   * Kinds of children whose changes trigger a reconcile. The operator's RBAC roles are generated from `owns`, `writes`,
+   * `reads` and `watch`.
+   */
   owns?: readonly ResourceType[];
   /** Kinds of children that are not watched. */
   writes?: readonly ResourceType[];
   reads?: readonly ResourceType[];
   watch?: readonly Watch<K>[];
-  /** For flows that do not say (default 32). */
+  /** Retry limit for flows that do not set their own (default 32). */
   maxRetry?: number;
-  /** Objects that depend on one peer share a lane of 8 calls, so that a dead peer cannot occupy a worker. Default: a lane each. */
+  /**
+   * Names the object's concurrency group (lane). Objects that depend on the same peer should share one: a lane allows 8
+   * concurrent calls, so an unresponsive peer cannot use up a worker. By default, each object has its own lane.
+   */
   lane?: (object: ObjectOf<K>) => string;
-  /** Tasks of earlier versions, for the flows that are still under way. */
+  /** Tasks from earlier versions of the operator, for flows that are still in progress. */
   formerTasks?: readonly AnyTask<K, never>[];
 }
 
-/** A checked definition. */
+/** A validated definition. */
 export interface Definition extends Omit<ResourceOptions<Kind, unknown>, 'formerTasks'> {
   kind: Kind;
   tasks: ReadonlyMap<string, AnyTask>;
 }
 
-/** The finalizer that objects of a definition carry, if any. */
+/** The finalizer on the objects of a definition, if any. */
 export const finalizerOf = ({ deletion, run }: Definition): string | undefined =>
   (deletion ?? run)?.finalizer;
 
-/** Whether a run has ended in this status. */
+/** Whether `status` is a final status of a run. */
 export const isEnd = ({ run }: Pick<Definition, 'run'>, status: string | undefined): boolean =>
   run !== undefined && (status === run.succeeded || status === run.failed);

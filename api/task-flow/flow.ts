@@ -5,36 +5,39 @@ import type { GoTo, Pending } from './outcomes.js';
 
 export type Awaitable<T> = T | Promise<T>;
 
-/** Such as `90s` or `30m`. */
+/** For example, `90s` or `30m`. */
 export type Duration = `${number}${'ms' | 's' | 'm' | 'h'}`;
 
 interface StepOptions {
-  /** For all attempts together (default 30m). It stands still while the object is paused or a peer is silent. */
+  /**
+   * Time limit for all attempts together (default 30m). The clock stops while the object is paused or a peer is
+   * unreachable.
+   */
   deadline?: Duration;
-  /** Whether a person may skip it (default true). */
+  /** Whether a user may skip the task (default true). */
   skippable?: boolean;
 }
 
 export interface TaskOptions<K extends Kind, Plan> extends StepOptions {
-  /** Brings something about. It may be called again at any point, so it looks before it acts. */
+  /** Performs a side effect. It can be called again at any point, so it must check the current state before it acts. */
   run: (c: Attempt<K, Plan>) => Promise<void | Pending | GoTo<StatusOf<K>>>;
-  /** Stops what `run` has begun under `c.key`, after it was cut or has failed. */
+  /** Stops what `run` started under `c.key`, after `run` was interrupted or failed. */
   settle?: (c: Attempt<K, Plan>) => Promise<void>;
-  /** For one attempt (default 5m). */
+  /** Time limit for one attempt (default 5m). */
   timeout?: Duration;
 }
 
 export interface WaitOptions<K extends Kind, Plan> extends StepOptions {
-  /** One look. Between two looks the wait occupies no worker. */
+  /** Checks the condition once. The wait uses no worker between checks. */
   until: (c: Step<K, Plan>) => Awaitable<boolean | Pending | GoTo<StatusOf<K>>>;
 }
 
 export interface EachOptions<K extends Kind, Plan> {
   /** At most 200 distinct names. */
   items: (c: Step<K, Plan>) => Awaitable<readonly string[]>;
-  /** What is done for each of them. */
+  /** The tasks to run for each item. */
   tasks: readonly (Task<K, Plan> | Wait<K, Plan>)[];
-  /** How many items are under way at once, from 1 (default) to 32. */
+  /** How many items are processed concurrently, from 1 (default) to 32. */
   parallel?: number;
 }
 
@@ -52,45 +55,49 @@ export type Each<K extends Kind = Kind, Plan = unknown> = EachOptions<K, Plan> &
 };
 export type AnyTask<K extends Kind = Kind, Plan = unknown> = Task<K, Plan> | Wait<K, Plan> | Each<K, Plan>;
 
-/** What follows a counted failure. */
+/** What happens after a counted failure. */
 export type FailureRule<Status extends string = string> =
-  /** Back to the first task with the same plan (the default); or, with a `failureStatus` that is not idle, to that status. */
+  /**
+   * Restart from the first task with the same plan (the default). If `failureStatus` is set and is not idle, move to
+   * that status instead.
+   */
   | { strategy?: 'retry over'; failureStatus?: Status; maxRetry?: number }
   | { strategy: 'retry from current'; failureStatus?: never; maxRetry?: number }
-  /** Stand still until a person says retry, skip or reset. */
+  /** Stop until a user requests a retry, skip or reset. */
   | { strategy: 'Pause'; failureStatus?: never; maxRetry?: never };
 
 export interface FlowOptions<K extends Kind, Plan> {
   /** The status that starts the flow. */
   on: StatusOf<K>;
-  /** Chooses among the flows of one status: the first that says yes, or has no `when`. */
+  /** Selects among the flows of one status: the first flow whose `when` returns true, or that has no `when`, runs. */
   when?: (c: Look<K>) => Awaitable<boolean>;
   /** The status after the last task (default: the first idle one). */
   to?: StatusOf<K>;
   /**
-   * Decides, once, what must not be decided twice: random names, the uids to delete. JSON of at most 16 KiB.
+   * Computes, once, the values that must not change between attempts, such as random names or the uids to delete. The
+   * result must be JSON of at most 16 KiB.
    *
-   * @param previous the earlier plan, when a flow starts over after its spec has changed
+   * @param previous the earlier plan, when a flow restarts after the spec has changed
    */
   plan?: (c: Look<K>, previous: unknown) => Awaitable<Plan>;
   tasks: readonly AnyTask<K, NoInfer<Plan>>[];
   onFailure?: FailureRule<StatusOf<K>>;
-  /** For a flow that must not stop halfway: what a cancel, or the deletion of a run, leads to. */
+  /** For a flow that must not stop halfway: decides what happens when the flow is canceled or its run is deleted. */
   onCut?: (c: Omit<Step<K>, 'plan' | 'item'>) => Awaitable<StatusOf<K> | 'finish'>;
 }
 
 /** A flow whose plan has been checked against its tasks. */
 export type Flow<K extends Kind = Kind> = FlowOptions<K, unknown> & { name: string };
 
-/** What flows of one kind are built with. The type argument of a task is the part of the plan that it reads. */
+/** Builders for the flows of one kind. A task's type argument is the part of the plan that it reads. */
 export interface Builders<K extends Kind> {
-  /** An effect. */
+  /** A step with side effects. */
   task: <Plan = unknown>(name: string, options: TaskOptions<K, Plan>) => Task<K, Plan>;
   /** A condition to wait for. */
   wait: <Plan = unknown>(name: string, options: WaitOptions<K, Plan>) => Wait<K, Plan>;
-  /** A sub-flow for each of several items. After a failed item no other begins; a retry takes up the unfinished ones. */
+  /** Runs a sub-flow for each item. After an item fails, no new item starts; a retry resumes the unfinished items. */
   each: <Plan = unknown>(name: string, options: EachOptions<K, Plan>) => Each<K, Plan>;
-  /** Tasks in order, from one status to another. */
+  /** A sequence of tasks that leads from one status to another. */
   flow: {
     <Plan = never>(name: string, options: FlowOptions<K, Plan> & { plan: object }): Flow<K>;
     (name: string, options: FlowOptions<K, unknown>): Flow<K>;

@@ -1,47 +1,45 @@
 /** Annotations and labels of the kit. */
 import type { Resource } from './kind.js';
 
-/** The label of the CRDs of an operator: `flows` or `rescue`. The command line finds kinds by it. */
+/** The label on an operator's CRDs, with the value `flows` or `rescue`. The CLI uses it to discover kinds. */
 export const KIT_LABEL = 'drover.dev/task-flow';
 
-/** An annotation below the group of the operator. */
+/** The name of an annotation, without the operator's API group prefix. */
 export type Mark =
   | 'pause-reconciling'
   | 'ignore-deletion'
   | 'requested-at'
-  /** Written by admission. */
+  /** Set by the admission webhook. */
   | 'requested-by'
-  /** On a rescue: the object that it was found to mean. */
+  /** On a rescue: the uid of the object that its target name resolved to. */
   | 'target-uid'
-  /** `<kind>/<name>/<uid>` of the run that needs the object to itself. */
+  /** `<kind>/<name>/<uid>` of the run that has locked the object. */
   | 'taken-by'
-  /** The uid of a copy, once its old status has been cleared. */
+  /** On a copied object: its uid, set after the copied status has been cleared. */
   | 'begun'
-  /** The object's own uid, once a rescue has given it up. */
+  /** The object's own uid, set when a rescue abandons it. */
   | 'abandoned';
 
-/** The full name of an annotation. */
 export const markKey = ({ group }: { group: string }, mark: Mark): string => `${group}/${mark}`;
 
-/** The value of an annotation. */
 export const markOf = (
   kind: { group: string },
   object: Resource | undefined,
   mark: Mark,
 ): string | undefined => object?.metadata.annotations?.[markKey(kind, mark)];
 
-/** Whether a rescue has given the object up. A copy of it is not. */
+/** Whether a rescue has abandoned the object. A copy of an abandoned object does not count as abandoned. */
 export const isAbandoned = (kind: { group: string }, object: Resource): boolean =>
   markOf(kind, object, 'abandoned') === object.metadata.uid;
 
-/** A run or a rescue begins within this time of its request, or never. */
+/** A run or rescue that does not start within this time of its request never starts. */
 export const MAX_REQUEST_AGE_MS = 900_000;
 
 /** When a run or a rescue was requested. */
 export const requestedAt = (kind: { group: string }, object: Resource): string =>
   markOf(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
 
-/** The run that has taken an object. */
+/** The run that has locked an object, if any. */
 export function holderOf(
   group: { group: string },
   object: Resource,

@@ -2,19 +2,22 @@ import type { Peer } from './context.js';
 import type { Definition } from './definition.js';
 import type { RescueKind } from './rescue.js';
 
-/** The kinds of one API group, and what they share. */
+/** The kinds of one API group and their shared settings. */
 export interface Operator {
-  /** Part of the names of its task queues, roles and webhooks: lower-case letters, digits and `-`. */
+  /** Used in the names of task queues, roles and webhooks. Lowercase letters, digits and `-`. */
   name: string;
   definitions: readonly Definition[];
   rescue: RescueKind;
-  /** Made when the worker starts, so that a wrong setting is found then. */
+  /** Their clients are created when the worker starts, so that configuration errors surface at startup. */
   peers?: readonly Peer<unknown>[];
   /** For an operator that takes over the objects of another one. */
   replaces?: {
-    /** Nothing is done while somebody renews this Lease. `--lease-namespace` names another namespace. */
+    /**
+     * The operator does nothing while another controller renews this Lease. `--lease-namespace` overrides the
+     * namespace.
+     */
     lease?: { namespace: string; name: string };
-    /** The label in which children carry the uid of their owner. */
+    /** The label on children that holds their owner's uid. */
     ownerLabel?: string;
     /** The finalizer of protected objects. */
     protectionFinalizer?: string;
@@ -22,9 +25,10 @@ export interface Operator {
 }
 
 /**
- * Puts definitions together. Export the result as the default of a module: `drover generate operator` reads it from there.
+ * Combines definitions into an operator. Make the result a module's default export, where `drover generate operator`
+ * reads it.
  *
- * @throws Error when they do not fit together
+ * @throws Error if the definitions are inconsistent with each other
  */
 export function defineOperator(operator: Operator): Operator {
   const { name, definitions, rescue } = operator;
@@ -32,12 +36,12 @@ export function defineOperator(operator: Operator): Operator {
   const problems = kinds.flatMap(({ kind, apiVersion }, index) => [
     ...(apiVersion === rescue.apiVersion
       ? []
-      : [`${kind} is of ${apiVersion}; all kinds have to be of ${rescue.apiVersion}`]),
+      : [`${kind} is in ${apiVersion}; all kinds must be in ${rescue.apiVersion}`]),
     ...(kinds.findIndex((other) => other.kind === kind) < index ? [`${kind} is defined twice`] : []),
   ]);
   if (!/^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name))
-    problems.push('its name has to be 1 to 40 lower-case letters, digits and "-"');
-  if (problems.length > 0) throw new Error([`operator "${name}" cannot be used:`, ...problems].join('\n- '));
+    problems.push('its name must be 1 to 40 lowercase letters, digits and "-"');
+  if (problems.length > 0) throw new Error([`operator "${name}" is invalid:`, ...problems].join('\n- '));
   return operator;
 }
 
@@ -45,7 +49,7 @@ export function defineOperator(operator: Operator): Operator {
 export const definitionOf = ({ definitions }: Operator, kind: string): Definition | undefined =>
   definitions.find((definition) => definition.kind.kind === kind);
 
-/** The label in which children carry the uid of their owner. */
+/** The label on children that holds their owner's uid. */
 export const ownerLabelOf = ({ replaces, rescue }: Operator): string =>
   replaces?.ownerLabel ?? `${rescue.group}/owner-uid`;
 

@@ -1,6 +1,6 @@
-/** What a task can say beside "done". */
+/** The results that a task can report other than success. */
 
-/** Not done yet. */
+/** The task is not done yet. */
 export interface Pending {
   readonly kind: 'pending';
   readonly reason: string;
@@ -8,7 +8,7 @@ export interface Pending {
   readonly notes?: unknown;
 }
 
-/** Leave for another status. */
+/** The flow ends and the object moves to another status. */
 export interface GoTo<Status extends string = string> {
   readonly kind: 'goTo';
   readonly status: Status;
@@ -18,11 +18,12 @@ export interface GoTo<Status extends string = string> {
 }
 
 /**
- * Return it to be called again, at the next change of something watched or after a while. From `select`: stay, but not Ready.
+ * Return this to be called again after a delay, or as soon as a watched object changes. From `select`, it keeps the
+ * current status but reports the object as not Ready.
  *
- * @param message what is waited for; the status shows it
- * @param options.reason marks the wait as one that a person should know of, in a condition and an Event
- * @param options.notes recorded durably before the next attempt, which follows at once if they are new
+ * @param message what the task is waiting for; shown in the status
+ * @param options.reason marks the wait as one that users should know about, and reports it in a condition and an Event
+ * @param options.notes recorded durably before the next attempt, which starts immediately if the notes have changed
  */
 export const pending = (message: string, options: { reason?: string; notes?: unknown } = {}): Pending => ({
   kind: 'pending',
@@ -31,13 +32,13 @@ export const pending = (message: string, options: { reason?: string; notes?: unk
   notes: options.notes,
 });
 
-/** Return it to end the flow in another status than its target, saying why. */
+/** Return this to end the flow in a status other than its target, with a reason. */
 export const goTo = <const Status extends string>(
   status: Status,
   why: { reason: string; message: string; notes?: unknown },
 ): GoTo<Status> => ({ ...why, kind: 'goTo', status });
 
-/** What {@link failed}, {@link transient} and {@link unreachable} make. */
+/** The error that {@link failed}, {@link transient} and {@link unreachable} create. */
 export class TaskError extends Error {
   override readonly name = 'TaskError';
   readonly kind: 'failed' | 'transient' | 'stalled' | 'pending';
@@ -50,13 +51,13 @@ export class TaskError extends Error {
   }
 }
 
-/** Throw it for a definite failure. It is counted, and the flow's `onFailure` decides. */
+/** Throw this for a definite failure. The failure is counted, and the flow's `onFailure` decides what happens next. */
 export const failed = (reason: string, message: string): TaskError =>
   new TaskError('failed', reason, message);
 
-/** Throw it for what may be over soon. The task is tried again with the same key until its deadline. */
+/** Throw this for a temporary error. The task is retried with the same key until its deadline. */
 export const transient = (message: string): TaskError => new TaskError('transient', 'Retrying', message);
 
-/** Throw it when a peer gives no answer. The task is tried again with the same key, and its deadline stands still. */
+/** Throw this when a peer does not respond. The task is retried with the same key, and its deadline clock stops. */
 export const unreachable = (message: string): TaskError =>
   new TaskError('stalled', 'PeerUnreachable', message);

@@ -3,7 +3,7 @@ import type { Problem } from '../core/problem.js';
 import type { Definition, Violation } from './definition.js';
 import type { Resource } from './kind.js';
 
-/** A violation as admission and conditions report it. */
+/** Converts a violation to the form that admission responses and conditions use. */
 export const problemOf = ({ path, message, reason = 'Invalid' }: Violation): Problem => ({
   severity: 'error',
   path,
@@ -11,7 +11,9 @@ export const problemOf = ({ path, message, reason = 'Invalid' }: Violation): Pro
   message,
 });
 
-/** The spec of an object with its defaults, and what is wrong with it. Admission and the worker both go by this. */
+/**
+ * Returns an object's spec with defaults applied, and its validation errors. Both admission and the worker use this.
+ */
 export function checkedSpec(
   { kind, admission }: Definition,
   object: Resource & { spec?: unknown },

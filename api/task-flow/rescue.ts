@@ -1,4 +1,4 @@
-/** The kind of object by which people steer flows (F6.7). */
+/** The rescue kind, whose objects let users intervene in flows (F6.7). */
 import { z } from 'zod';
 import { defineKind } from './kind.js';
 import type { Kind, ObjectOf } from './kind.js';
@@ -8,43 +8,45 @@ export const RESCUE_TYPES = ['retry', 'skip', 'reset', 'cancel', 'delete', 'igno
 const name = (description: string) => z.string().max(253).describe(description);
 
 const spec = z.object({
-  type: name(`What to do: ${RESCUE_TYPES.join(', ')}.`),
-  targetKind: name('Kind of the object to steer.'),
-  targetResName: name('Its name, in the namespace of the rescue.'),
-  targetStatus: name('For reset: the status to go to.').optional(),
-  targetGV: name('Its group and version; only those of the operator are allowed.').optional(),
-  namespace: name('Its namespace; only that of the rescue is allowed.').optional(),
+  type: name(`The action to perform: ${RESCUE_TYPES.join(', ')}.`),
+  targetKind: name('Kind of the target object.'),
+  targetResName: name('Name of the target object, in the same namespace as the rescue.'),
+  targetStatus: name('For reset: the status to move to.').optional(),
+  targetGV: name('Group and version of the target; must be the operator\'s.').optional(),
+  namespace: name('Namespace of the target; must be the namespace of the rescue.').optional(),
 });
 
 const status = z.object({
   status: z.string().optional().describe('Successful or Failed. Both are final.'),
-  message: z.string().optional().describe('Why it was refused, or what is left to do.'),
+  message: z.string().optional().describe('Why the rescue was rejected, or what remains to be done.'),
 });
 
 export type RescueKind = Kind<z.infer<typeof spec>, z.infer<typeof status>, 'Successful'>;
 export type RescueObject = ObjectOf<RescueKind>;
 
-/** Declares the kind whose objects carry `retry`, `skip`, `reset` and the other verbs to the flows of a group. */
+/**
+ * Declares the kind whose objects request `retry`, `skip`, `reset` and the other actions on the flows of an API group.
+ */
 export const defineRescue = (options: { group: string; version: string; kind: string }): RescueKind =>
   defineKind({
     ...options,
-    description: 'Asks, once, for something to be done about the flow of another object.',
+    description: 'A one-time request to intervene in the flow of another object.',
     spec,
     status,
     statuses: ['Successful'],
     columns: [
-      { name: 'Type', type: 'string', jsonPath: '.spec.type', description: 'What is asked for.' },
+      { name: 'Type', type: 'string', jsonPath: '.spec.type', description: 'The requested action.' },
       {
         name: 'Target',
         type: 'string',
         jsonPath: '.spec.targetResName',
-        description: 'The object to steer.',
+        description: 'The target object.',
       },
       {
         name: 'Message',
         type: 'string',
         jsonPath: '.status.message',
-        description: 'Why it was refused.',
+        description: 'Why the rescue was rejected.',
         priority: 1,
       },
     ],

@@ -7,49 +7,49 @@ const text = (description: string) => z.string().describe(description);
 const contextSchema = z
   .object({
     name: text('Name of the flow.'),
-    tasks: z.array(z.string()).describe('Its tasks, in order.'),
-    task: text('The current task; empty before the first.'),
-    idx: z.int().describe('How many tasks have begun.'),
+    tasks: z.array(z.string()).describe('The flow\'s tasks, in order.'),
+    task: text('The current task; empty before the first task starts.'),
+    idx: z.int().describe('Number of tasks that have started.'),
     taskStatus: text('pending, running, successful or failed.'),
     taskId: text('Changes with each series of attempts.'),
-    targetStatus: text('The status after the flow.'),
+    targetStatus: text('The status after the flow succeeds.'),
     failureRule: z
       .object({
         failureStrategy: text('"retry over", "retry from current" or "Pause".'),
         failureStatus: text('The status after a failure.'),
-        retryCount: z.int().describe('Retries of this run of the flow.'),
-        maxRetry: z.int().describe('Retries after which the flow is archived.'),
+        retryCount: z.int().describe('Number of retries in this run of the flow.'),
+        maxRetry: z.int().describe('Number of retries after which the flow is archived.'),
       })
       .partial()
-      .describe('What follows a failure.'),
-    flowRun: z.int().describe('Counts the flows of the workflow.'),
-    plan: text('What the flow has decided, as JSON of at most 4 KiB.'),
+      .describe('What happens after a failure.'),
+    flowRun: z.int().describe('Sequence number of this flow run within the workflow.'),
+    plan: text('The flow\'s plan, as JSON of at most 4 KiB.'),
     items: z
       .array(
         z.object({
-          name: text('The item.'),
-          task: text('Its current task.'),
-          taskStatus: text('How far it is.'),
+          name: text('Name of the item.'),
+          task: text('The item\'s current task.'),
+          taskStatus: text('Progress of the item.'),
         }),
       )
       .describe('The items of a fan-out.'),
-    since: time('When the task began.'),
-    deadline: time('When the task fails unless it is done. Absent while the deadline stands still.'),
-    message: text('What is waited for, or the last error.'),
+    since: time('When the task started.'),
+    deadline: time('When the task fails if it has not finished. Absent while the deadline clock is stopped.'),
+    message: text('What the task is waiting for, or the last error.'),
   })
   .partial()
-  .describe('The flow under way. Absent when there is none.');
+  .describe('The flow in progress. Absent when there is none.');
 
 export const flowStatusSchema = z
   .object({
-    status: text('What the object is doing, or has come to.'),
+    status: text('The object\'s current activity or state.'),
     operationContext: contextSchema,
-    observedGeneration: z.int().describe('The last generation for which nothing was left to do.'),
+    observedGeneration: z.int().describe('The last generation that was fully reconciled.'),
     conditions: conditionsSchema,
   })
   .partial();
 
-/** What the kit shows of an object. */
+/** The status fields that the kit writes. */
 export type FlowStatus<Status extends string = string> = Omit<z.infer<typeof flowStatusSchema>, 'status'> & {
   status?: Status | 'Failed';
 };

@@ -1,4 +1,4 @@
-/** Where a flow stands, for a person. */
+/** Formats the progress of a flow for `drover flow describe`. */
 import { formatDuration } from '../../../api/core/duration.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
 import type { FlowStatus } from '../../../api/task-flow/status.js';
@@ -8,7 +8,7 @@ import type { Style } from '../core/render/style.js';
 import { oneLine } from '../core/render/text.js';
 import { age } from '../core/render/time.js';
 
-/** A status, or the answer of the workflow, which has more. */
+/** An object's status, or the workflow's query result, which has more detail. */
 export type Described = Omit<FlowStatus, 'conditions'> & Partial<Pick<FlowReport, 'finished' | 'conditions'>>;
 
 interface Options {
@@ -37,7 +37,7 @@ const VERBS_BY_REASON: Record<string, string[]> = {
 export const conditionOf = ({ conditions }: Described, type: string): FlowCondition | undefined =>
   conditions?.find((one) => one.type === type);
 
-/** The lines of `flow describe`. */
+/** Returns the output lines of `flow describe`. */
 export function describeFlow(flow: Described, options: Options): string[] {
   const { target, style, say } = options;
   const { operationContext: context } = flow;
@@ -76,7 +76,7 @@ export function describeFlow(flow: Described, options: Options): string[] {
           '',
           'Next:',
           ...(progressing?.reason === 'NoPrimary'
-            ? ['  # reset only if the standby is dead for certain, or there may be two primaries']
+            ? ['  # reset only if the standby is definitely down; otherwise there may be two primaries']
             : []),
           ...verbs.map((verb) => `  ${say(`flow ${verb.replace(/^\w+/, (word) => `${word} ${target}`)}`)}`),
         ]),
@@ -107,7 +107,7 @@ function taskLines(
     });
 }
 
-/** `{"delete":[{"name":"a","uid":"…"}]}` reads `delete a`. */
+/** Renders `{"delete":[{"name":"a","uid":"…"}]}` as `delete a`. */
 function planText(value: unknown): string {
   if (Array.isArray(value)) return value.map(planText).join(', ');
   if (!isObject(value)) return String(value);

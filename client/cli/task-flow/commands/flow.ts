@@ -4,19 +4,19 @@ import type { OutputFormat } from '../../core/output-format.js';
 import type { SteerFlags, Verb } from '../work/steer.js';
 
 const VERBS: Record<Verb, string> = {
-  retry: 'try the current task again, now',
-  skip: 'count the current task as done, and go on',
-  reset: 'drop the flow, and go to a status',
-  cancel: 'stop the flow until somebody retries, skips or resets it',
+  retry: 'retry the current task now',
+  skip: 'mark the current task as done and continue',
+  reset: 'discard the flow and move to a given status',
+  cancel: 'stop the flow until it is retried, skipped or reset',
   abandon: 'delete the object without cleaning up',
-  pause: 'begin nothing more for the object',
-  resume: 'end a pause',
-  protect: 'keep the object from being deleted',
+  pause: 'start no further work on the object',
+  resume: 'resume a paused object',
+  protect: 'protect the object from deletion',
 };
 
-/** `drover flow`. */
+/** Registers `drover flow`. */
 export function addFlow(program: Command, perform: Perform): void {
-  const flow = program.command('flow').description('look at the flows of operators, and steer them');
+  const flow = program.command('flow').description('inspect and control the flows of operators');
   const about = (name: string, description: string): Command =>
     flow.command(name).description(description).argument('<kind/name>', 'the object');
   flow
@@ -27,11 +27,11 @@ export function addFlow(program: Command, perform: Perform): void {
     .action((target: string | undefined, { output }: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) => (await import('../work/look.js')).get(context, target, output)),
     );
-  about('describe', 'show where a flow stands, what it waits for and what to do').action(
+  about('describe', 'show a flow\'s progress, what it is waiting for and what to do next').action(
     (target: string, _flags, self: Command) =>
       perform(self, async (context) => (await import('../work/look.js')).describe(context, target)),
   );
-  about('watch', 'follow an object until it is ready (0), has failed (1) or waits for a person (5)').action(
+  about('watch', 'watch an object until it is ready (0), fails (1) or needs manual action (5)').action(
     (target: string, _flags, self: Command) =>
       perform(self, async (context) => (await import('../work/look.js')).watch(context, target)),
   );
@@ -41,13 +41,13 @@ export function addFlow(program: Command, perform: Perform): void {
         (await import('../work/steer.js')).steer(context, verb, target, flags),
       ),
     );
-    if (verb === 'reset') command.requiredOption('--to <status>', 'the status to go to');
+    if (verb === 'reset') command.requiredOption('the status to move to', 'the status to go to');
     if (verb === 'abandon') command.addOption(yesOption());
-    if (verb === 'protect') command.option('--off', 'end the protection');
+    if (verb === 'protect') command.option('--off', 'remove the protection');
   }
   addExamples(flow, [
-    ['flow get', 'everything in the namespace that has flows'],
-    ['flow describe obcluster/east', 'why it does not move'],
-    ['flow reset obtenant/shop --to creating', 'begin again after a failure'],
+    ['flow get', 'list all objects with flows in the namespace'],
+    ['flow describe obcluster/east', 'find out why it is not progressing'],
+    ['flow reset obtenant/shop --to creating', 'start again after a failure'],
   ]);
 }

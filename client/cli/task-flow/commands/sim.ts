@@ -2,29 +2,29 @@ import { Argument, type Command } from 'commander';
 import { addExamples, type Perform } from '../../core/commands/shared.js';
 import type { SimFlags } from '../work/sim.js';
 
-/** `drover sim oceanbase`. */
+/** Registers `drover sim oceanbase`. */
 export function addSim(program: Command, perform: Perform): void {
   const sim =
     program.commands.find((command) => command.name() === 'sim') ??
-    program.command('sim').description('look into a simulator, and make it fail');
+    program.command('sim').description('inspect a simulator and inject faults');
   sim
     .command('oceanbase')
-    .description('the database of "up --with oceanbase"')
+    .description('the simulated database started by "up --with oceanbase"')
     .addArgument(
       new Argument(
         '<what>',
-        'log, state, faults, clear, or a fault to add such as dead, slow, refuse, lost, late, lag',
+        'log, state, faults, clear, or a fault to inject such as dead, slow, refuse, lost, late, lag',
       ),
     )
     .option('--cluster <place>', 'only these clusters: a namespace, a name, or namespace/name')
     .option('--statement <statement>', 'only this statement, such as "add zone", or "writes"')
-    .option('--times <count>', 'only so many calls', Number)
-    .option('--ms <milliseconds>', 'of slow', Number)
+    .option('--times <count>', 'only this many calls', Number)
+    .option('--ms <milliseconds>', 'delay added by the slow fault', Number)
     .action((what: string, flags: SimFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/sim.js')).sim(context, what, flags)),
     );
   addExamples(sim, [
-    ['sim oceanbase dead --cluster default/east', 'one database stops answering'],
-    ['sim oceanbase log', 'every statement that asked for a change, with its key'],
+    ['sim oceanbase dead --cluster default/east', 'make one database stop responding'],
+    ['sim oceanbase log', 'list every write statement with its idempotency key'],
   ]);
 }
