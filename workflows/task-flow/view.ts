@@ -1,4 +1,9 @@
-/** What the status shows: a pure projection of the state (F5). */
+/**
+ * Computes the object's status as a pure projection of the workflow state (F5).
+ *
+ * Do not reword the strings in this file. They are part of the digest that is carried across continue-as-new and
+ * decides whether a status write is scheduled, so a change would break the replay of existing histories.
+ */
 import { sha256 } from '../../api/core/sha256.js';
 import { cutText } from '../core/text.js';
 import type { ContextView, FlowCondition, FlowReport, FlowView, Notice } from './contract.js';
@@ -18,10 +23,10 @@ const condition = (
   { reason, message }: Notice,
 ): FlowCondition => ({ type, status, reason, message });
 
-/** Equal for views that show the same. */
+/** Two views have the same digest if they produce the same status. */
 export const digestOf = (view: FlowView): string => JSON.stringify(view);
 
-/** The view to write next. A status that the entity has already left is shown first. */
+/** Returns the view to write next. A status that the workflow has already left but not yet written comes first. */
 export function nextView(state: FlowState): FlowView {
   const [status, ...later] = state.unwritten;
   if (status === undefined || later.length === 0) return viewOf(state);
@@ -35,7 +40,7 @@ export function nextView(state: FlowState): FlowView {
   };
 }
 
-/** The answer to the query. */
+/** Builds the result of the state query. */
 export const reportOf = (state: FlowState): FlowReport => ({
   ...viewOf(state),
   operationContext: state.run && contextOf(state, state.run),
@@ -54,7 +59,7 @@ function viewOf(state: FlowState): FlowView {
   };
 }
 
-/** What the work waits for; trouble comes first. */
+/** Returns what the work is waiting for. Problems take precedence over ordinary waits. */
 function waitOf({ rests }: FlowState): Rest['why'] {
   const all = Object.entries(rests).flatMap(([slot, rest]) => (isWork(slot) ? (rest?.why ?? []) : []));
   return all.find(({ isTrouble }) => isTrouble) ?? all[0];
@@ -102,7 +107,7 @@ function contextOf(state: FlowState, run: FlowRun): ContextView {
 const uuidOf = (key: string): string =>
   sha256(key).replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5');
 
-/** Why nothing moves although something should. */
+/** Returns the reason why the flow is not progressing when it should be. */
 function obstacleOf(state: FlowState): Notice | undefined {
   const { run } = state;
   const stop = state.hold ?? state.standing.blocked;
