@@ -1,4 +1,4 @@
-/** Outputs of a state that everybody may see (T5.5): not sensitive, without anything that was secret to the engine, and short. */
+/** Reads the state outputs that are safe to publish (T5.5): not sensitive, free of secret values, and short. */
 import { createReadStream } from 'node:fs';
 import { mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import type { ByteRange } from '../../api/terraform/state.js';
 import { secretTexts } from '../../api/terraform/variables.js';
 import type { IacServer } from './iac-server.js';
 
-/** Of names and values together. */
+/** Total size of names and values. */
 const MAX_SHOWN_BYTES = 1024;
 
 interface FoundOutput {
@@ -18,8 +18,8 @@ interface FoundOutput {
 }
 
 /**
- * Outputs of the newest final state, as JSON by their names. One in which the value of a secret variable stands is left out,
- * whatever its configuration says of it.
+ * Returns the outputs of the latest final state, as JSON values keyed by name. An output that contains the value of a
+ * secret variable is omitted, even if the configuration does not mark it as sensitive.
  */
 export const shownOutputs = (
   server: IacServer,
@@ -32,7 +32,9 @@ export const shownOutputs = (
     return outputsIn(file, isSecret);
   });
 
-/** Reads the newest final state, where there is one. It is on the disk for that time only, for nobody else to read. */
+/**
+ * Downloads the latest final state, if there is one, to a private temporary file that exists only while `read` runs.
+ */
 export async function readingState<T>(
   server: Pick<IacServer, 'fetchState'>,
   operation: string,
@@ -47,7 +49,7 @@ export async function readingState<T>(
   }
 }
 
-/** A value as it stands in JSON, and the texts in it as they are. */
+/** Returns the JSON text itself, plus every decoded key and string in it. */
 function texts(json: string): string[] {
   const found = [json];
   JSON.parse(json, (key, value: unknown) => {
@@ -58,7 +60,7 @@ function texts(json: string): string[] {
   return found;
 }
 
-/** Reads the outputs of a state that are shown: those that fit, in the order in which they stand. */
+/** Reads the publishable outputs of a state file in file order, skipping those that exceed the size limit. */
 export async function outputsIn(
   file: string,
   isSecret: (json: string) => boolean,
@@ -97,7 +99,7 @@ async function findOutputs(file: string): Promise<Map<string, FoundOutput>> {
     { value: ['outputs', '{}', 'value'], sensitive: ['outputs', '{}', 'sensitive'] },
     ({ name, at, start, end, text }) => {
       const output = of(String(at[0]));
-      // Said twice, it counts where one of both says so.
+      // If the key appears twice, the output is sensitive when either value marks it so.
       if (name === 'sensitive') output.isSensitive ||= text !== 'false';
       else output.value = { start, end };
     },
@@ -105,6 +107,6 @@ async function findOutputs(file: string): Promise<Map<string, FoundOutput>> {
   for await (const chunk of createReadStream(file, { highWaterMark: 1 << 18 })) {
     if (!reader.push(chunk as Buffer)) break;
   }
-  // What is no JSON to its end shows nothing.
+  // An invalid or truncated document yields no outputs.
   return reader.end() === undefined ? found : new Map();
 }

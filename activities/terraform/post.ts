@@ -1,29 +1,31 @@
-/** One request with a body to a service that somebody has named: under the egress policy, in bounded time, to nowhere else. */
+/** Sends one POST request to a user-configured service, subject to the egress policy and a timeout. */
 import type { Redactor } from '../../api/core/redact.js';
 import { cutText, printable } from '../../api/core/text.js';
 import { withBoundedSignal } from '../core/bounded-signal.js';
 import { exchange, type Outgoing } from '../core/http-exchange.js';
 
-/** What is sent. */
 export interface Posting {
   url: URL;
-  /** By lower-case name. */
+  /** Keyed by lowercase name. */
   headers: Map<string, string>;
   body: string;
   timeoutMs: number;
 }
 
-/** What came of it. Messages are for a person: cleaned, cut, and without what the redactor knows. */
+/** The outcome of a request. Messages are shown to users, so they are sanitized, truncated and redacted. */
 export type Posted =
   | { kind: 'answered'; status: number; text: string; message: string }
-  /** Nothing was sent, and no other attempt can help. */
+  /** Nothing was sent, and a retry cannot help. */
   | { kind: 'refused'; reason: string; message: string }
-  /** No whole answer: it may have arrived. */
+  /** No complete response was received. The request may still have arrived. */
   | { kind: 'broken'; message: string };
 
 const QUOTED_CHARACTERS = 120;
 
-/** Sends it once. What it is redirected to is not followed: it was not named. Throws only where the signal says so. */
+/**
+ * Sends the request once. Redirects are not followed, because the user did not configure their target. Throws only if
+ * the signal is aborted.
+ */
 export async function post(
   { url, headers, body, timeoutMs }: Posting,
   outgoing: Outgoing,
@@ -46,11 +48,11 @@ export async function post(
       const { status, text } = answer;
       const quoted = cutText(printable(redact(text)), QUOTED_CHARACTERS, '…');
       const said = quoted === '' ? '' : ` (${JSON.stringify(quoted)})`;
-      const moved = status >= 300 && status < 400 ? '; it is not followed elsewhere' : '';
-      return { kind: 'answered', status, text, message: `${host} answered ${status}${said}${moved}` };
+      const moved = status >= 300 && status < 400 ? '; redirects are not followed' : '';
+      return { kind: 'answered', status, text, message: `${host} returned HTTP ${status}${said}${moved}` };
     }
     case 'aborted':
-      return { kind: 'broken', message: `${host} has not answered in ${timeoutMs / 1000} s` };
+      return { kind: 'broken', message: `${host} did not respond within ${timeoutMs / 1000} s` };
     case 'broken': {
       const detail = redact(answer.detail);
       if (answer.reason === 'EgressRefused' || answer.reason === 'InvalidRequest')

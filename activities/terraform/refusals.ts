@@ -2,7 +2,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { Refused } from '../../workflows/terraform/contract-activities.js';
 
-/** Refusals that no other try will change: the run is unknown, over, or asked for in a wrong way. */
+/** Rejections that a retry cannot fix: the run is unknown or finished, or the request is invalid. */
 const FINAL: ReadonlySet<string> = new Set([
   'UnknownOperation',
   'UnknownRequest',
@@ -12,10 +12,10 @@ const FINAL: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Asks the server; a refusal that stays one ends the activity for good. What may be mended meanwhile, such as a token that is
- * not right, is tried again.
+ * Awaits a server request, and turns a permanent rejection into a non-retryable activity failure. Errors that can be
+ * fixed in the meantime, such as a wrong token, remain retryable.
  *
- * @param alsoFinal reasons that stay besides
+ * @param alsoFinal additional reasons to treat as permanent
  */
 export async function askServer<T>(
   asked: Promise<T>,
@@ -30,5 +30,5 @@ export async function askServer<T>(
   }
 }
 
-/** A refusal as an answer. */
+/** Builds a rejection that an activity returns instead of throwing. */
 export const refused = (reason: string, message: string): Refused => ({ kind: 'refused', reason, message });

@@ -1,4 +1,7 @@
-/** Activities that ask the server alone: about the slot, which it decides about (T3.3, T3.4), and what has become of operations. */
+/**
+ * Activities that only call the server: to acquire and release the workspace slot, which the server controls (T3.3,
+ * T3.4), and to watch or revoke operations.
+ */
 import type { SlotView } from '../../api/terraform/run-pin.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract-activities.js';
@@ -6,14 +9,13 @@ import type { IacServer } from './iac-server.js';
 import { askServer } from './refusals.js';
 import { refuseForeign, watchOperation, type Look } from './watch.js';
 
-/** Others may take the slot, or give it back, between a look and a grant. */
+/** Another run may take or release the slot between the read and the grant. */
 const MAX_LOOKS = 5;
 const CHANGED: ReadonlySet<string> = new Set(['OtherTurn', 'Locked', 'NotHolder']);
 
 const NO_LOOK: Look = () => Promise.resolve();
 const byId = (hostId: string): string => hostId;
 
-/** Makes them. */
 export function createServerActivities(
   server: IacServer,
 ): Pick<TfMainActivities, 'tfGrant' | 'tfRelease' | 'tfRevoke' | 'tfWatchRecord'> {
@@ -48,7 +50,7 @@ export function createServerActivities(
       } catch (error) {
         if (!(error instanceof ServerRefused)) throw error;
         if (error.reason === 'Begun') return { kind: 'begun' };
-        // It was never prepared.
+        // The operation was never prepared.
         if (error.reason === 'UnknownOperation') return { kind: 'revoked' };
         throw error;
       }
@@ -56,10 +58,10 @@ export function createServerActivities(
   };
 }
 
-/** Why a run has to wait; undefined where the slot can be taken. */
+/** Returns the reason why a run must wait, or undefined if the slot is available. */
 function heldBack({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer | undefined {
   if (locked !== undefined) {
-    const message = `the workspace is locked since ${locked.since}: ${locked.reason}`;
+    const message = `the workspace has been locked since ${locked.since}: ${locked.reason}`;
     return { kind: 'held', by: 'lock', reason: 'Locked', message };
   }
   switch (held?.kind) {
@@ -68,15 +70,15 @@ function heldBack({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer
     case 'recovery': {
       if (isReconcile) return undefined;
       const why = held.reason === undefined ? '' : `: ${held.reason}`;
-      const message = `the state is held for the recovery of run ${held.holder} since ${held.since}${why}`;
+      const message = `the state has been held for the recovery of run ${held.holder} since ${held.since}${why}`;
       return { kind: 'held', by: 'recovery', reason: 'NeedsReconcile', message };
     }
     case 'run': {
-      const message = `the state is held by run ${held.holder} since ${held.since}`;
+      const message = `the state has been held by run ${held.holder} since ${held.since}`;
       return { kind: 'held', by: 'run', reason: 'Queued', message };
     }
     case 'user': {
-      const message = `the state is held by somebody's engine, with lock ${held.holder}, since ${held.since}`;
+      const message = `the state has been locked by a user's engine (lock ${held.holder}) since ${held.since}`;
       return { kind: 'held', by: 'user', reason: 'StateLocked', message };
     }
   }

@@ -1,4 +1,4 @@
-/** Hands operations to runners on this host (T2.5, T7.2, T7.4). */
+/** Starts operations in runners on this host (T2.5, T7.2, T7.4). */
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { StartAnswer, TfExecutingActivities } from '../../workflows/terraform/contract-activities.js';
 import type { Host, Start } from './host.js';
@@ -7,10 +7,9 @@ import { isOver } from './operation-news.js';
 import { refused } from './refusals.js';
 import { refuseForeign } from './watch.js';
 
-/** What is to be started. */
 export type StartTask = Parameters<TfExecutingActivities['tfStartOperation']>[0];
 
-/** Refusals that say that nothing is to be started. */
+/** Rejections that mean the operation must not start. */
 export const ENDS: ReadonlySet<string> = new Set([
   'UnknownOperation',
   'Begun',
@@ -22,13 +21,13 @@ export const ENDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Starts an operation here, or goes on with it. What each crash leaves:
+ * Starts or resumes an operation on this host. Crash recovery:
  *
- * | The worker dies               | There is                    | Mended by                                          |
- * | ----------------------------- | --------------------------- | -------------------------------------------------- |
- * | before the order is written   | a prepared record           | the next try, here or elsewhere: `prepare` repeats |
- * | before the runner is started  | a folder with an order      | the next try here; elsewhere: the first to begin   |
- * | before it has answered        | a runner                    | the next try, which finds the folder taken         |
+ * | The worker dies before | What remains              | Repaired by                                          |
+ * | ---------------------- | ------------------------- | ---------------------------------------------------- |
+ * | writing the order      | a prepared record         | a retry on any host; `prepare` is idempotent         |
+ * | starting the runner    | a directory with an order | a retry here; elsewhere, the first to start wins     |
+ * | returning its result   | a runner                  | a retry, which finds the directory already claimed   |
  */
 export async function startOnHost(
   { server, host }: { server: IacServer; host: Host },
@@ -52,10 +51,10 @@ export async function startOnHost(
     ...(signal !== undefined && { signal }),
   });
   if (outcome !== 'full') return answer;
-  return { kind: 'full', message: `${host.name} has as many engines as it may have` };
+  return { kind: 'full', message: `${host.name} is already running its maximum number of engines` };
 }
 
-/** Asks the server for an operation. Refusals are answers. */
+/** Selects an engine and prepares the operation on the server. Rejections are returned, not thrown. */
 async function ask(
   server: IacServer,
   host: Host,
@@ -69,7 +68,7 @@ async function ask(
     const other =
       record.state === 'started' && record.runner.hostId !== host.id ? record.runner.hostId : undefined;
     if (other !== undefined) return { kind: 'started', hostId: other, host: other };
-    // How it ended is told to whoever watches it.
+    // The watch activity reports how the operation ended.
     if (isOver(record)) return { kind: 'started', hostId: host.id, host: host.name };
     return { kind: 'prepared', start: { prepared, engine: found.engine, server: server.address } };
   } catch (error) {

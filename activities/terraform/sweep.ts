@@ -1,4 +1,4 @@
-/** Looks through all operations of a host from time to time: whoever watches them may be gone (T7.4, T16.2, T16.6). */
+/** Periodically checks all operations on a host, because their watchers may no longer exist (T7.4, T16.2, T16.6). */
 import type { Logger } from 'pino';
 import type { OperationRecord } from '../../api/terraform/operation.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
@@ -7,8 +7,9 @@ import type { IacServer } from './iac-server.js';
 import { isOver } from './operation-news.js';
 
 /**
- * Brings home what dead runners have left, and removes the folders of runs that are over: until then an apply may go on in
- * the folder of its plan. What the server does not know stays: it may be the only copy of a state.
+ * Recovers the data of crashed runners, and removes the directories of finished runs. Until a run finishes, its apply
+ * may reuse the directory of its plan. Directories that the server does not know are kept, because they may hold the
+ * only copy of a state.
  */
 export async function sweepHost({
   server,
@@ -26,7 +27,7 @@ export async function sweepHost({
       else if (isRunOver === true) await removeFolder(host, operation, record);
     } catch (error) {
       const isUnknown = error instanceof ServerRefused && error.reason === 'UnknownOperation';
-      if (!isUnknown) log.warn({ err: error, operation }, 'the folder of an operation is not looked through');
+      if (!isUnknown) log.warn({ err: error, operation }, 'cannot sweep the directory of an operation');
     }
   }
 }
@@ -34,7 +35,7 @@ export async function sweepHost({
 async function removeFolder(host: Host, operation: string, record: OperationRecord): Promise<void> {
   const kind = await host.look(operation);
   if (kind !== 'free' && kind !== 'dead') return;
-  // Its run went on without it, and it may have a state that nobody has seen (T7.5).
+  // The run continued without this operation, whose directory may hold a state that was never uploaded (T7.5).
   if (kind === 'dead' && record.state === 'lost' && record.proof.kind === 'released')
     await host.bringHome(operation);
   await host.remove(operation);

@@ -1,21 +1,19 @@
-/** The line of operations that wait for room on a host: the one that has waited longest goes first (T2.5). */
+/** The queue of operations that wait for capacity on a host. The one that has waited longest starts first (T2.5). */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** How an operation waits. */
 export interface Patience {
-  /** When it first asked any host, in milliseconds since the epoch. */
+  /** When the operation first tried to start on any host, in milliseconds since the Unix epoch. */
   since: number;
-  /** How long it stays in this line. */
+  /** How long it may wait in this queue. */
   waitMs: number;
   signal?: AbortSignal;
 }
 
-/** Repeats an attempt, whenever nobody is ahead, until it finds room or the time is over. */
+/** Retries `attempt` whenever the caller is first in the queue, until there is capacity or the wait times out. */
 export type WaitInLine = <T>(patience: Patience, attempt: () => Promise<T | 'full'>) => Promise<T | 'full'>;
 
 const LOOK_MS = 200;
 
-/** An empty line. */
 export function createWaitingLine(): WaitInLine {
   const waiting = new Set<Patience>();
   return async (patience, attempt) => {

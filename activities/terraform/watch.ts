@@ -1,4 +1,4 @@
-/** Waits for news of an operation (T7.3, T17.1). */
+/** Waits for updates of an operation (T7.3, T17.1). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
@@ -9,18 +9,18 @@ import { isOver, newsOf } from './operation-news.js';
 import { askServer } from './refusals.js';
 import { ApplicationFailure } from '@temporalio/common';
 
-/** Between two signs of life, and two looks at what is watched over. */
+/** Interval between heartbeats, and between polls of the operation. */
 const ROUND_MS = 1000;
-/** Longest time that one request waits. */
+/** The longest wait of a single request. */
 const MAX_WAIT_S = 10;
 
-/** What is done each second while an operation goes on. */
+/** Called once per second while an operation is in progress. */
 export type Look = (view: OperationView) => Promise<void>;
 
 /**
- * Waits until there is something new, or the time is over.
+ * Waits until the operation changes or the wait times out.
  *
- * @param options.look looks after the operation meanwhile; what it throws ends the wait
+ * @param options.look supervises the operation during the wait; an error from it ends the wait
  */
 export async function watchOperation(
   server: IacServer,
@@ -46,7 +46,7 @@ export async function watchOperation(
   }
 }
 
-/** Does one thing, with a sign of life each second, until it is cancelled. */
+/** Runs `work` with the activity's cancellation signal, and heartbeats once per second until it finishes. */
 export async function withHeartbeats<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const context = Context.current();
   const beat = setInterval(() => context.heartbeat(), ROUND_MS);
@@ -57,13 +57,13 @@ export async function withHeartbeats<T>(work: (signal: AbortSignal) => Promise<T
   }
 }
 
-/** Nobody is told of an operation by the name of another run. */
+/** Prevents a caller from accessing an operation through another run. */
 export function refuseForeign(run: string, operation: string): void {
   if (parseOperationId(operation)?.run === run) return;
-  throw ApplicationFailure.nonRetryable(`${operation} is no operation of run ${run}`, 'BadRequest');
+  throw ApplicationFailure.nonRetryable(`${operation} is not an operation of run ${run}`, 'BadRequest');
 }
 
-/** Does something each second until an answer is there. */
+/** Calls `work` once per second until the request settles. */
 async function meanwhile<T>(asked: Promise<T>, work: () => Promise<void>): Promise<T> {
   const answered = asked.then(
     (value) => ({ value }),

@@ -1,43 +1,44 @@
-/** Annotations and finalizers of the kinds of Terraform runs. */
+/** Annotations and finalizers of the Terraform CRDs. */
 import { TERRAFORM_GROUP } from './kind-names.js';
 
-/** `apiVersion` of every object of these kinds. */
+/** The `apiVersion` of all Terraform CRDs. */
 export const TERRAFORM_API = `${TERRAFORM_GROUP}/v1alpha1`;
 
-/** Annotations that Drover reads or sets. Those by which people ask for something: {@link RUN_REQUEST_VERBS}. */
+/**
+ * Annotations that Drover reads or sets. For the annotations that carry manual requests, see {@link RUN_REQUEST_VERBS}.
+ */
 export const IAC_ANNOTATIONS = {
-  /** By admission: what people have asked for, JSON (T1.8). */
+  /** Set by the admission webhook: the manual requests, as JSON (T1.8). */
   requests: `${TERRAFORM_GROUP}/requests`,
-  /** By admission: the user who created a run, or who wrote a trigger last. */
+  /** Set by the admission webhook: the user who created a run, or who last wrote a trigger. */
   requestedBy: `${TERRAFORM_GROUP}/requested-by`,
-  /** By admission: all that the API server knows of that user, JSON. */
+  /** Set by the admission webhook: that user's full user info from the API server, as JSON. */
   requester: `${TERRAFORM_GROUP}/requester`,
-  /** On runs, by admission: a seal that says that it was looked at, and what was asked for by whom. */
+  /** Set on runs by the admission webhook: a seal that proves that the run was admitted, and who requested what. */
   admission: `${TERRAFORM_GROUP}/admission`,
-  /** On runs, by the bridge: what it was created for, JSON ({@link RunOrigin}). */
+  /** Set on runs by the bridge: why the run was created, as JSON ({@link RunOrigin}). */
   origin: `${TERRAFORM_GROUP}/origin`,
-  /** Lets an object go although its workflow cannot be reached, or has not ended. */
+  /** Allows an object to be deleted even if its workflow is unreachable or still running. */
   forceDelete: `${TERRAFORM_GROUP}/force-delete`,
 } as const;
 
-/** Finalizers. */
 export const IAC_FINALIZERS = {
-  /** On runs: the record stays until the run is over. */
+  /** Keeps a TerraformRun until the run has finished. */
   run: `${TERRAFORM_GROUP}/run`,
-  /** On workspaces: as long as they are looked after. */
+  /** Keeps a Workspace for as long as its workflow manages it. */
   workspace: `${TERRAFORM_GROUP}/workspace`,
 } as const;
 
-/** Why the bridge has created a run. */
+/** Why the bridge created a run. */
 export type RunOrigin =
   | { kind: 'reconcile'; run: string }
-  /** `depth`: how many triggers lie between it and a run that a person asked for. */
+  /** `depth` is the number of triggers between this run and one that a user requested. */
   | { kind: 'trigger'; run: string; trigger: string; depth: number }
   | { kind: 'drift'; at: string }
-  /** `key` stands for one effect of an action of a plan; `tells`: workflows that are told when the run changes. */
+  /** `key` identifies one effect of a plan action. `tells` lists the workflows to notify when the run changes. */
   | { kind: 'action'; key: string; execution: string; tells: string[] };
 
-/** What people may ask for at a run. */
+/** The manual requests that a run accepts. */
 export const RUN_REQUEST_VERBS = [
   'approve',
   'reject',
@@ -50,5 +51,5 @@ export const RUN_REQUEST_VERBS = [
 /** One of {@link RUN_REQUEST_VERBS}. */
 export type RunRequestVerb = (typeof RUN_REQUEST_VERBS)[number];
 
-/** What people may ask for at a workspace. */
+/** The manual requests that a workspace accepts. */
 export const WORKSPACE_REQUEST_VERBS = ['resolve'] as const;

@@ -1,4 +1,4 @@
-/** How far an apply is, and what is not known of it afterwards (T4.4, T8.9). */
+/** Tracks the progress of an apply, and finds the resources that are in doubt afterward (T4.4, T8.9). */
 import { REDACTED, type Redactor } from '../core/redact.js';
 import { MAX_DIAGNOSTICS } from './bounds.js';
 import type { Diagnostic, InDoubt, ResourceMove } from './operation-result.js';
@@ -6,14 +6,14 @@ import type { StateInstance } from './state.js';
 import { shortAddress } from './plan-facts.js';
 import { readStreamLine } from './stream.js';
 
-/** What a state knows, by the keys of resources. */
+/** The resource instances in a state, by resource key. */
 export interface KnownInstances {
-  /** Each with its id, where it has one. */
+  /** Maps each key to the instance's ID, if it has one. */
   current: ReadonlyMap<string, string | undefined>;
   deposed: ReadonlySet<string>;
 }
 
-/** Gathers what a reader of a state tells. */
+/** Collects the instances that a state reader reports. */
 export function gatherInstances(): KnownInstances & { add: (instance: StateInstance) => void } {
   const current = new Map<string, string | undefined>();
   const deposed = new Set<string>();
@@ -24,27 +24,35 @@ export function gatherInstances(): KnownInstances & { add: (instance: StateInsta
   };
 }
 
-/** Follows the lines of an engine. */
+/** Tracks an engine's progress from its output lines. */
 export interface EngineProgress {
-  /** Takes a line in. @returns what moved by it */
+  /**
+   * Processes one line.
+   *
+   * @returns the resource change that the line reports, if any
+   */
   line(text: string): ResourceMove | undefined;
-  /** How far each action is that was begun, in the order in which they were. */
+  /** Returns the status of every started action, in the order in which they started. */
   moves(): ResourceMove[];
   /** Errors first. */
   diagnostics(): Diagnostic[];
-  /** For a step that is tried again. */
+  /** Call before retrying a step. */
   forgetDiagnostics(): void;
   /**
-   * What may have been done, by the end of an apply: begun without an end; created, but not in the state; deleted, but
-   * still in it.
+   * Returns the changes whose outcome is uncertain after an apply: started but not finished, created but missing from
+   * the state, or deleted but still in the state.
    *
-   * @param after the last whole state
-   * @param end.hasExited the engine was seen to exit, so it had the chance to write all that it knew
+   * @param after the last complete state
+   * @param end.hasExited the engine's exit was observed, so it had the chance to write its full state
    */
   inDoubt(before: KnownInstances, after: KnownInstances, end: { hasExited: boolean }): InDoubt[];
 }
 
-/** Follows one run of an engine. @param redact for the keys in addresses */
+/**
+ * Tracks one invocation of an engine.
+ *
+ * @param redact applied to the instance keys in addresses
+ */
 export function followEngine(redact: Redactor): EngineProgress {
   const moves = new Map<string, { move: ResourceMove; key: string }>();
   const errors: Diagnostic[] = [];
@@ -89,7 +97,8 @@ function doubts(
       const isThere = after.current.has(key) && (hasExited || !isOther(after.current.get(key), move.id));
       return isThere ? undefined : 'notInState';
     }
-    // A replacement stands in the state after its deletion; and what was deposed has the key of what took its place.
+    // After a replacement, the key is still in the state despite the deletion. Likewise, a deposed object shares the
+    // key of its replacement.
     const mayBeThere = created.has(key) || before.deposed.has(key);
     return move.action === 'delete' && after.current.has(key) && !mayBeThere ? 'stillInState' : undefined;
   };
@@ -101,8 +110,8 @@ function doubts(
 }
 
 /**
- * What may have been done by an apply of which only its moves are known, as its runner last told them, and the last state that
- * was stored. An address that is not found in the state as the engine writes it is in doubt.
+ * Returns the in-doubt changes of an apply whose runner was lost, based on the last reported moves and the last stored
+ * state. An address that is not found in the state, in the form that the engine writes, is in doubt.
  */
 export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInstances): InDoubt[] {
   const there = new Map([...after.current].map(([key, id]) => [addressOf(key), id]));
@@ -110,7 +119,7 @@ export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInst
   const doubtOf = ({ address, action, status, id }: ResourceMove): InDoubt['why'] | undefined => {
     if (status === 'applying') return 'noEnd';
     if (action === 'update' || (status === 'failed' && action === 'delete')) return undefined;
-    // One that has failed may be there all the same: the state that would say so was lost.
+    // A failed create may still have created the resource, and the state that would show it was lost.
     if (action === 'create')
       return there.has(address) && !isOther(there.get(address), id) ? undefined : 'notInState';
     const mayBeThere = there.has(address) || address.includes(REDACTED);
@@ -123,11 +132,11 @@ export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInst
   });
 }
 
-/** A state that was cut short may still have the object that was replaced, under the address of the new one. */
+/** An incomplete state may still hold the replaced object under the address of the new one. */
 const isOther = (stored: string | undefined, created: string | undefined): boolean =>
   stored !== undefined && created !== undefined && stored !== created;
 
-/** The address of what a state knows by a key. */
+/** Converts a resource key to a resource address. */
 function addressOf(key: string): string {
   const [module, type, name, index] = JSON.parse(key) as [string, string, string, string | number | null];
   const of = index === null ? '' : `[${JSON.stringify(index)}]`;

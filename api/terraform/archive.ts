@@ -1,34 +1,34 @@
-/** What an archive of configuration may hold (T5.2). */
+/** Validates the entries of a configuration archive (T5.2). */
 import type { Refusal } from '../core/refusal.js';
 import { MAX_ARCHIVE_BYTES, MAX_ARCHIVE_ENTRIES } from './bounds.js';
 
-/** An entry of an archive, as it says itself. */
+/** An archive entry as declared in its header. */
 export interface ArchiveEntry {
   path: string;
   kind: 'file' | 'folder' | 'symlink' | 'hardlink' | 'other';
-  /** In bytes, of a file. */
+  /** File size in bytes. */
   size: number;
-  /** Of a link. */
+  /** Link target. */
   target?: string;
 }
 
-/** An entry that may be written. */
+/** An entry that is safe to extract. */
 export interface CheckedEntry extends ArchiveEntry {
   /** In the list of all entries, from 0. */
   position: number;
 }
 
-/** What is made of an archive. Paths have no `.` and no slash at the end. */
+/** The validated contents of an archive. Paths have no `.` segments and no trailing slash. */
 export interface ArchiveContent {
   entries: CheckedEntry[];
-  /** Left out: what engines keep for themselves, such as `.terraform`, which would decide where state is kept. */
+  /** Omitted engine-internal files, such as `.terraform`, which could change where state is stored. */
   leftOut: string[];
 }
 
 const MAX_PATH = 1024;
 const MAX_LINKS = 40;
 
-/** Files and folders that engines write: an archive may hold them by mistake. */
+/** Files and directories that engines generate. An archive may include them by mistake. */
 const ENGINES_OWN = [
   /^\.terraform$/,
   /^terraform\.tfstate(\..*)?$/,
@@ -38,16 +38,16 @@ const ENGINES_OWN = [
 ];
 
 /**
- * Looks at all entries of an archive before any is written.
+ * Validates all entries of an archive before any is extracted.
  *
- * @returns what may be written, or a refusal `InvalidArchive` that names the first entry that may not
+ * @returns the entries to extract, or an `InvalidArchive` refusal that names the first invalid entry
  */
 export function checkArchive(entries: readonly ArchiveEntry[]): ArchiveContent | Refusal {
   const content: ArchiveContent = { entries: [], leftOut: [] };
   const seen = new Set<string>();
   let bytes = 0;
   if (entries.length > MAX_ARCHIVE_ENTRIES) {
-    return refusal(`it has ${entries.length} entries; allowed are ${MAX_ARCHIVE_ENTRIES}`);
+    return refusal(`it has ${entries.length} entries; the limit is ${MAX_ARCHIVE_ENTRIES}`);
   }
   for (const [position, entry] of entries.entries()) {
     const problem = problemOf(entry);
@@ -55,14 +55,14 @@ export function checkArchive(entries: readonly ArchiveEntry[]): ArchiveContent |
     const path = normalized(entry.path);
     if (path === '') continue;
     bytes += entry.size;
-    if (bytes > MAX_ARCHIVE_BYTES) return refusal(`its files are larger than ${MAX_ARCHIVE_BYTES} bytes`);
+    if (bytes > MAX_ARCHIVE_BYTES) return refusal(`its files total more than ${MAX_ARCHIVE_BYTES} bytes`);
     if (path.split('/').some((name) => ENGINES_OWN.some((own) => own.test(name)))) {
       content.leftOut.push(path);
       continue;
     }
-    // Else a file could be written through a link of the same name.
+    // Otherwise, a file could be written through a link with the same name.
     if (seen.has(path) && entry.kind !== 'folder')
-      return refusal(`${JSON.stringify(path)} stands in it twice`);
+      return refusal(`${JSON.stringify(path)} appears twice`);
     seen.add(path);
     content.entries.push({ ...entry, path, position });
   }
@@ -71,19 +71,19 @@ export function checkArchive(entries: readonly ArchiveEntry[]): ArchiveContent |
 
 const refusal = (what: string): Refusal => ({
   reason: 'InvalidArchive',
-  message: `the archive of the configuration cannot be used: ${what}`,
+  message: `invalid configuration archive: ${what}`,
 });
 
 function problemOf({ path, kind, target }: ArchiveEntry): string | undefined {
   if (path.includes('\0') || target?.includes('\0')) return 'has a NUL in its name';
-  if (path.length > MAX_PATH) return `has a name of more than ${MAX_PATH} characters`;
+  if (path.length > MAX_PATH) return `has a path longer than ${MAX_PATH} characters`;
   if (path.startsWith('/') || /^[A-Za-z]:[\\/]/.test(path))
-    return 'has an absolute name; names begin in the archive';
-  if (path.split('/').includes('..')) return 'leads out of the archive with ".."';
-  if (kind === 'other') return 'is a device, a pipe or a socket; allowed are files, folders and links';
+    return 'is an absolute path; paths must be relative to the archive root';
+  if (path.split('/').includes('..')) return 'escapes the archive with ".."';
+  if (kind === 'other') return 'is a device, a pipe or a socket; only files, directories and links are allowed';
   const isLink = kind === 'symlink' || kind === 'hardlink';
-  if (isLink && (target === undefined || target === '')) return 'is a link to nothing';
-  if (isLink && target!.startsWith('/')) return `is a link to ${JSON.stringify(target)}, which is outside`;
+  if (isLink && (target === undefined || target === '')) return 'is a link with an empty target';
+  if (isLink && target!.startsWith('/')) return `is a link to ${JSON.stringify(target)}, which is outside the archive`;
   return undefined;
 }
 
@@ -93,7 +93,7 @@ const normalized = (path: string): string =>
     .filter((name) => name !== '' && name !== '.')
     .join('/');
 
-/** Follows every link through all others, as the system will once all are written. */
+/** Resolves every link through all other links, as the operating system will after extraction. */
 function checkLinks(entries: readonly ArchiveEntry[]): Refusal | undefined {
   const symlinks = new Map<string, string>();
   for (const { path, kind, target = '' } of entries) if (kind === 'symlink') symlinks.set(path, target);
@@ -105,12 +105,12 @@ function checkLinks(entries: readonly ArchiveEntry[]): Refusal | undefined {
     }
     if (kind === 'hardlink' && !files.has(normalized(target))) {
       return refusal(
-        `${JSON.stringify(path)} is a hard link to ${JSON.stringify(target)}, which is no file in it`,
+        `${JSON.stringify(path)} is a hard link to ${JSON.stringify(target)}, which is not a file in the archive`,
       );
     }
     if (kind === 'symlink' && resolve(path, symlinks) === undefined) {
       return refusal(
-        `${JSON.stringify(path)} is a link to ${JSON.stringify(target)}, which leads outside or in a circle`,
+        `${JSON.stringify(path)} is a link to ${JSON.stringify(target)}, which escapes the archive or forms a loop`,
       );
     }
   }
@@ -122,7 +122,7 @@ const parentsOf = (path: string): string[] => {
   return names.slice(1).map((_, index) => names.slice(0, index + 1).join('/'));
 };
 
-/** Where a link leads; undefined for a place outside, and where it leads in a circle. */
+/** Returns the path that a link resolves to, or undefined if it escapes the archive or loops. */
 function resolve(link: string, symlinks: ReadonlyMap<string, string>): string | undefined {
   const ahead = link.split('/');
   const done: string[] = [];

@@ -1,10 +1,19 @@
-/** Who may do what with a workspace: verbs of Kubernetes authorization, beside those of the API (T1.5). */
+/** The custom RBAC verbs that authorize actions on a workspace, in addition to the standard API verbs (T1.5). */
 import type { TerraformRunSpec } from './schema/run.js';
 
 /**
- * Verbs on `workspaces` that people are granted: `plan` every run, `apply` what changes something, `destroy` what takes all
- * down, `approve` also to reject, `override` a task that a run did not pass, `cancel` runs of others, `interrupt` an apply,
- * `kill` also to release, `lock` and `unlock` also to resolve, `trigger` runs of other workspaces.
+ * The verbs on `workspaces` that users can be granted:
+ *
+ * - `plan`: create any run
+ * - `apply`: create a run that makes changes
+ * - `destroy`: create a destroy run
+ * - `approve`: approve or reject a plan
+ * - `override`: override a failed run task
+ * - `cancel`: cancel other users' runs
+ * - `interrupt`: interrupt an apply
+ * - `kill`: kill or release a run
+ * - `lock`, `unlock`: lock or unlock the workspace; `unlock` also allows resolve
+ * - `trigger`: trigger runs of other workspaces
  */
 export const WORKSPACE_VERBS = [
   'plan',
@@ -22,7 +31,7 @@ export const WORKSPACE_VERBS = [
 /** One of {@link WORKSPACE_VERBS}. */
 export type WorkspaceVerb = (typeof WORKSPACE_VERBS)[number];
 
-/** Verbs on the workspace of which all are needed to create a run. */
+/** Returns the workspace verbs that are all required to create a run. */
 export function verbsForRun({
   type,
   isDestroy,

@@ -1,11 +1,11 @@
-/** What a configuration may not decide for itself: where its state is kept, and in which form (T5.3). */
+/** Rejects configurations that set where or in what form their state is stored (T5.3). */
 import type { Refusal } from '../core/refusal.js';
 import { blocksOfTerraform, type FoundBlock } from './hcl-blocks.js';
 import { createPlaceReader } from './json-paths.js';
 
-/** A file of the folder that an engine reads. */
+/** A file in the directory that the engine reads. */
 export interface ConfigFile {
-  /** Its name without folders. */
+  /** The base name. */
   name: string;
   text: string;
 }
@@ -13,30 +13,30 @@ export interface ConfigFile {
 const REASONS: Readonly<Record<string, { reason: string; message: string }>> = {
   backend: {
     reason: 'BackendConflict',
-    message: 'Drover keeps the state of a workspace itself; take the block away',
+    message: 'Drover stores the workspace\'s state itself; remove the block',
   },
   cloud: {
     reason: 'BackendConflict',
-    message: 'Drover keeps the state of a workspace itself; take the block away',
+    message: 'Drover stores the workspace\'s state itself; remove the block',
   },
   encryption: {
     reason: 'EncryptionUnsupported',
-    message: 'Drover encrypts plans and states itself, and must be able to read them; take the block away',
+    message: 'Drover encrypts plans and state itself, and must be able to read them; remove the block',
   },
 };
 
-/** Whether an engine reads a file of this name as configuration. Either engine's files count. */
+/** Whether Terraform or OpenTofu reads a file with this name as configuration. */
 export function isConfigFile(name: string): boolean {
-  // As the engines pass over what editors leave behind.
+  // Like the engines, ignore hidden files and editor backups.
   if (name.startsWith('.') || name.endsWith('~') || (name.startsWith('#') && name.endsWith('#')))
     return false;
   return /\.(tf|tofu)(\.json)?$/.test(name);
 }
 
 /**
- * Why a configuration cannot be used: a block `backend` or `cloud` (`BackendConflict`) or `encryption`
- * (`EncryptionUnsupported`) in a top-level `terraform` block. Modules that it calls do not matter: engines pass over such
- * blocks there.
+ * Returns a refusal if a top-level `terraform` block contains a `backend` or `cloud` block (`BackendConflict`) or an
+ * `encryption` block (`EncryptionUnsupported`). Child modules are not checked, because engines ignore such blocks
+ * there.
  */
 export function refuseConfig(files: readonly ConfigFile[]): Refusal | undefined {
   for (const { name, text } of files) {
@@ -45,20 +45,20 @@ export function refuseConfig(files: readonly ConfigFile[]): Refusal | undefined 
     if (blocks === undefined) {
       return {
         reason: 'InvalidConfiguration',
-        message: `${name}: brackets are nested too deep to be looked through`,
+        message: `${name}: brackets are nested too deeply to be checked`,
       };
     }
     for (const { type, line } of blocks) {
       const known = REASONS[type];
       if (known === undefined) continue;
-      const message = `${name}, line ${line}: terraform has a block "${type}": ${known.message}`;
+      const message = `${name}, line ${line}: the terraform block contains "${type}": ${known.message}`;
       return { reason: known.reason, message };
     }
   }
   return undefined;
 }
 
-/** The same in the JSON form, where a block may be an object or a list of them, at each level. */
+/** Finds the same blocks in JSON syntax, where a block at any level may be an object or a list of objects. */
 function jsonBlocks(text: string): FoundBlock[] {
   const found: FoundBlock[] = [];
   const bytes = Buffer.from(text.replace(/^\uFEFF/, ''));
@@ -71,7 +71,7 @@ function jsonBlocks(text: string): FoundBlock[] {
     },
     ({ at, start, text: scalar }) => {
       const type = at.at(-1);
-      // A null is no block.
+      // A null value is not a block.
       if (typeof type !== 'string' || scalar === 'null') return;
       found.push({ type, line: bytes.subarray(0, start).toString('utf8').split('\n').length });
     },

@@ -1,34 +1,34 @@
-/** The programs that carry out a configuration. */
+/** Engines are the binaries that execute a configuration: Terraform and OpenTofu. */
 import type { Refusal } from '../core/refusal.js';
 
-/** Names of engines. */
 export const ENGINE_NAMES = ['terraform', 'opentofu'] as const;
 /** One of {@link ENGINE_NAMES}. */
 export type EngineName = (typeof ENGINE_NAMES)[number];
 
-/** Which program it was. */
+/** Identifies the exact binary that ran. */
 export interface EngineIdentity {
   name: EngineName;
   version: string;
-  /** SHA-256 of its file, in hexadecimal digits. */
+  /** Hex-encoded SHA-256 of the binary. */
   digest: string;
 }
 
 /** An engine on this machine. */
 export interface FoundEngine {
   name: EngineName;
-  /** As it tells it, such as `1.11.4` or `1.12.0-rc1`. */
+  /** As the engine reports it, such as `1.11.4` or `1.12.0-rc1`. */
   version: string;
   path: string;
 }
 
-/** Older ones write the JSON of plans in a form that is not understood. */
+/** Older versions write plan JSON in an unsupported format. */
 export const OLDEST_ENGINE = '1.1.0';
 
 /**
- * Chooses an engine for a workspace: of the exact version, or the newest release for `latest`; of equal ones the first.
+ * Chooses the engine for a workspace: the exact version, or the newest stable release for `latest`. The first of
+ * several equal versions wins.
  *
- * @returns a refusal `EngineNotFound` that says what there is
+ * @returns the engine, or an `EngineNotFound` refusal that lists the available engines
  */
 export function chooseEngine(
   found: readonly FoundEngine[],
@@ -54,14 +54,14 @@ function notFound(found: readonly FoundEngine[], wanted: { name: EngineName; ver
   const what = wanted.version === 'latest' ? wanted.name : `${wanted.name} ${wanted.version}`;
   const there = found.map(({ name, version, path }) => `${name} ${version} (${path})`);
   return (
-    `no ${what} from ${OLDEST_ENGINE} on in DROVER_ENGINES or on the PATH; ` +
+    `cannot find ${what} (minimum version ${OLDEST_ENGINE}) in DROVER_ENGINES or on the PATH; ` +
     `found: ${there.length === 0 ? 'no engine' : there.join(', ')}`
   );
 }
 
 /**
- * Negative, zero or positive, as `a` is older than, as old as or newer than `b`. A version with a suffix such as `-rc1` is
- * older than the one without.
+ * Returns a negative number if `a` is older than `b`, zero if they are equal, and a positive number otherwise. A
+ * prerelease such as `-rc1` is older than its release.
  */
 export function compareEngineVersions(a: string, b: string): number {
   const [coreA, preA] = splitOnce(a);

@@ -1,23 +1,21 @@
 /**
- * Which blocks stand inside the top-level `terraform` blocks of a file in the engines' language. Comments, texts and
- * heredocs are passed over as the engines do, so that what stands in them is none; a file with faults of syntax is the
- * engine's to refuse.
+ * Finds the blocks inside the top-level `terraform` blocks of an HCL file. Like the engines, the scanner skips
+ * comments, strings and heredocs, so their content is never mistaken for a block. Syntax errors are left for the engine
+ * to reject.
  */
 
-/** A block that was found. */
 export interface FoundBlock {
   type: string;
-  /** Counted from 1. */
+  /** One-based. */
   line: number;
 }
 
-/** Deeper brackets are not followed. */
 const MAX_DEPTH = 500;
 
 /**
- * Blocks directly inside `terraform { … }`.
+ * Returns the blocks directly inside `terraform { … }`.
  *
- * @returns undefined where brackets are nested more than 500 deep: what comes after those is not known
+ * @returns undefined if brackets are nested more than 500 deep, because the rest of the file is then not scanned
  */
 export function blocksOfTerraform(text: string): FoundBlock[] | undefined {
   return new Blocks(text).find();
@@ -42,7 +40,7 @@ class Blocks {
     return this.#isTooDeep ? undefined : this.#found;
   }
 
-  /** What stands inside brackets, up to the one that closes them. */
+  /** Scans the content of a bracket, up to the closing bracket. */
   #inner(inside: string | undefined): void {
     this.#depth += 1;
     if (this.#depth > MAX_DEPTH) {
@@ -53,7 +51,7 @@ class Blocks {
     this.#depth -= 1;
   }
 
-  /** A body, up to the bracket that closes it. `inside`: type of the top-level block that it is of. */
+  /** Scans a body up to its closing bracket. `inside` is the type of the top-level block that the body belongs to. */
   #body(inside: string | undefined): void {
     let header: string[] = [];
     let start = 0;
@@ -65,7 +63,7 @@ class Blocks {
         header = [];
         this.#at += 1;
       } else if ((character === '#' || character === '/') && this.#comment()) {
-        // One that ends with its line ends what stands before it, too.
+        // A line comment also ends the header before it.
         if (this.#text[this.#at - 1] === '\n') header = [];
       } else if (character === '"') {
         header.push('"');
@@ -80,7 +78,7 @@ class Blocks {
         header = [];
       } else if (character === '}' || character === ']' || character === ')') {
         this.#at += 1;
-        // Outside of all brackets it is a fault of syntax; what follows is read all the same.
+        // An unmatched closing bracket is a syntax error, but scanning continues.
         if (this.#depth > 0) return;
       } else {
         if (header.length === 0) start = this.#at;
@@ -109,12 +107,12 @@ class Blocks {
     this.#at = end < 0 ? this.#text.length : end + mark.length;
   }
 
-  /** From the quote on, past the one that closes it. */
+  /** Skips from an opening quote past its closing quote. */
   #quoted(): void {
     this.#at += 1;
     while (this.#at < this.#text.length) {
       const character = this.#text[this.#at]!;
-      // A text does not go past its line; where it does, that is a fault of syntax.
+      // A quoted string cannot span lines. If it does, that is a syntax error.
       if (character === '\n') return;
       if (character === '\\') this.#at += 2;
       else if (!this.#template()) {
@@ -124,7 +122,7 @@ class Blocks {
     }
   }
 
-  /** What stands in `${ }` or `%{ }` may hold texts and brackets of its own. */
+  /** A `${ }` or `%{ }` template may contain its own strings and brackets. */
   #template(): boolean {
     const character = this.#text[this.#at];
     if (character !== '$' && character !== '%') return false;
@@ -164,7 +162,7 @@ class Blocks {
   }
 }
 
-/** Whether words can be what a block begins with: its type and labels, and nothing of an attribute. */
+/** Whether the tokens can be a block header: a type and labels, and no part of an attribute. */
 const isHeader = (words: readonly string[]): boolean =>
   words.length > 0 &&
   /^[\p{ID_Start}_]/u.test(words[0]!) &&

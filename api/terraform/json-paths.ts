@@ -1,29 +1,28 @@
 /**
- * Values at known places of a JSON document that is read as a stream. A state or a plan of 256 MiB is never held as a
- * whole, and never written anew: numbers that JavaScript cannot hold stay what they are (T8.5).
+ * Extracts the values at known paths from a streamed JSON document. A 256 MiB state or plan is never held in memory or
+ * serialized again, so numbers that JavaScript cannot represent stay intact (T8.5).
  */
 import { createJsonReader, type JsonReader } from './json-tokens.js';
 
 /**
- * Keys from the root to a value; `[]` is any element of a list, `{}` any field of an object.
+ * The keys from the root to a value. `[]` matches any array element, and `{}` matches any object field.
  *
  * @example ['resources', '[]', 'type']
  */
 export type JsonPlace = readonly string[];
 
-/** A value that was found. */
 export interface FoundValue<Name extends string> {
   name: Name;
-  /** The index or key that stood for each `[]` and `{}`. */
+  /** The index or key that matched each `[]` and `{}`. */
   at: readonly (number | string)[];
-  /** Its first byte, and the one after its last. */
+  /** The byte offset of the value. `end` is exclusive. */
   start: number;
   end: number;
-  /** JSON of a text, number, boolean or null; undefined of a list or an object. */
+  /** The JSON text of a string, number, boolean or null. Undefined for an array or object. */
   text: string | undefined;
 }
 
-/** Where places branch. */
+/** A node in the tree of paths. */
 interface Branch {
   fields: Map<string, Branch>;
   element?: Branch;
@@ -35,13 +34,13 @@ interface Open {
   kind: 'list' | 'object' | 'scalar';
   start: number;
   here: readonly Branch[];
-  /** Of what is read inside it now. */
+  /** The key or index of the child that is being read. */
   key: number | string;
 }
 
 /**
- * A reader that tells of the values at some places, each when it has ended. A key that stands twice in an object is told
- * of twice.
+ * Creates a reader that reports each value at the given paths when the value ends. A duplicate key in an object is
+ * reported twice.
  */
 export function createPlaceReader<Name extends string>(
   places: Readonly<Record<Name, JsonPlace>>,
@@ -69,13 +68,13 @@ export function createPlaceReader<Name extends string>(
     },
   });
 
-  /** What stood for the marks of a place, now that the value at it has ended. */
+  /** Returns the keys that matched a path's wildcards. Call it when the value at the path has ended. */
   function passed(place: JsonPlace): (number | string)[] {
     return place.flatMap((key, depth) => (key === '[]' || key === '{}' ? [open[depth]!.key] : []));
   }
 }
 
-/** The branches of the value that begins inside another. */
+/** Returns the branches that match the next child of `parent`. */
 function inside(parent: Open): readonly Branch[] {
   if (parent.here.length === 0) return parent.here;
   if (parent.kind === 'list') {

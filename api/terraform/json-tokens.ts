@@ -1,36 +1,43 @@
 /**
- * The syntax of JSON, read as a stream of bytes. All of a document is checked, and nothing of it is kept but the scalar or
- * key that is being read, where somebody wants it.
+ * A streaming JSON tokenizer. It validates the whole document, but buffers only the current scalar or key, and only if
+ * the listener wants it.
  */
 
-/** Is told what there is in a document, in its order. Positions are in bytes from its beginning. */
+/** Receives the parts of a document in order. Positions are byte offsets from the start of the document. */
 export interface JsonListener {
-  /** A list, object or scalar begins. @returns of a scalar: whether its text is wanted at its end */
+  /**
+   * Called when an array, object or scalar starts.
+   *
+   * @returns for a scalar, whether to pass its text to `valueEnds`
+   */
   valueBegins(kind: 'list' | 'object' | 'scalar', start: number): boolean;
-  /** A list, object or scalar has ended; `text` is the JSON of a scalar that is wanted. */
+  /** Called when an array, object or scalar ends. `text` is the JSON of a requested scalar. */
   valueEnds(end: number, text: string | undefined): void;
-  /** Whether the keys of the innermost object are wanted. */
+  /** Whether to report the keys of the innermost object. */
   wantsKeys(): boolean;
-  /** A key that is wanted. */
   key(key: string): void;
 }
 
-/** Takes a document in, chunk by chunk. A chunk may be written over after the call. */
+/** Reads a document chunk by chunk. The caller may reuse a chunk's buffer after the call. */
 export interface JsonReader {
-  /** False once the bytes are known to be no JSON; the rest need not be read. */
+  /** Returns false once the input is known to be invalid JSON. The rest need not be read. */
   push(chunk: Uint8Array): boolean;
-  /** Says that there are no more bytes. @returns why they are no whole document, or undefined */
+  /**
+   * Signals the end of the input.
+   *
+   * @returns why the document is invalid or incomplete, or undefined
+   */
   end(): string | undefined;
 }
 
-/** Deeper documents are refused. */
+/** More deeply nested documents are rejected. */
 const MAX_DEPTH = 1000;
-/** Longest scalar or key that is kept, in bytes. */
+/** The longest scalar or key that is buffered, in bytes. */
 const MAX_KEPT = 1024 ** 2;
 
 type Expects = 'value' | 'valueOrEnd' | 'key' | 'keyOrEnd' | 'colon' | 'commaOrEnd' | 'nothing';
 type Reading = 'between' | 'string' | 'number' | 'literal';
-/** Places in the grammar of a number. */
+/** States in the grammar of a number. */
 type NumberPlace = 'sign' | 'zero' | 'whole' | 'point' | 'fraction' | 'e' | 'eSign' | 'exponent';
 
 const byteOf = (character: string): number => character.charCodeAt(0);
@@ -42,27 +49,27 @@ const ESCAPES = new Set([...'"\\/bfnrtu'].map(byteOf));
 const LITERALS = new Map(['true', 'false', 'null'].map((word) => [byteOf(word), word]));
 const MAY_END_NUMBER: ReadonlySet<NumberPlace> = new Set(['zero', 'whole', 'fraction', 'exponent']);
 
-/** A reader of one document. */
+/** Creates a reader for a single document. */
 export function createJsonReader(listener: JsonListener): JsonReader {
   return new Reader(listener);
 }
 
 class Reader implements JsonReader {
   readonly #listener: JsonListener;
-  /** Whether each open list or object is a list, from the root on. */
+  /** For each open container, starting at the root, whether it is an array. */
   readonly #isList: boolean[] = [];
   #expects: Expects = 'value';
   #reading: Reading = 'between';
   #isKey = false;
-  /** Characters that an escape in a string still has, its letter included. */
+  /** The characters that remain in the current string escape, including its letter. */
   #escape = 0;
   #place: NumberPlace = 'sign';
   #literal = '';
-  /** Bytes before the present chunk. */
+  /** The number of bytes before the current chunk. */
   #base = 0;
-  /** Parts of the scalar or key that is read now, from earlier chunks; undefined where it is not wanted. */
+  /** Parts of the current scalar or key from earlier chunks. Undefined if the listener does not want it. */
   #parts: Uint8Array[] | undefined;
-  /** Where in the present chunk the rest of it begins. */
+  /** The offset in the current chunk at which that scalar or key continues. */
   #from = 0;
   #problem: string | undefined;
 
@@ -96,14 +103,14 @@ class Reader implements JsonReader {
 
   end(): string | undefined {
     if (this.#problem !== undefined) return this.#problem;
-    // A number that is the whole document ends with it.
+    // A top-level number is terminated by the end of the input.
     if (this.#reading === 'number' && MAY_END_NUMBER.has(this.#place) && this.#isList.length === 0) {
       this.#from = 0;
       this.#scalarEnds(new Uint8Array(), 0);
     }
     if (this.#base === 0) return 'it is empty';
     const isWhole = this.#expects === 'nothing' && this.#reading === 'between';
-    return this.#problem ?? (isWhole ? undefined : `it breaks off after ${this.#base} bytes`);
+    return this.#problem ?? (isWhole ? undefined : `it is truncated after ${this.#base} bytes`);
   }
 
   #fail(what: string, at: number): number {
@@ -128,15 +135,15 @@ class Reader implements JsonReader {
         return this.#keyBegins(character, at);
       case 'colon':
         this.#expects = 'value';
-        return character === ':' ? at + 1 : this.#fail('there is no colon', at);
+        return character === ':' ? at + 1 : this.#fail('expected a colon', at);
       case 'commaOrEnd': {
         const isList = this.#isList.at(-1) === true;
         if (character === (isList ? ']' : '}')) return this.#close(at, isList);
         this.#expects = isList ? 'value' : 'key';
-        return character === ',' ? at + 1 : this.#fail('there is no comma', at);
+        return character === ',' ? at + 1 : this.#fail('expected a comma', at);
       }
       case 'nothing':
-        return this.#fail('there is more after its end', at);
+        return this.#fail('unexpected data after the end', at);
     }
   }
 
@@ -144,7 +151,7 @@ class Reader implements JsonReader {
     const start = this.#base + at;
     if (character === '{' || character === '[') {
       const isList = character === '[';
-      if (this.#isList.length >= MAX_DEPTH) return this.#fail(`it is nested more than ${MAX_DEPTH} deep`, at);
+      if (this.#isList.length >= MAX_DEPTH) return this.#fail(`it is nested more than ${MAX_DEPTH} levels deep`, at);
       this.#listener.valueBegins(isList ? 'list' : 'object', start);
       this.#isList.push(isList);
       this.#expects = isList ? 'valueOrEnd' : 'keyOrEnd';
@@ -165,14 +172,14 @@ class Reader implements JsonReader {
       return at;
     }
     const place = firstPlace(byte);
-    if (place === undefined) return this.#fail('there is no value', at);
+    if (place === undefined) return this.#fail('expected a value', at);
     this.#reading = 'number';
     this.#place = place;
     return at + 1;
   }
 
   #keyBegins(character: string, at: number): number {
-    if (character !== '"') return this.#fail('there is no key', at);
+    if (character !== '"') return this.#fail('expected a key', at);
     this.#isKey = true;
     this.#parts = this.#listener.wantsKeys() ? [] : undefined;
     this.#from = at;
@@ -185,7 +192,7 @@ class Reader implements JsonReader {
     for (; at < chunk.length; at += 1) {
       const byte = chunk[at]!;
       if (this.#escape > 0) {
-        if (!this.#escapeGoesOn(byte)) return this.#fail('there is an unknown escape', at);
+        if (!this.#escapeGoesOn(byte)) return this.#fail('unknown escape sequence', at);
       } else if (byte === QUOTE) {
         at += 1;
         if (this.#isKey) this.#keyEnds(chunk, at);
@@ -194,7 +201,7 @@ class Reader implements JsonReader {
       } else if (byte === BACKSLASH) {
         this.#escape = 1;
       } else if (byte < 0x20) {
-        return this.#fail('there is a control character in a text', at);
+        return this.#fail('control character in a string', at);
       }
     }
     return at;
@@ -205,7 +212,7 @@ class Reader implements JsonReader {
       this.#escape = byte === LETTER_U ? 5 : 0;
       return ESCAPES.has(byte);
     }
-    // 5 to 2: that many less one digits are to come.
+    // For values from 5 down to 2, one fewer than that many hex digits remain.
     this.#escape = this.#escape === 2 ? 0 : this.#escape - 1;
     return isHexDigit(byte);
   }
@@ -215,7 +222,7 @@ class Reader implements JsonReader {
     for (; at < chunk.length; at += 1) {
       const next = nextPlace(this.#place, chunk[at]!);
       if (next === undefined) {
-        if (!MAY_END_NUMBER.has(this.#place)) return this.#fail('a number breaks off', at);
+        if (!MAY_END_NUMBER.has(this.#place)) return this.#fail('incomplete number', at);
         this.#scalarEnds(chunk, at);
         return at;
       }
@@ -227,7 +234,7 @@ class Reader implements JsonReader {
   #word(chunk: Uint8Array, from: number): number {
     let at = from;
     for (; at < chunk.length && this.#literal !== ''; at += 1) {
-      if (chunk[at] !== byteOf(this.#literal)) return this.#fail('there is no value', at);
+      if (chunk[at] !== byteOf(this.#literal)) return this.#fail('expected a value', at);
       this.#literal = this.#literal.slice(1);
     }
     if (this.#literal === '') this.#scalarEnds(chunk, at);
@@ -248,7 +255,7 @@ class Reader implements JsonReader {
   }
 
   #close(at: number, isList: boolean): number {
-    if (this.#isList.pop() !== isList) return this.#fail('there is a wrong bracket', at);
+    if (this.#isList.pop() !== isList) return this.#fail('mismatched bracket', at);
     this.#valueEnds(at + 1, undefined);
     return at + 1;
   }
@@ -258,13 +265,13 @@ class Reader implements JsonReader {
     this.#listener.valueEnds(this.#base + end, text);
   }
 
-  /** Keeps what the chunk has of the scalar or key that is read now. */
+  /** Buffers this chunk's part of the current scalar or key. */
   #keep(chunk: Uint8Array, end: number): void {
     if (this.#parts === undefined) return;
-    // Copied: the caller may write over the chunk.
+    // Copy, because the caller may reuse the chunk.
     this.#parts.push(chunk.slice(this.#from, end));
     const bytes = this.#parts.reduce((sum, part) => sum + part.length, 0);
-    if (bytes > MAX_KEPT) this.#fail(`there is a text of more than ${MAX_KEPT} bytes`, end);
+    if (bytes > MAX_KEPT) this.#fail(`string longer than ${MAX_KEPT} bytes`, end);
   }
 
   #text(chunk: Uint8Array, end: number): string | undefined {
@@ -286,7 +293,7 @@ function firstPlace(byte: number): NumberPlace | undefined {
   return isDigit(byte) ? 'whole' : undefined;
 }
 
-/** Where a number is after one more byte; undefined where that does not belong to it. */
+/** Returns the state after one more byte, or undefined if the byte is not part of the number. */
 function nextPlace(place: NumberPlace, byte: number): NumberPlace | undefined {
   const character = String.fromCharCode(byte);
   const digit = isDigit(byte);

@@ -1,11 +1,9 @@
-/** What the kinds of Terraform runs are called (T1.1). */
+/** The names of the Terraform CRDs (T1.1). */
 import type { KindName } from '../core/kind-descriptor.js';
 
-/** API group of the kinds. */
 export const TERRAFORM_GROUP = 'iac.drover.dev';
 const ours = { group: TERRAFORM_GROUP, version: 'v1alpha1', scope: 'Namespaced' } as const;
 
-/** By kind. */
 export const TERRAFORM_KIND_NAMES = {
   Workspace: {
     ...ours,

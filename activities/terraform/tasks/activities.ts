@@ -1,4 +1,4 @@
-/** Activities of run tasks and notifications (T10, T11). */
+/** Activities for run tasks and notifications (T10, T11). */
 import { taskDigest } from '../../../api/terraform/task-digest.js';
 import type { TaskResult } from '../../../workflows/terraform/contract.js';
 import type { TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
@@ -9,7 +9,6 @@ import { withHeartbeats } from '../watch.js';
 import { pingTask } from './ping.js';
 import { sendTask, type TaskDeps } from './send.js';
 
-/** Makes them. */
 export const createTaskActivities = (
   deps: TaskDeps,
 ): Pick<TfMainActivities, 'tfSendTask' | 'tfTaskResults' | 'tfCancelTasks' | 'tfDeliver'> &
@@ -21,16 +20,15 @@ export const createTaskActivities = (
   tfPingTask: (task) => pingTask(deps, task),
 });
 
-/** Refusals of tasks that no other try will change: there is no such task, or it is not its time. */
+/** Task rejections that a retry cannot fix: the task does not exist, or the run is not at its stage. */
 const FINAL: ReadonlySet<string> = new Set(['NotStored', 'NoPermit']);
 
-/** What the server refuses for good is not asked again. */
 const asked = <T>(work: Promise<T>): Promise<T> => askServer(work, FINAL);
 
-/** Longest time that one request waits: somebody may have cancelled meanwhile. */
+/** The longest wait of a single request, so that cancellation is noticed promptly. */
 const MAX_WAIT_S = 10;
 
-/** Results of a stage; where some are known, once there are others, or the time is over. */
+/** Returns the task results of a stage. If `seen` is set, waits until the results change or `waitMs` elapses. */
 function taskResults(
   { server }: TaskDeps,
   { run, stage, seen, waitMs = 0 }: Parameters<TfMainActivities['tfTaskResults']>[0],

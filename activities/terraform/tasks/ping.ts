@@ -1,4 +1,7 @@
-/** Asks a RunTask whether it is there (T10.1): read from the cluster, so that nobody has keys used for what he says himself. */
+/**
+ * Pings a RunTask's endpoint (T10.1). The RunTask is read from the cluster, so that a caller cannot have its key sign a
+ * request of the caller's choice.
+ */
 import { Context } from '@temporalio/activity';
 import { secretsOf } from '../../../api/core/redact.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
@@ -8,10 +11,13 @@ import type { PingAnswer } from '../../../workflows/terraform/contract-ping.js';
 import { post } from '../post.js';
 import { headersOf, keyOf, type TaskDeps } from './send.js';
 
-/** Time that it may take to answer. */
 const ANSWER_MS = 15_000;
 
-/** Sends one ping. Throws KubeError where the cluster does not answer. */
+/**
+ * Sends one ping.
+ *
+ * @throws KubeError if the API server is unavailable
+ */
 export async function pingTask(
   { secrets, outgoing }: Pick<TaskDeps, 'secrets' | 'outgoing'>,
   { object }: { object: ObjectRef },
@@ -23,7 +29,7 @@ export async function pingTask(
     { apiVersion: `${group}/${version}`, kind, namespace, name },
     { signal },
   );
-  if (live?.metadata.uid !== uid) return refused('Gone', `there is no RunTask ${namespace}/${name} any more`);
+  if (live?.metadata.uid !== uid) return refused('Gone', `RunTask ${namespace}/${name} no longer exists`);
   const { endpointUrl } = live.spec;
   const key = await keyOf({ ...live.spec, namespace, name }, secrets, signal);
   if (key?.kind === 'refused') return refused(key.reason, key.message);
@@ -41,7 +47,7 @@ export async function pingTask(
 
 const refused = (reason: string, message: string): PingAnswer => ({ kind: 'refused', reason, message });
 
-/** What services of this kind know as a test: nothing is asked, and no callback is awaited. */
+/** The payload that run task services recognize as a test. It requests no work, and no callback is expected. */
 const pingBody = (enforcementLevel: string, now: Date): string =>
   JSON.stringify({
     payload_version: 1,
@@ -50,7 +56,7 @@ const pingBody = (enforcementLevel: string, now: Date): string =>
     capabilities: { outcomes: true },
     ...NOTHING,
     is_speculative: false,
-    // Some read it as a time, and refuse what is none.
+    // Some services parse this as a timestamp and reject any other value.
     run_created_at: now.toISOString(),
     task_result_enforcement_level: enforcementLevel,
   });

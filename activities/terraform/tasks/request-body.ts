@@ -1,24 +1,26 @@
-/** What a task is asked with: the keys that others of its kind send, and those of the original platform (T10.2). */
+/**
+ * The body of a run task request: the standard run task fields, plus those of the Terraform platform that Drover ports
+ * (T10.2).
+ */
 import { createHmac } from 'node:crypto';
 import type { PinnedRunTask, RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
 import { descriptionOf } from '../run-text.js';
 import type { TaskCall, TaskRequestFacts, TaskStageName } from '../../../api/terraform/run-task.js';
 
-/** Signs a body as it is sent: services hold it against the very bytes. */
+/** Signs the body exactly as it is sent, because services verify the signature against the raw bytes. */
 export const signTask = (key: string, body: string): string =>
   createHmac('sha512', key).update(body).digest('hex');
 
-/** Header of the signature. */
 export const TASK_SIGNATURE = 'x-tfc-task-signature';
 
-/** The whole body, as text: it is made once, signed and sent as it is. */
+/** Builds the serialized body, so that the same bytes are signed and sent. */
 export function taskBody(
   { pin, task, stage }: { pin: RunPin; task: PinnedRunTask; stage: TaskStageName },
   { result, request }: { result: TaskCall['result']; request: TaskRequestFacts },
   plan: StoredPlan | undefined,
 ): string {
   const { about, engine } = pin;
-  // Some read it as a time, and refuse what is none.
+  // Some services parse this as a timestamp and reject any other value.
   const createdAt = about?.createdAt ?? result.startedAt;
   const description = descriptionOf(pin) || null;
   return JSON.stringify({
@@ -61,7 +63,7 @@ export function taskBody(
   });
 }
 
-/** What there is once there is a plan. */
+/** The fields that are present only after a plan exists. */
 function planKeys(
   { planJsonUrl, resourceChangesUrl }: TaskRequestFacts,
   stored: StoredPlan | undefined,

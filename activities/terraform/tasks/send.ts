@@ -1,4 +1,4 @@
-/** Calls a task (T10.2, T10.3). */
+/** Sends the request for a run task (T10.2, T10.3). */
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { secretsOf } from '../../../api/core/redact.js';
@@ -11,19 +11,17 @@ import { readAccountSecret, type ReadSecret, type SecretAccess } from '../accoun
 import { signTask, TASK_SIGNATURE, taskBody } from './request-body.js';
 import type { TaskServer } from './task-server.js';
 
-/** What tasks are called with. */
 export interface TaskDeps {
   server: TaskServer;
   secrets: SecretAccess;
   outgoing: Outgoing;
 }
 
-/** Time that a service may take to acknowledge. */
 const ACKNOWLEDGE_MS = 15_000;
-/** Waits before the second request and each later one, in seconds: five requests leave in two minutes. */
+/** Delay before each retry, in seconds. All five requests are sent within two minutes. */
 const WAITS_S = [2, 5, 15, 25];
 
-/** Lets one request leave, where one may. Throws while another may help. */
+/** Sends one request, if the server allows it. Throws if a retry may help. */
 export async function sendTask(
   { server, secrets, outgoing }: TaskDeps,
   { run, stage, task: name }: { run: string; stage: TaskStageName; task: string },
@@ -31,13 +29,14 @@ export async function sendTask(
   const pin = await server.pin(run);
   const task = taskOf(pin, name);
   const signal = Context.current().cancellationSignal;
-  // First, so that an API server that is away costs no request.
+  // Read the key first, so that an unavailable API server does not use up an attempt.
   const key = await keyOf(task, secrets, signal);
   const [plan, called] = [await server.plan(run), await server.call(run, stage, name)];
   const { request, result } = called;
   if (request === undefined) return result;
   const tell = (sent: TaskSent): Promise<TaskResult> => server.sent(run, stage, name, sent);
-  // Without its key nothing is sent: unsigned, it would be refused, or believed by somebody who should not.
+  // Never send without the key: an unsigned request would be rejected, or accepted by a service that should not trust
+  // it.
   if (key?.kind === 'refused') return tell({ kind: 'error', message: `${key.reason}: ${key.message}` });
 
   const hidden = secretsOf();
@@ -60,7 +59,7 @@ export async function sendTask(
       ? { kind: 'error', message: `${answer.reason}: ${answer.message}` }
       : { kind: 'again', message: answer.message },
   );
-  // It may have answered by a callback meanwhile, or have been called often enough.
+  // The service may have called back in the meantime, or the attempts may be used up.
   if (after.status !== 'pending') return after;
   throw ApplicationFailure.create({
     message: answer.message,
@@ -79,7 +78,7 @@ function taskOf(pin: RunPin, name: string): PinnedRunTask {
   return task;
 }
 
-/** The key that requests are signed with; undefined where there is none. */
+/** Reads the task's HMAC key. Returns undefined if the task has none. */
 export const keyOf = async (
   task: Pick<PinnedRunTask, 'hmacKeySecretRef' | 'serviceAccountName' | 'namespace' | 'name'>,
   secrets: SecretAccess,
@@ -89,11 +88,11 @@ export const keyOf = async (
     ? undefined
     : readAccountSecret(secrets, task, {
         key: task.hmacKeySecretRef,
-        what: 'which requests are signed with',
+        what: 'which is used to sign requests',
         signal,
       });
 
-/** Headers of a request to a task; the signature is missing where there is no key. */
+/** The signature header is omitted if there is no key. */
 export const headersOf = (body: string, key: string | undefined): Map<string, string> =>
   new Map([
     ['content-type', 'application/json'],

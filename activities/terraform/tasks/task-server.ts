@@ -1,4 +1,4 @@
-/** What activities of tasks and deliveries ask of `drover-server`. */
+/** The client that task and notification activities use to call `drover-server`. */
 import {
   OPERATIONS_PATH,
   type OperationRecord,
@@ -16,21 +16,21 @@ import type {
 } from '../../../api/terraform/run-task.js';
 import { ServerRefused, type ServerRequests } from '../../../components/terraform/shared/server-requests.js';
 
-/** Each method throws `ServerRefused` or `ServerUnavailable`. */
+/** Every method may throw `ServerRefused` or `ServerUnavailable`. */
 export interface TaskServer {
   pin(run: string): Promise<RunPin>;
-  /** Undefined: there is none yet. */
+  /** Returns undefined if the run has no plan yet. */
   plan(run: string): Promise<StoredPlan | undefined>;
-  /** Undefined: it has none. */
+  /** Returns undefined if the run has no apply. */
   apply(run: string): Promise<OperationRecord | undefined>;
   call(run: string, stage: TaskStageName, task: string): Promise<TaskCall>;
   sent(run: string, stage: TaskStageName, task: string, sent: TaskSent): Promise<TaskResultView>;
-  /** @param query waits for results other than those */
+  /** @param query long-polls until the results differ from `query.seen` */
   results(run: string, stage: TaskStageName, query?: Required<TaskQuery>): Promise<TaskResults>;
   cancel(run: string, stage: TaskStageName): Promise<TaskResults>;
 }
 
-/** @param requests with paths from the root of the server */
+/** @param requests a client whose paths are relative to the server root */
 export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskServer {
   const ofRun = (run: string, path: string): string => `${RUNS_PATH}/${encodeURIComponent(run)}/${path}`;
   const ofStage = (run: string, stage: TaskStageName, path = ''): string =>
