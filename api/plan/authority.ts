@@ -1,26 +1,25 @@
 /**
- * Who may do what with a plan: verbs of Kubernetes authorization, beside those of the API
+ * The custom RBAC verbs that control access to a plan, in addition to the standard API verbs
  * (docs/plans/permissions.md#who-may-run-a-plan).
  */
 import { GROUP, PLURALS } from '../core/group.js';
 import type { DRPlanExecutionSpec } from './types.js';
 
-/** Verbs on `drplans` that people are granted. */
+/** Verbs on `drplans` that can be granted to users. */
 export const PLAN_VERBS = ['execute', 'revert', 'cancel', 'approve', 'drill'] as const;
-/** One of them. */
 export type PlanVerb = (typeof PLAN_VERBS)[number];
 
-/** Verbs on `serviceaccounts` of which one is needed to have a plan act as an account. */
+/** A user needs one of these verbs on `serviceaccounts` to make a plan act as a ServiceAccount. */
 export const ACCOUNT_VERBS = ['use', 'impersonate'] as const;
 
 /** The resource that {@link PLAN_VERBS} are granted on. */
 export const PLAN_RESOURCE = { group: GROUP, resource: PLURALS.DRPlan } as const;
 
 /**
- * Verbs of which one is needed to create an execution. A drill has a verb of its own, so that those who rehearse need not
- * be those who fail over; who may drill may also clean up after a drill.
+ * Returns the verbs that permit creating an execution; any one of them is enough. Drills have their own verb, so that a
+ * user can be allowed to rehearse but not to fail over. That verb also permits reverting a drill.
  *
- * @param targetRunMode Revert: `runMode` of the execution that is undone
+ * @param targetRunMode for a Revert, the `runMode` of the execution being undone
  */
 export function verbsFor(
   { operationType, runMode }: Pick<DRPlanExecutionSpec, 'operationType' | 'runMode'>,

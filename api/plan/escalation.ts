@@ -1,24 +1,24 @@
-/** Finds objects with which an account could get more than it was given (SEC10). */
+/** Detects objects that would let a ServiceAccount escalate its privileges (SEC10). */
 import { GROUP, LABELS } from '../core/group.js';
 import { isObject } from '../core/json.js';
 import type { Escalation } from './schema/policy.js';
 
-/** What was found, and in which words. */
+/** The class of an escalation and a message that explains it. */
 export interface EscalationFound {
   class: Escalation;
   why: string;
 }
 
 const GROUPS: Record<string, { class: Escalation; why: string }> = {
-  'rbac.authorization.k8s.io': { class: 'RBAC', why: 'it changes who may do what' },
-  'admissionregistration.k8s.io': { class: 'Admission', why: 'it changes what the API server lets in' },
+  'rbac.authorization.k8s.io': { class: 'RBAC', why: 'it changes permissions' },
+  'admissionregistration.k8s.io': { class: 'Admission', why: 'it changes what the API server admits' },
   'apiextensions.k8s.io': { class: 'APIExtensions', why: 'it changes which kinds the API server serves' },
   'apiregistration.k8s.io': { class: 'APIExtensions', why: 'it redirects requests to the API server' },
-  'certificates.k8s.io': { class: 'Credentials', why: 'it asks for a certificate to log in with' },
-  'authentication.k8s.io': { class: 'Credentials', why: 'it asks for credentials' },
+  'certificates.k8s.io': { class: 'Credentials', why: 'it requests a certificate for authentication' },
+  'authentication.k8s.io': { class: 'Credentials', why: 'it requests credentials' },
 };
 const TOKEN_SECRETS = new Set(['kubernetes.io/service-account-token', 'bootstrap.kubernetes.io/token']);
-/** Where each kind keeps its pod. */
+/** The path to the pod spec in each kind. */
 const POD_PATHS: Record<string, readonly string[]> = {
   '/Pod': ['spec'],
   '/PodTemplate': ['template', 'spec'],
@@ -30,7 +30,7 @@ const POD_PATHS: Record<string, readonly string[]> = {
   'batch/CronJob': ['spec', 'jobTemplate', 'spec', 'template', 'spec'],
   'batch/Job': ['spec', 'template', 'spec'],
 };
-/** What containers have anyway (Pod Security Standards, baseline). */
+/** Capabilities that containers have by default (Pod Security Standards, baseline). */
 const ORDINARY_CAPABILITIES = new Set([
   'AUDIT_WRITE',
   'CHOWN',
@@ -46,12 +46,12 @@ const ORDINARY_CAPABILITIES = new Set([
   'SETUID',
   'SYS_CHROOT',
 ]);
-/** Objects nest far less deep; what nests deeper was refused before. */
+/** Real objects are far shallower, and deeper ones have already been rejected. */
 const MAX_DEPTH = 64;
 
 /**
- * The escalation in an object, whole or as a patch. Values that are not known yet are not judged: what is written in the
- * end is looked at again.
+ * Finds a privilege escalation in a complete object or a patch. Values that are not known yet are ignored; the final
+ * object is checked again before it is written.
  */
 export function findEscalation(object: Record<string, unknown>): EscalationFound | undefined {
   const { apiVersion, kind } = object;
@@ -60,7 +60,7 @@ export function findEscalation(object: Record<string, unknown>): EscalationFound
     : undefined;
 }
 
-/** @param at where the object stands in another one */
+/** @param at the object's path inside an enclosing object */
 function inspect(
   object: Record<string, unknown> & { apiVersion: string; kind: string },
   at: string,
@@ -77,20 +77,20 @@ function inspect(
   if (group === '' && kind === 'Namespace') {
     const labels = isObject(metadata.labels) ? metadata.labels : {};
     if (Object.hasOwn(labels, LABELS.admission)) {
-      return { class: 'Admission', why: `label ${LABELS.admission} keeps admission away from the namespace` };
+      return { class: 'Admission', why: `label ${LABELS.admission} exempts the namespace from admission` };
     }
   }
   if (group === '' && kind === 'Secret') {
     const annotations = isObject(metadata.annotations) ? metadata.annotations : {};
     const isToken = typeof object.type === 'string' && TOKEN_SECRETS.has(object.type);
     if (isToken || Object.hasOwn(annotations, 'kubernetes.io/service-account.name')) {
-      return { class: 'Credentials', why: 'it asks for a token to log in with' };
+      return { class: 'Credentials', why: 'it requests an authentication token' };
     }
   }
   if (group === '' && kind === 'PersistentVolume') {
     const spec = isObject(object.spec) ? object.spec : {};
     if (spec.hostPath !== undefined && spec.hostPath !== null) {
-      return privileged('spec.hostPath gives access to files of the node');
+      return privileged('spec.hostPath gives access to the node\'s files');
     }
   }
   const path = POD_PATHS[`${group}/${kind}`];
@@ -106,7 +106,7 @@ function dig(value: unknown, path: readonly string[]): unknown {
 
 const below = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);
 
-/** Kinds of others may hold pods and whole objects anywhere: what has containers is a pod. */
+/** Other kinds can embed pods and whole objects anywhere. Anything with `containers` is treated as a pod spec. */
 function findEmbedded(value: unknown, path: string, depth: number): EscalationFound | undefined {
   if (depth > MAX_DEPTH) return undefined;
   if (Array.isArray(value)) {
@@ -128,11 +128,14 @@ function findEmbedded(value: unknown, path: string, depth: number): EscalationFo
   return undefined;
 }
 
-/** What another controller makes of an object, perhaps in another cluster, is written by whoever wrote the object. */
+/**
+ * Another controller may create an embedded object, possibly in another cluster, so it counts as written by the author
+ * of the enclosing object.
+ */
 function findWithin(value: unknown, path: string, depth: number): EscalationFound | undefined {
   if (!isObject(value)) return findEmbedded(value, path, depth);
   const { apiVersion, kind, metadata } = value;
-  // A reference names a kind, too, but has no metadata.
+  // An object reference also has a kind, but no metadata.
   if (typeof apiVersion !== 'string' || typeof kind !== 'string' || !isObject(metadata))
     return findEmbedded(value, path, depth);
   const found = inspect({ ...value, apiVersion, kind }, path, depth);
@@ -150,7 +153,7 @@ function findInPod(pod: unknown, path: string): EscalationFound | undefined {
   if (pods !== undefined) return pods;
   for (const [index, volume] of list(pod.volumes)) {
     if (isObject(volume) && volume.hostPath !== undefined && volume.hostPath !== null) {
-      return privileged(`${path}.volumes[${index}].hostPath gives access to files of the node`);
+      return privileged(`${path}.volumes[${index}].hostPath gives access to the node's files`);
     }
   }
   for (const field of ['initContainers', 'containers', 'ephemeralContainers']) {

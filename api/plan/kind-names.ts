@@ -1,10 +1,9 @@
-/** What the kinds of DR plans are called. */
+/** Names of the DR plan kinds. */
 import { GROUP, PLURALS, POLICY_PLURAL, VERSION } from '../core/group.js';
 import type { KindName } from '../core/kind-descriptor.js';
 
 const ours = { group: GROUP, version: VERSION } as const;
 
-/** By kind. */
 export const DR_KIND_NAMES = {
   DRWorkflow: {
     ...ours,
@@ -44,5 +43,5 @@ export const DR_KIND_NAMES = {
   },
 } as const satisfies Record<string, KindName>;
 
-/** A kind of DR plans. */
+/** One of the DR plan kinds. */
 export type DrKind = keyof typeof DR_KIND_NAMES;

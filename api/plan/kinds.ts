@@ -19,13 +19,13 @@ const REASON: PrinterColumn = {
   name: 'Reason',
   type: 'string',
   jsonPath: ready('reason'),
-  description: 'Why',
+  description: 'Ready reason',
 };
 const MESSAGE: PrinterColumn = {
   name: 'Message',
   type: 'string',
   jsonPath: ready('message'),
-  description: 'What was found',
+  description: 'Ready message',
   priority: 1,
 };
 
@@ -37,7 +37,6 @@ const READERS: readonly Access[] = (['bridge', 'view', 'operator', 'driller'] as
 const AUTHORS: Access = { role: 'edit', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] };
 const STATUS: Access = { role: 'bridge', part: 'status', verbs: ['patch'] };
 
-/** The kinds of DR plans. */
 export const DR_KINDS = [
   {
     ...DR_KIND_NAMES.DRWorkflow,
@@ -66,7 +65,7 @@ export const DR_KINDS = [
         name: 'Running',
         type: 'string',
         jsonPath: '.status.currentExecution.name',
-        description: 'Execution that runs',
+        description: 'Running execution',
       },
       {
         name: 'Last',
@@ -98,7 +97,7 @@ export const DR_KINDS = [
       {
         role: 'bridge',
         verbs: ['patch'],
-        why: 'Labels on plans; labels, stamps and the finalizer on executions.',
+        why: 'Sets labels on plans, and labels, stamps and the finalizer on executions.',
       },
       ...(['edit', 'operator'] as const).map((role) => ({ role, verbs: PLAN_VERBS })),
       { role: 'driller', verbs: ['drill', 'cancel'] },
@@ -128,17 +127,17 @@ export const DR_KINDS = [
         name: 'Progress',
         type: 'string',
         jsonPath: '.status.summary.progress',
-        description: 'Ended actions of all',
+        description: 'Finished/total actions',
       },
-      { name: 'Reason', type: 'string', jsonPath: '.status.reason', description: 'Reason of the end' },
+      { name: 'Reason', type: 'string', jsonPath: '.status.reason', description: 'Reason for the result' },
       { name: 'Started', type: 'date', jsonPath: '.status.startTime', description: 'Start of the run' },
-      { name: 'Duration', type: 'string', jsonPath: '.status.duration', description: 'Time it took' },
+      { name: 'Duration', type: 'string', jsonPath: '.status.duration', description: 'Elapsed time' },
       AGE,
       {
         name: 'Target',
         type: 'string',
         jsonPath: '.spec.revertExecutionRef',
-        description: 'Execution that is undone',
+        description: 'Execution being undone',
         priority: 1,
       },
       {
@@ -152,14 +151,14 @@ export const DR_KINDS = [
         name: 'Workflow-ID',
         type: 'string',
         jsonPath: '.status.temporal.workflowId',
-        description: 'Id of the run in Temporal',
+        description: 'Temporal workflow ID',
         priority: 1,
       },
       {
         name: 'Message',
         type: 'string',
         jsonPath: '.status.message',
-        description: 'What happened',
+        description: 'Status message',
         priority: 1,
       },
     ],
@@ -171,27 +170,27 @@ export const DR_KINDS = [
       {
         role: 'bridge',
         verbs: ['patch'],
-        why: 'Labels on plans; labels, stamps and the finalizer on executions.',
+        why: 'Sets labels on plans, and labels, stamps and the finalizer on executions.',
       },
       {
         role: 'bridge',
         verbs: ['create'],
-        why: 'Executions of nested plans, owned by the execution that they are part of.',
+        why: 'Creates executions for nested plans, owned by the parent execution.',
       },
       {
         role: 'bridge',
         verbs: ['delete'],
-        why: 'Removes ended executions where historyLimit or ttlSecondsAfterFinished asks for it.',
+        why: 'Deletes finished executions according to historyLimit and ttlSecondsAfterFinished.',
       },
       { role: 'bridge', part: 'finalizers', verbs: ['update'] },
       ...(['operator', 'driller'] as const).map((role) => ({
         role,
         verbs: ['create', 'patch'],
-        why: 'patch: the annotations that cancel a run and answer an approval.',
+        why: 'patch: sets the annotations that cancel a run or answer an approval.',
       })),
     ],
     stamps: {
-      // An answer to an approval counts only once it is stamped, so it fails closed too.
+      // An answer to an approval counts only after the webhook has stamped it, so approvals also fail closed.
       guarded: [
         ANNOTATIONS.requestedBy,
         ANNOTATIONS.requester,
@@ -211,7 +210,7 @@ export const DR_KINDS = [
   },
   {
     ...DR_KIND_NAMES.DRPolicy,
-    description: 'What the plans of namespaces may do. Has no namespace itself.',
+    description: 'Restricts what plans in given namespaces may do. Cluster-scoped.',
     spec: policySpecSchema,
     columns: [
       {
@@ -220,24 +219,24 @@ export const DR_KINDS = [
         jsonPath: '.spec.namespaces',
         description: 'Namespaces of plans',
       },
-      { name: 'Allow', type: 'string', jsonPath: '.spec.allow', description: 'Escalations that are allowed' },
+      { name: 'Allow', type: 'string', jsonPath: '.spec.allow', description: 'Allowed escalations' },
       AGE,
     ],
     reviewed: true,
     access: [
-      { role: 'bridge', verbs: READ, why: 'What plans may do.' },
-      { role: 'worker', verbs: ['list'], why: 'What plans may do: asked again before each action.' },
+      { role: 'bridge', verbs: READ, why: 'Checks plans against policies.' },
+      { role: 'worker', verbs: ['list'], why: 'Rechecks policies before each action.' },
       {
         role: 'view',
         verbs: READ,
-        why: 'Of use to those who view the whole cluster. Nobody but administrators may write them.',
+        why: 'Useful only with cluster-wide view access. Only administrators may write policies.',
       },
     ],
     selectable: [],
   },
 ] as const satisfies readonly KindDescriptor[];
 
-/** What is said of a kind. */
+/** Returns the descriptor of a DR plan kind. */
 export function drKind(kind: DrKind): KindDescriptor {
   const found = DR_KINDS.find((one) => one.kind === kind);
   if (found === undefined) throw new Error(`no kind ${kind}`);

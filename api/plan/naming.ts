@@ -1,6 +1,6 @@
 /**
- * Names, ids and keys that Drover derives. Every one is a pure function of what it names, so that any replica, after
- * any crash, arrives at the same.
+ * Names, IDs and keys that Drover derives. Each is a pure function of its subject, so every replica computes the same
+ * value, including after a crash.
  */
 import { createHash } from 'node:crypto';
 import { FIELD_MANAGER } from '../core/group.js';
@@ -8,18 +8,18 @@ import type { ActionAddress } from './snapshot/run.js';
 
 const HASH_LENGTH = 8;
 const MAX_LABEL_VALUE_LENGTH = 63;
-/** Leaves room for a stage's suffix below Temporal's and the API server's limits (S6.2). */
+/** Leaves space for a stage suffix within the limits of Temporal and the API server (S6.2). */
 const MAX_RUN_ID_NAME_LENGTH = 100;
 
 const hashOf = (text: string, length = HASH_LENGTH): string =>
   createHash('sha256').update(text).digest('hex').slice(0, length);
 
 interface Charset {
-  /** Characters that may stand anywhere. */
+  /** Matches characters that are not allowed anywhere. */
   unsafe: RegExp;
-  /** Characters that may not stand at the beginning. */
+  /** Matches characters that are not allowed at the start. */
   head: RegExp;
-  /** Characters that may not stand at the end. */
+  /** Matches characters that are not allowed at the end. */
   tail: RegExp;
 }
 
@@ -31,7 +31,10 @@ const LABEL_VALUE: Charset = {
   tail: /[^A-Za-z0-9]+$/,
 };
 
-/** A text that is already safe and short stays; any other gets the hash of the whole text, so that two never meet. */
+/**
+ * Returns text that is already valid and short enough unchanged. Anything else is sanitized and gets a hash of the full
+ * text, so that different inputs do not collide.
+ */
 function fit(text: string, max: number, charset: Charset): string {
   const cased = charset === LABEL_VALUE ? text : text.toLowerCase();
   const safe = cased.replace(charset.unsafe, '-').replace(charset.head, '').replace(charset.tail, '');
@@ -43,14 +46,14 @@ function fit(text: string, max: number, charset: Charset): string {
 }
 
 /**
- * A DNS-1123 label of at most `max` characters. A name that is one already is kept; any other is cleaned, cut and given
- * a hash of the whole name: never just cut.
+ * Returns a DNS-1123 label of at most `max` characters. A name that already qualifies is unchanged. Any other is
+ * sanitized, truncated and always given a hash of the full name.
  */
 export function shorten(name: string, max: number): string {
   return fit(name, max, DNS_LABEL);
 }
 
-/** A valid Kubernetes label value (at most 63 characters) for any text. The empty text stays empty. */
+/** Converts any text to a valid Kubernetes label value (at most 63 characters). An empty string stays empty. */
 export function labelValue(text: string): string {
   return text === '' ? '' : fit(text, MAX_LABEL_VALUE_LENGTH, LABEL_VALUE);
 }
@@ -68,7 +71,10 @@ export function runWorkflowId(execution: {
 
 const RUN_ID = /^dr\/[^/]+\/([^/]+)\/([^/]+)\/[0-9a-f]{8}(\/|$)/;
 
-/** What the id of a run, or of a stage of it, says of its execution; nothing where its name may have been cut. */
+/**
+ * Extracts the execution's `namespace/name` from the workflow ID of a run or stage. Omits it if the name may have been
+ * truncated.
+ */
 export function aboutWorkflow(workflowId: string): { execution?: string } {
   const [, namespace, name = ''] = RUN_ID.exec(workflowId) ?? [];
   return namespace === undefined || name.length >= MAX_RUN_ID_NAME_LENGTH
@@ -76,14 +82,14 @@ export function aboutWorkflow(workflowId: string): { execution?: string } {
     : { execution: `${namespace}/${name}` };
 }
 
-/** Longest name of a Subscription: for a longer one, Clusternet does not gather the state of its feeds. */
+/** Clusternet does not aggregate the feed status of a Subscription with a longer name. */
 const MAX_SUBSCRIPTION_NAME_LENGTH = 57;
 
 /**
- * Name of the Subscription that an action per cluster writes for one cluster: another one for each cluster, whatever
- * namespace it is in.
+ * The name of the Subscription that a PerCluster action writes for one cluster. It is unique per cluster, even across
+ * namespaces.
  *
- * @param cluster `namespace/name` of the ManagedCluster; a namespace has no dot, so that two never meet
+ * @param cluster `namespace/name` of the ManagedCluster; a namespace cannot contain a dot, so names do not collide
  */
 export function childSubscriptionName(name: string, cluster: string): string {
   return fit(`${name}--${cluster.replace('/', '.')}`, MAX_SUBSCRIPTION_NAME_LENGTH, DNS_SUBDOMAIN);
@@ -95,12 +101,12 @@ export function positionLabel(at: ActionAddress): string {
 }
 
 /**
- * Identity of one effect (S3.7): `<uid>/s0/w1/a2/forward/0`. A lost or ambiguous attempt keeps
- * the round, and so the key; a definite failure or a person's retry raises it. What belongs to one cluster names it:
- * `<uid>/s0/w1/a2@namespace/name/forward/0`.
+ * The identity of one side effect (S3.7): `<uid>/s0/w1/a2/forward/0`. A lost or ambiguous attempt keeps its round, and
+ * therefore its key. A definite failure or a manual retry increments the round. A per-cluster effect includes the
+ * cluster: `<uid>/s0/w1/a2@namespace/name/forward/0`.
  */
 export function idempotencyKey(effect: {
-  /** The execution's uid; for an undo the uid of the execution that is undone. */
+  /** The execution's UID. For an undo, the UID of the execution being undone. */
   uid: string;
   at: ActionAddress;
   direction: 'forward' | 'undo';
@@ -112,22 +118,22 @@ export function idempotencyKey(effect: {
 }
 
 /**
- * Name of the Job of an effect: a DNS-1123 label of at most 63 characters, the same for the same key, with the round at
- * its end (S3.25).
+ * The name of an effect's Job: a DNS-1123 label of at most 63 characters that is stable for a given key and ends with
+ * the round (S3.25).
  */
 export function jobName(job: EffectNames): string {
   return effectName(job);
 }
 
 /**
- * Name of the execution of a nested plan: as {@link jobName}, so that a lost attempt finds what it has made, and short
- * enough for what is named after it in turn.
+ * The name of a nested plan's execution. Derived like {@link jobName}, so that a retry finds what a lost attempt
+ * created, and short enough to derive further names from.
  */
 export function nestedExecutionName(nested: EffectNames): string {
   return effectName(nested);
 }
 
-/** What an object that an action makes is named after. */
+/** The inputs to the name of an object that an action creates. */
 interface EffectNames {
   executionName: string;
   actionName: string;
@@ -144,8 +150,8 @@ function effectName({ executionName, actionName, key }: EffectNames): string {
 }
 
 /**
- * Name of the ControllerRevision that keeps a snapshot. It depends on the content alone, so that it is written once per
- * content; further parts are named `<name>-1`, `<name>-2`, …
+ * The name of the ControllerRevision that stores a snapshot. It depends only on the content, so identical content is
+ * written once. Additional parts are named `<name>-1`, `<name>-2`, …
  */
 export function snapshotName(snapshot: { planName: string; digest: string }): string {
   return `${shorten(snapshot.planName, 63)}-${snapshot.digest.slice(0, 16)}`;
@@ -156,21 +162,21 @@ export function snapshotPartName(name: string, index: number): string {
   return index === 0 ? name : `${name}-${index}`;
 }
 
-/** Value of label `snapshot`: a digest is a character too long for a label. */
+/** The value of the `snapshot` label. A full digest is one character too long for a label value. */
 export const snapshotLabel = (digest: string): string => digest.slice(0, MAX_LABEL_VALUE_LENGTH);
 
-/** Name of the Secret that keeps the state before an action. */
+/** The name of the Secret that stores the state captured before an action. */
 export function priorSecretName(prior: { executionName: string; uid: string; at: ActionAddress }): string {
   const { stage, workflow, action, cluster } = prior.at;
   const part = cluster === undefined ? '' : `-${hashOf(cluster)}`;
   return `${shorten(prior.executionName, 63)}-${prior.uid.slice(0, 8)}-prior-${stage}-${workflow}-${action}${part}`;
 }
 
-/** Where an action stands, by names alone: what field managers are told apart by. */
+/** Identifies an action by names instead of indexes. Field managers are derived from it. */
 export interface NamedPlace {
   plan: { namespace: string; name: string };
   stage: string;
-  /** `use` counts the uses of this workflow in the stage, from 0. */
+  /** `use` is the zero-based index among the stage's uses of this workflow. */
   workflow: { namespace: string; name: string; use: number };
   action: string;
 }
@@ -178,7 +184,10 @@ export interface NamedPlace {
 const MANAGER_HEAD_MAX_BYTES = 100;
 const MANAGER_DIGEST_LENGTH = 12;
 
-/** Tells the field manager of an action from all others: the same in every run, whatever stands around the action. */
+/**
+ * The digest that makes an action's field manager unique. It is the same in every run and is unaffected by changes to
+ * other actions.
+ */
 export function managerDigest({ plan, stage, workflow, action }: NamedPlace): string {
   const { namespace, name, use } = workflow;
   const place = JSON.stringify([plan.namespace, plan.name, stage, namespace, name, use, action]);
@@ -186,8 +195,8 @@ export function managerDigest({ plan, stage, workflow, action }: NamedPlace): st
 }
 
 /**
- * Field manager that an action writes under: `drover/<plan>/<action>/<digest>`, at most 113 bytes of the 128 that the API
- * server takes (S3.46). Characters that may not stand in one become "-"; the digest keeps two apart.
+ * The field manager of an action: `drover/<plan>/<action>/<digest>`, at most 113 of the 128 bytes that the API server
+ * allows (S3.46). Invalid characters become "-", and the digest prevents collisions.
  */
 export function fieldManager(action: { planName: string; actionName: string; digest: string }): string {
   const { planName, actionName, digest } = action;

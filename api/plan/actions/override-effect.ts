@@ -1,16 +1,16 @@
 /**
- * Whether a Localization or Globalization does what it says. Clusternet reports nothing: it passes over a JSONPatch
- * whose path does not exist, and among overrides of equal priority chance decides (S3.34, S3.35).
+ * Checks whether a Localization or Globalization will have its intended effect. Clusternet reports nothing: it silently
+ * skips a JSONPatch whose path does not exist, and it applies overrides of equal priority in arbitrary order (S3.34,
+ * S3.35).
  */
 import { isObject } from '../../core/json.js';
 import { applyJsonPatch, mergePatch, nearest } from '../../core/json-patch.js';
 import type { Patched } from '../../core/json-patch.js';
 import { readYaml } from '../../core/yaml.js';
 
-/** Kinds of overrides. */
 export type OverrideKind = 'Localization' | 'Globalization';
 
-/** A Localization or Globalization, as it will be. */
+/** A Localization or Globalization as it will be after the write. */
 export interface OverrideObject {
   kind: OverrideKind;
   name: string;
@@ -25,37 +25,35 @@ export interface OverrideDocument {
   [field: string]: unknown;
 }
 
-/** What an override is judged by. */
+/** The objects that an override is evaluated against. */
 export interface OverrideSources {
-  /** The object that its feed names; absent where it does not exist yet. */
+  /** The object that the override's feed refers to. Absent if it does not exist yet. */
   target?: { name: string; document: unknown };
-  /** Localizations in its namespace, on any feed. */
+  /** Localizations in the override's namespace, for any feed. */
   local: readonly OverrideDocument[];
-  /** Globalizations, on any feed. */
+  /** Globalizations for any feed. */
   global: readonly OverrideDocument[];
 }
 
-/** An operation of a patch that does not do what it says. */
+/** A patch operation that will not have its intended effect. */
 export interface OverrideFault {
-  /** Place in the list of overrides. */
+  /** Index in the list of overrides. */
   override: number;
   /** Name of the override; may be empty. */
   name: string;
-  /** Place in the patch. */
+  /** Index of the operation in the patch. */
   operation: number;
-  /** What is wrong. */
   message: string;
-  /** The operation with its value, and what is there instead: for whoever may see the object. */
+  /** The operation, its value and what the target contains instead. Only for users who may read the target. */
   detail: string;
 }
 
-/** What is to be said about an override. */
 export interface OverrideJudgement {
-  /** Others that it may lose against. */
+  /** Warnings, such as other overrides that may take precedence. */
   notes: string[];
-  /** The operation that makes it futile, or worse. */
+  /** The operation that makes the override ineffective or harmful. */
   fault?: OverrideFault;
-  /** Operations that other versions of Clusternet may pass over. */
+  /** Operations that other Clusternet versions may skip. */
   doubts: OverrideFault[];
 }
 
@@ -63,11 +61,14 @@ const DEFAULT_PRIORITY = 500;
 const MAX_VALUE_LENGTH = 40;
 const MAX_KEYS = 8;
 
-/** Whether an override cannot be judged without its target. */
+/** Whether evaluating the override requires its target object. */
 export const needsTarget = (spec: Record<string, unknown>): boolean =>
   overridesOf(spec).some(({ type }) => type === 'JSONPatch');
 
-/** Judges an override by its target, with what others change in that before, and by others of the same priority. */
+/**
+ * Evaluates an override against its target, after applying earlier overrides, and against other overrides of the same
+ * priority.
+ */
 export function judgeOverride(object: OverrideObject, sources: OverrideSources): OverrideJudgement {
   const { spec } = object;
   const feed = isObject(spec.feed) ? spec.feed : undefined;
@@ -79,7 +80,7 @@ export function judgeOverride(object: OverrideObject, sources: OverrideSources):
   if (target === undefined) {
     const what = `${String(feed.kind)} ${feedName(feed)}`;
     return {
-      notes: [...notes, `no Manifest for its feed ${what} is there yet, so it changes nothing until then`],
+      notes: [...notes, `no Manifest exists yet for its feed ${what}, so it has no effect until one does`],
       doubts: [],
     };
   }
@@ -110,7 +111,7 @@ function contentOf(value: unknown): unknown {
   return read?.ok === true ? read.value : undefined;
 }
 
-/** The document after overrides, as Clusternet would have it: what does not fit is passed over. */
+/** Applies overrides the way Clusternet does, skipping those that fail. */
 function applied(document: unknown, overrides: readonly Override[]): unknown {
   let result = document;
   for (const { type, content } of overrides) {
@@ -122,7 +123,7 @@ function applied(document: unknown, overrides: readonly Override[]): unknown {
   return result;
 }
 
-/** Tries overrides one after another: what is wrong with the first that does not fit, and what is doubtful in others. */
+/** Applies overrides in order. Returns the first failure, and warnings about the overrides before it. */
 function tried(
   document: unknown,
   overrides: readonly Override[],
@@ -147,7 +148,7 @@ function tried(
         };
       }
       for (const { operation, path } of patched.added) {
-        const message = `replaces ${path}, which Clusternet v0.18 adds and other versions may pass over, as it is not there in`;
+        const message = `replaces ${path}, which Clusternet v0.18 adds but other versions may skip, because it does not exist in`;
         doubts.push(fault(operation, path, message, result));
       }
     }
@@ -165,7 +166,7 @@ function describe(operation: unknown): string {
   return [String(op), shown].filter((part) => part !== '').join(' ');
 }
 
-/** What a document has where a path ends in it: names of keys only, as values may be secret. */
+/** Describes the deepest existing value along a path. Lists only keys, because values may be secret. */
 function describeReached(document: unknown, path: string): string {
   const { path: reached, value } = nearest(document, path);
   const where = reached === '' ? 'the object' : reached;
@@ -179,18 +180,21 @@ function describeReached(document: unknown, path: string): string {
 }
 
 function complaint({ why, path }: Extract<Patched, { ok: false }>): string {
-  const stops = 'so that Clusternet would deploy nothing of this Subscription to the cluster';
+  const stops = 'so Clusternet would deploy none of this Subscription to the cluster';
   switch (why) {
     case 'missing':
-      return `names path ${path}, which is not there, so that Clusternet would pass over the whole patch without a word`;
+      return `refers to path ${path}, which does not exist, so Clusternet would silently skip the whole patch`;
     case 'test':
-      return `tests ${path}, which holds something else, ${stops}`;
+      return `tests ${path}, which has a different value, ${stops}`;
     case 'index':
-      return `names ${path}, a place that the list does not have, ${stops}`;
+      return `refers to ${path}, a list index that is out of range, ${stops}`;
   }
 }
 
-/** Others on the same feed. Localizations of one cluster do not matter to a Globalization: they come after it. */
+/**
+ * Finds the other overrides on the same feed. Localizations are irrelevant to a Globalization because they are applied
+ * after it.
+ */
 function othersOf(
   object: OverrideObject,
   feed: Record<string, unknown>,
@@ -216,7 +220,7 @@ type Others = ReturnType<typeof othersOf>;
 const sameKind = ({ kind }: OverrideObject, others: Others): OverrideDocument[] =>
   kind === 'Localization' ? others.local : others.global;
 
-/** Those that are applied before the object, in order: Globalizations first, each from low to high priority. */
+/** The overrides applied before this one, in order: Globalizations first, and each kind by ascending priority. */
 function earlierThan(object: OverrideObject, others: Others): OverrideDocument[] {
   const byPriority = (a: OverrideDocument, b: OverrideDocument): number =>
     priorityOf(a.spec) - priorityOf(b.spec);
@@ -225,7 +229,7 @@ function earlierThan(object: OverrideObject, others: Others): OverrideDocument[]
   return [...before, ...lower.sort(byPriority)];
 }
 
-/** The warning about others of the same feed at the same priority. */
+/** Warns about other overrides on the same feed with the same priority. */
 function rivals(object: OverrideObject, others: Others): string[] {
   const priority = priorityOf(object.spec);
   const equal = sameKind(object, others)
@@ -234,7 +238,7 @@ function rivals(object: OverrideObject, others: Others): string[] {
   if (equal.length === 0) return [];
   const where = object.namespace === undefined ? '' : ` in namespace ${object.namespace}`;
   return [
-    `${object.kind} ${equal.slice(0, 5).join(', ')}${where} changes the same feed at the same priority ${priority}: which of them wins is left to chance; give them different priorities`,
+    `${object.kind} ${equal.slice(0, 5).join(', ')}${where} changes the same feed at the same priority ${priority}, so the result is unpredictable; give them different priorities`,
   ];
 }
 
@@ -242,7 +246,7 @@ function priorityOf(spec: unknown): number {
   return isObject(spec) && typeof spec.priority === 'number' ? spec.priority : DEFAULT_PRIORITY;
 }
 
-/** Key of the object that a feed names. */
+/** Key of the object that a feed refers to. */
 export const feedKey = ({ apiVersion, kind, namespace, name }: Record<string, unknown>): string =>
   JSON.stringify([apiVersion, kind, namespace ?? '', name]);
 

@@ -10,21 +10,21 @@ const placementActionSchema = z
   .object({
     name: name('Name of the DRPlacementControl.'),
     namespace: name("Its namespace (default: the execution's).").optional(),
-    cluster: name('The cluster that the application moves to.'),
+    cluster: name('Cluster to move the application to.'),
     dryRun: z
       .boolean()
       .optional()
       .describe(
-        'Failover only: start a test copy, and leave the application at home (default false). A Drill always tests.',
+        'Failover only: start a test copy without moving the application (default false). A Drill always tests.',
       ),
     until: z
       .enum(['Available', 'Completed'])
       .optional()
       .describe(
-        'Available: until it runs on that cluster; the default of Failover. Completed: until its peer is ready too; the default of Relocate.',
+        'Available (Failover\'s default): wait until it runs on the cluster. Completed (Relocate\'s default): wait until its peer is also ready.',
       ),
   })
-  .describe('An application that a DRPlacementControl protects, and where it goes.');
+  .describe('An application protected by a DRPlacementControl, and its destination.');
 type PlacementBlock = z.infer<typeof placementActionSchema>;
 
 const checkNames = ({ name: control, namespace, cluster }: PlacementBlock, path: string): Problem[] => [
@@ -44,21 +44,21 @@ const shared = {
   outputs: {
     placement: z
       .object({
-        from: z.string().describe('The cluster that it ran on before.'),
-        to: z.string().describe('The cluster that was asked for.'),
+        from: z.string().describe('Cluster it ran on before the move.'),
+        to: z.string().describe('Requested target cluster.'),
         phase: z.string().describe('Phase of the DRPlacementControl when the action ended.'),
         availableSeconds: z
           .int()
           .optional()
-          .describe('From the start of the move until the application was available.'),
+          .describe('Seconds from the start of the move until it was available.'),
         durationSeconds: z
           .int()
           .optional()
-          .describe('From the start of the move until it was completed, if the action waited for that.'),
+          .describe('Seconds from the start of the move to completion, if the action waited for it.'),
         lastGroupSyncTime: z
           .string()
           .optional()
-          .describe('The last sync before the move: a failover loses what was written later.'),
+          .describe('Time of the last sync before the move. A failover loses later writes.'),
       })
       .optional()
       .describe('Failover and Relocate: the move.'),
@@ -74,14 +74,14 @@ export const failover = {
   check: (block, _step, path) => checkNames(block, path),
 } as const satisfies ActionDescriptor<PlacementBlock>;
 
-/** Relocate: moves an application without losing a write (P15). */
+/** Relocate: moves an application without data loss (P15). */
 export const relocate = {
   ...shared,
   timeoutMs: 2 * 3_600_000,
   check: (block, _step, path) => [
     ...checkNames(block, path),
     ...(block.dryRun === true
-      ? [error(`${path}.dryRun`, 'InvalidField', 'is true; only an action of type Failover can be a test')]
+      ? [error(`${path}.dryRun`, 'InvalidField', 'is true; only a Failover action supports a dry run')]
       : []),
   ],
 } as const satisfies ActionDescriptor<PlacementBlock>;

@@ -17,48 +17,48 @@ const planActionSchema = z
       .string()
       .min(1)
       .max(1024)
-      .describe("Name of the DRPlan to run, in the plan's own namespace. May be a placeholder."),
+      .describe('Name of the DRPlan to run, in this plan\'s namespace. May be a placeholder.'),
     params: z
       .array(
         z
           .object({
             name: z.string().min(1).max(253).describe('Name of the parameter.'),
-            value: scalar.describe('Value of the parameter. Placeholders are filled in.'),
+            value: scalar.describe('Value of the parameter. May contain placeholders.'),
           })
           .describe('A parameter of the nested run.'),
       )
       .max(200)
       .optional()
-      .describe('Parameters of the nested run; win over those of its plan, as those of any execution do.'),
+      .describe('Parameters of the nested run. Like any execution\'s, they override those of its plan.'),
     runMode: z
       .enum(['Planned', 'Emergency', 'Drill'])
       .optional()
-      .describe('What kind of run the nested one is (default: that of the run it is part of).'),
+      .describe('Run mode of the nested run (default: the parent\'s).'),
     rerun: z
       .enum(['Allowed'])
       .optional()
       .describe(
-        'Allowed: the nested plan may be executed again without a revert in between (default: as the execution says).',
+        'Allowed: the nested plan may be executed again without a revert in between (default: the execution\'s setting).',
       ),
   })
-  .describe('A run of another plan: an execution of its own, which this one waits for.');
-/** Plan action (added). */
+  .describe('Runs another plan as a separate execution and waits for it.');
+/** Plan action (not in bcs-drplan-controller). */
 export type PlanAction = z.infer<typeof planActionSchema>;
 
-/** Plan: a run of another plan, which workflow code starts through the bridge and waits for. */
+/** Plan: runs another plan. Workflow code starts it through the bridge and waits for it. */
 export const plan = {
   field: 'plan',
   schema: planActionSchema,
   title: 'The plan to run (type Plan).',
   preflight: 'nothing',
   traits: { isStep: true },
-  // A nested plan runs in mode Delete itself.
+  // The nested plan itself runs in Delete mode.
   deletion: 'kept',
   outputs: {
     planExecutionRef: objectReferenceSchema
       .extend({
         plan: z.string().describe('Name of the DRPlan.'),
-        phase: z.string().describe('Phase of the execution when it was last looked at.'),
+        phase: z.string().describe('Last observed phase of the execution.'),
       })
       .optional()
       .describe('Plan: the nested execution.'),
@@ -69,7 +69,7 @@ export const plan = {
   summary: ({ name }) => `runs plan ${name}`,
 } as const satisfies ActionDescriptor<PlanAction>;
 
-/** Checks a Plan by itself; whether there is such a plan, and no cycle, is the check of the plan that uses it. */
+/** Validates a Plan action in isolation. Missing plans and cycles are found when the plan that uses it is validated. */
 function checkPlan(block: PlanAction, step: StepFields, path: string): Problem[] {
   const { name, params = [] } = block;
   const problems = [
@@ -87,14 +87,14 @@ function checkPlan(block: PlanAction, step: StepFields, path: string): Problem[]
     if (step[field] === undefined) continue;
     const text =
       field === 'retryPolicy'
-        ? 'has no effect on a Plan: a plan that has failed is never run again by itself; its own actions are retried'
-        : 'has no effect on a Plan; write timeout';
+        ? 'has no effect on a Plan: a failed plan is never rerun automatically; its own actions are retried'
+        : 'has no effect on a Plan; use timeout';
     problems.push(warning(`${outer}.${field}`, 'IgnoredField', text));
   }
   return problems;
 }
 
-/** Without a timeout there is no limit, and 0s says the same. */
+/** An absent timeout and `0s` both mean no limit. */
 function stepOf(_: PlanAction, { timeout = '' }: StepFields): StepInput {
   const timeoutMs = parseDuration(timeout) || undefined;
   return { kind: 'plan', ...(timeoutMs !== undefined && { timeoutMs }) };

@@ -1,6 +1,6 @@
 /**
- * What workflow code carries out itself, without an activity that waits (docs/dev/contracts/plans.md#other-types). `ms` is there
- * when nothing is left to find out before the wait.
+ * The input of an action that workflow code runs itself, without a waiting activity
+ * (docs/dev/contracts/plans.md#other-types). `ms` is set if nothing needs to be evaluated before the timer starts.
  */
 export type StepInput =
   | { kind: 'timer'; ms?: number }

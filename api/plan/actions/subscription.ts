@@ -34,20 +34,20 @@ const subscriptionActionSchema = z
       .max(1024)
       .optional()
       .describe("Namespace of the Subscription (default: the execution's)."),
-    feeds: z.array(feedSchema).max(256).optional().describe('Sources to distribute.'),
+    feeds: z.array(feedSchema).max(256).optional().describe('Resources to distribute.'),
     subscribers: z.array(subscriberSchema).max(256).optional().describe('Clusters that receive them.'),
     schedulingStrategy: z.string().max(256).optional().describe('Replication or Dividing.'),
     spec: z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe("The Subscription's spec as Clusternet knows it; an alternative to the fields beside it."),
+      .describe('Clusternet Subscription spec; an alternative to the flat fields.'),
   })
-  .describe('A Clusternet Subscription: which clusters run which sources.');
-/** Subscription action (in the original: SubscriptionAction; flat, or nested under `spec`). */
+  .describe('A Clusternet Subscription: distributes resources to clusters.');
+/** Subscription action (bcs-drplan-controller: SubscriptionAction). Fields are either flat or nested under `spec`. */
 export type SubscriptionAction = z.infer<typeof subscriptionActionSchema>;
 
-/** Subscription: which clusters run what Clusternet distributes. */
+/** Subscription: selects the clusters that Clusternet distributes resources to. */
 export const subscription = {
   field: 'subscription',
   schema: subscriptionActionSchema,
@@ -66,14 +66,13 @@ export const subscription = {
       .array(objectReferenceSchema)
       .max(256)
       .optional()
-      .describe('PerCluster: the Subscriptions that were written, one for each cluster.'),
+      .describe('PerCluster: the Subscriptions that were written, one per cluster.'),
   },
   names: { name: 'subdomain', namespace: 'label' },
   check: checkSubscription,
   advise: adviseWaiting,
 } as const satisfies ActionDescriptor<SubscriptionAction>;
 
-/** Checks a Subscription action. */
 function checkSubscription(block: SubscriptionAction, _: StepFields, path: string): Problem[] {
   const operation = block.operation || 'Create';
   const spec = block.spec;
@@ -87,7 +86,7 @@ function checkSubscription(block: SubscriptionAction, _: StepFields, path: strin
   if (operation === 'Delete') return problems;
   const strategy = body.schedulingStrategy;
   if (typeof strategy === 'string' && !isTemplated(strategy) && !STRATEGIES.includes(strategy)) {
-    const message = `is ${show(strategy)}; allowed are ${STRATEGIES.join(', ')}`;
+    const message = `is ${show(strategy)}; must be one of ${STRATEGIES.join(', ')}`;
     problems.push(error(`${where}.schedulingStrategy`, 'InvalidField', message));
   }
   if (operation === 'Create' || operation === 'Replace') {
@@ -116,7 +115,7 @@ function checkSubscribers(subscribers: unknown, path: string): Problem[] {
         error(
           where,
           'NoClusterAffinity',
-          `is ${show(affinity)}; without it no cluster matches, which removes the feeds from every cluster: select clusters, or write {} for all`,
+          `is ${show(affinity)}; without it no cluster matches, which removes the feeds from every cluster: select clusters, or use {} for all`,
         ),
       ];
     }

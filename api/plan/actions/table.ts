@@ -1,4 +1,4 @@
-/** The action types: one line each. */
+/** The registry of action types, one line per type. */
 import { approval } from './approval.js';
 import type { ActionDescriptor } from './descriptor.js';
 import { globalization } from './globalization.js';
@@ -14,7 +14,7 @@ import { subscription } from './subscription.js';
 import { terraform } from './terraform.js';
 import { wait } from './wait.js';
 
-/** What is said of each type. The order is that of definitions, reference and messages: a new one goes last. */
+/** The descriptor of each type. CRDs, the API reference and messages use this order, so add new types at the end. */
 export const ACTIONS = {
   HTTP: http,
   Job: job,
@@ -34,38 +34,37 @@ export const ACTIONS = {
 
 type Actions = typeof ACTIONS;
 
-/** Type of an action (in the original: Action). */
+/** The type of an action (bcs-drplan-controller: Action). */
 export type ActionType = keyof Actions;
-/** A type that workflow code carries out itself. */
+/** A type that workflow code runs itself. */
 export type StepType = WithTrait<'isStep'>;
-/** A type that a handler carries out, in an activity. */
+/** A type that a handler runs in an activity. */
 export type ActivityType = Exclude<ActionType, StepType>;
 type WithTrait<Trait extends string> = {
   [T in ActionType]: Actions[T] extends { traits: Record<Trait, unknown> } ? T : never;
 }[ActionType];
 
-/** The types of actions, in the order of the table. */
+/** All action types, in table order. */
 export const ACTION_TYPES = Object.keys(ACTIONS) as readonly ActionType[];
 
-/** The types that a handler carries out. */
+/** The types that a handler runs. */
 export const ACTIVITY_TYPES: readonly ActivityType[] = ACTION_TYPES.filter(
   (type): type is ActivityType => descriptorOf(type).traits?.isStep !== true,
 );
 
-/** What is said of a type. */
 export function descriptorOf(type: ActionType): ActionDescriptor {
   return ACTIONS[type];
 }
 
-/** Whether a text is the name of an action type that a run can execute. */
+/** Whether a value names an action type that a run can execute. */
 export function isActionType(type: unknown): type is ActionType {
   return typeof type === 'string' && Object.hasOwn(ACTIONS, type);
 }
 
-/** The same for a text that need not name a type: then undefined. */
+/** Like {@link descriptorOf}, but returns undefined for an unknown type. */
 export const findDescriptor = (type: string | undefined): ActionDescriptor | undefined =>
   isActionType(type) ? descriptorOf(type) : undefined;
 
-/** The types of which something is true. */
+/** The action types whose descriptor satisfies a predicate. */
 export const typesWhere = (is: (descriptor: ActionDescriptor) => boolean): ActionType[] =>
   ACTION_TYPES.filter((type) => is(descriptorOf(type)));

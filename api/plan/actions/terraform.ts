@@ -19,7 +19,7 @@ const terraformActionSchema = z
       .object({
         name: z.string().min(1).max(1024).describe('Name of the Workspace. May be a placeholder.'),
       })
-      .describe("The workspace that a run is made of, in the plan's own namespace."),
+      .describe('The Workspace to run, in the plan\'s namespace.'),
     runType: z
       .enum(['plan_and_apply', 'plan_only'])
       .optional()
@@ -29,43 +29,44 @@ const terraformActionSchema = z
       .array(z.string().min(1).max(4096))
       .max(100)
       .optional()
-      .describe('Only these resources, and what they depend on.'),
-    // What a definition says of a variable by rules is checked here: a workflow has too many actions for them.
+      .describe('Limits the run to these resources and their dependencies.'),
+    // The variable schema's CEL rules are omitted and checked in code instead, because a workflow can have too many
+    // actions for the CRD's rule cost budget.
     variables: z
-      .array(z.object(variableSchema.shape).describe('A variable, with its value or where it is read.'))
+      .array(z.object(variableSchema.shape).describe('A variable with a value or a value source.'))
       .max(100)
       .optional()
-      .describe('Variables of the run; win over those of the workspace. Placeholders are filled in.'),
-    isDestroy: z.boolean().optional().describe('Whether all resources are taken down (default false).'),
+      .describe('Run variables, which override the workspace\'s. May contain placeholders.'),
+    isDestroy: z.boolean().optional().describe('Whether to destroy all resources (default false).'),
     undo: z
       .enum(['None', 'Destroy'])
       .optional()
       .describe(
-        'What undoing the action does. None (default): nothing. Destroy: a run that takes down all that is in the state of the workspace, or what targets name.',
+        'How the action is undone. None (default): do nothing. Destroy: destroy everything in the workspace\'s state, or only the targets.',
       ),
   })
-  .describe('A run of a Terraform workspace, which this action waits for.');
-/** Terraform action (added). */
+  .describe('Starts a run of a Terraform workspace and waits for it.');
+/** Terraform action (not in bcs-drplan-controller). */
 export type TerraformAction = z.infer<typeof terraformActionSchema>;
 
 const count = (text: string) => z.int().min(0).describe(text);
 
-/** Terraform: a run of a workspace, which workflow code starts through the bridge and waits for (T14). */
+/** Terraform: runs a workspace. Workflow code starts the run through the bridge and waits for it (T14). */
 export const terraform = {
   field: 'terraform',
   schema: terraformActionSchema,
-  title: 'The run of a workspace (type Terraform).',
+  title: 'The workspace run (type Terraform).',
   preflight: 'look',
   traits: { isStep: true },
   outputs: {
     run: objectReferenceSchema
       .extend({
         workspace: z.string().describe('Name of the Workspace.'),
-        phase: z.string().describe('Phase of the run when it was last looked at.'),
+        phase: z.string().describe('Last observed phase of the run.'),
       })
       .optional()
       .describe('Terraform: the run.'),
-    planDigest: z.string().optional().describe('Terraform: digest of the plan of the run.'),
+    planDigest: z.string().optional().describe('Terraform: digest of the run\'s plan.'),
     counts: z
       .object({
         add: count('Resources to create.'),
@@ -73,11 +74,11 @@ export const terraform = {
         destroy: count('Resources to destroy.'),
       })
       .optional()
-      .describe('Terraform: what the plan changes.'),
+      .describe('Terraform: planned changes.'),
     tf: z
       .record(z.string(), z.string())
       .optional()
-      .describe('Terraform: outputs of the workspace that are not sensitive, as text; 1 KiB in all.'),
+      .describe('Terraform: the workspace\'s non-sensitive outputs, as strings; 1 KiB in total.'),
   },
   outputBytes: 1024 + MAX_OUTPUT_BYTES,
   check: checkTerraform,
@@ -85,10 +86,10 @@ export const terraform = {
   changesNothing: ({ runType }) => runType === 'plan_only',
   carriesSecret: ({ variables = [] }) => variables.some(({ sensitive }) => sensitive === true),
   summary: ({ workspaceRef, runType, isDestroy }) =>
-    `${runType === 'plan_only' ? 'plans' : 'plans and applies'} ${isDestroy === true ? 'taking down ' : ''}workspace ${workspaceRef.name}`,
+    `${runType === 'plan_only' ? 'plans' : 'plans and applies'} ${isDestroy === true ? 'a destroy of ' : ''}workspace ${workspaceRef.name}`,
 } as const satisfies ActionDescriptor<TerraformAction>;
 
-/** Checks a Terraform action by itself; whether there is such a workspace is found out when it runs. */
+/** Validates a Terraform action in isolation. The workspace's existence is checked at run time. */
 function checkTerraform(block: TerraformAction, step: StepFields, path: string): Problem[] {
   return [
     ...checkName(block.workspaceRef.name, `${path}.workspaceRef.name`, 'subdomain'),
@@ -99,7 +100,7 @@ function checkTerraform(block: TerraformAction, step: StepFields, path: string):
   ];
 }
 
-/** As the definition of a run has it. */
+/** The same pattern as in the Run CRD. */
 const ADDRESS = /^[^\s-]\S*( \S+)*$/;
 
 function checkTargets({ targets = [] }: TerraformAction, path: string): Problem[] {
@@ -117,7 +118,7 @@ function checkTargets({ targets = [] }: TerraformAction, path: string): Problem[
 }
 
 function checkVariables({ variables = [] }: TerraformAction, path: string): Problem[] {
-  // Two names that are filled in may still be one: then the run says so.
+  // Templated names may still collide after rendering. The run reports that.
   const named = variables.map((one, index) => (isTemplated(one.key) ? { ...one, key: `v${index}` } : one));
   return [
     ...variableProblems(named, `${path}.variables`),
@@ -137,15 +138,15 @@ function checkVariable(
   const problems: Problem[] = [];
   if ((value === undefined) === (valueFrom === undefined)) {
     const found = value === undefined ? 'has neither value nor valueFrom' : 'has both value and valueFrom';
-    problems.push(error(path, 'InvalidVariable', `${found}; allowed is one of them`));
+    problems.push(error(path, 'InvalidVariable', `${found}; set exactly one`));
   }
   const sources = valueFrom === undefined ? 1 : Object.values(valueFrom).filter(Boolean).length;
   if (sources !== 1) {
-    const message = `names ${sources} sources; allowed is one of secretKeyRef and configMapKeyRef`;
+    const message = `has ${sources} sources; set exactly one of secretKeyRef and configMapKeyRef`;
     problems.push(error(`${path}.valueFrom`, 'InvalidVariable', message));
   }
   if (valueFormat === 'hcl' && variableType === 'environment') {
-    const message = 'is "hcl"; allowed for a variable of the environment is string: it holds text';
+    const message = 'is "hcl"; must be string for an environment variable';
     problems.push(error(`${path}.valueFormat`, 'InvalidVariable', message));
   }
   const where = `${path}.value`;
@@ -158,7 +159,7 @@ function checkUndo({ undo, isDestroy, runType }: TerraformAction, path: string):
   if (undo !== 'Destroy') return [];
   if (isDestroy === true) {
     const message =
-      'is "Destroy", and the action takes everything down itself (isDestroy); allowed is None: what was taken down is built up again by another run';
+      'is "Destroy", but the action itself destroys (isDestroy); must be None: use another run to recreate destroyed resources';
     return [error(`${path}.undo`, 'InvalidField', message)];
   }
   return runType === 'plan_only'
@@ -168,16 +169,16 @@ function checkUndo({ undo, isDestroy, runType }: TerraformAction, path: string):
 
 function checkStep(step: StepFields, path: string): Problem[] {
   const why = {
-    totalTimeout: 'has no effect on a Terraform action; write timeout',
+    totalTimeout: 'has no effect on a Terraform action; use timeout',
     retryPolicy:
-      'has no effect on a Terraform action: a run that has failed is never repeated by itself, as a person has to look at it first',
+      'has no effect on a Terraform action: a failed run is never retried automatically, because it needs manual review first',
   };
   return (['totalTimeout', 'retryPolicy'] as const).flatMap((field) =>
     step[field] === undefined ? [] : [warning(`${path}.${field}`, 'IgnoredField', why[field])],
   );
 }
 
-/** Without a timeout there is no limit, and 0s says the same. */
+/** An absent timeout and `0s` both mean no limit. */
 function stepOf(_: TerraformAction, { timeout = '' }: StepFields): StepInput {
   const timeoutMs = parseDuration(timeout) || undefined;
   return { kind: 'terraform', ...(timeoutMs !== undefined && { timeoutMs }) };

@@ -1,19 +1,18 @@
 /**
- * What workflow code has to know of action types. It must not load the schemas that the table of types holds, so this says
- * once more what the descriptors say; the compiler refuses any difference. A type without `traits` needs no line.
+ * The action type traits that workflow code needs. Workflow code must not load the schemas in the type table, so this
+ * file repeats the descriptors' traits, and the compiler rejects any difference. Types without `traits` need no entry.
  */
 import type { ActionTraits } from './descriptor.js';
 import type { ACTIONS, ActionType, ActivityType, StepType } from './table.js';
 
 type TraitsOf<Descriptor> = Descriptor extends { traits: infer Traits } ? Traits : never;
-/** The types of a table that have traits, with these. */
+/** Maps each type in a table that has traits to those traits. */
 export type Particular<Actions> = {
   readonly [Type in keyof Actions as Actions[Type] extends { traits: ActionTraits } ? Type : never]: TraitsOf<
     Actions[Type]
   >;
 };
 
-/** What is particular about types. */
 export const PARTICULAR: Particular<typeof ACTIONS> = {
   HTTP: { noInverse: 'an HTTP action' },
   Job: { lingers: true },
@@ -27,18 +26,20 @@ export const PARTICULAR: Particular<typeof ACTIONS> = {
 
 const NONE: ActionTraits = {};
 
-/** What is particular about a type; nothing about one that is not known. */
+/** The traits of a type; empty for an unknown type. */
 export const traitsOf = (type: string): ActionTraits =>
   Object.hasOwn(PARTICULAR, type) ? PARTICULAR[type as keyof typeof PARTICULAR] : NONE;
 
-/** Whether workflow code carries a type out itself. */
+/** Whether workflow code runs actions of this type itself. */
 export const isStepType = (type: ActionType): type is StepType => traitsOf(type).isStep === true;
 
-/** Name of the activity that carries out a type: the type in camel case, so that the Web UI names it. */
+/**
+ * The name of the activity that runs a type: the type in camel case, so that it is recognizable in the Temporal Web UI.
+ */
 export type ActivityName<Type extends string = ActivityType> =
   Type extends Uppercase<Type> ? Lowercase<Type> : Uncapitalize<Type>;
 
-/** That name: `http` for HTTP, `kubernetesResource` for KubernetesResource. */
+/** The activity name of a type: `http` for HTTP, `kubernetesResource` for KubernetesResource. */
 export function activityOf<Type extends ActivityType>(type: Type): ActivityName<Type> {
   const isAcronym = type === type.toUpperCase();
   return (

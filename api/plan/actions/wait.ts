@@ -13,7 +13,7 @@ import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 import type { StepInput } from './step-input.js';
 
-/** Longest wait: 30 days, as for a timeout. */
+/** 30 days, the same limit as for an action's timeout. */
 const MAX_WAIT_MS = 30 * 24 * 3_600_000;
 
 const waitActionSchema = z
@@ -23,7 +23,7 @@ const waitActionSchema = z
       .min(1)
       .max(256)
       .optional()
-      .describe('Time to wait, such as 30s or 5m. May be a placeholder of a parameter. Excludes `for`.'),
+      .describe('Time to wait, such as 30s or 5m. May be a placeholder. Mutually exclusive with `for`.'),
     for: z
       .object({
         apiVersion: z.string().min(1).max(253).describe('API version of the object.'),
@@ -36,44 +36,44 @@ const waitActionSchema = z
         name: z.string().min(1).max(253).describe('Name of the object.'),
       })
       .optional()
-      .describe('The object to watch. It need not exist yet. Placeholders are filled in.'),
+      .describe('The object to watch. It need not exist yet. May contain placeholders.'),
     condition: z
       .string()
       .min(1)
       .max(4096)
       .optional()
       .describe(
-        'CEL condition over `object`, which is null while there is none, such as object.status.readyReplicas >= 2.',
+        'CEL condition on `object` (null while it does not exist), such as object.status.readyReplicas >= 2.',
       ),
     jsonPath: z
       .string()
       .min(1)
       .max(1024)
       .optional()
-      .describe('Instead of condition: a path as kubectl knows it, such as {.status.phase}.'),
+      .describe('Alternative to condition: a kubectl JSONPath, such as {.status.phase}.'),
     failWhen: z
       .string()
       .min(1)
       .max(4096)
       .optional()
       .describe(
-        'CEL condition over `object` as for condition: when it holds, the wait ends as Failed at once, such as object.status.phase == "Lost".',
+        'CEL condition on `object` that fails the wait immediately when true, such as object.status.phase == "Lost".',
       ),
     value: z
       .string()
       .max(1024)
       .optional()
-      .describe('Value that jsonPath must find; absent: any value. Placeholders are filled in.'),
+      .describe('Value that jsonPath must match (default any). May contain placeholders.'),
   })
-  .describe('A wait: for a time, or until an object is as it should be. Changes nothing.');
-/** Wait action (added). */
+  .describe('Waits for a duration or until an object meets a condition. Changes nothing.');
+/** Wait action (not in bcs-drplan-controller). */
 export type WaitAction = z.infer<typeof waitActionSchema>;
 
-/** Wait: for a time, which is a timer of the workflow, or for an object, which an activity watches. */
+/** Wait: waits for a duration, using a workflow timer, or for an object, which an activity watches. */
 export const wait = {
   field: 'wait',
   schema: waitActionSchema,
-  title: 'What is waited for (type Wait).',
+  title: 'What to wait for (type Wait).',
   preflight: 'nothing',
   traits: { isWait: true },
   targetable: true,
@@ -84,11 +84,11 @@ export const wait = {
   summary: summaryOf,
 } as const satisfies ActionDescriptor<WaitAction>;
 
-/** Checks a Wait: exactly one thing to wait for, and a condition that can be evaluated. */
+/** Validates a Wait action: exactly one of `duration` and `for` is set, and the condition can be evaluated. */
 function checkWait(block: WaitAction, step: StepFields, path: string): Problem[] {
   if ((block.duration === undefined) === (block.for === undefined)) {
     const found = block.duration === undefined ? 'neither' : 'both';
-    return [error(path, 'InvalidField', `has ${found} of duration and for; write one of them`)];
+    return [error(path, 'InvalidField', `has ${found} of duration and for; set exactly one`)];
   }
   return block.duration !== undefined ? checkTimer(block, step, path) : checkObject(block, path);
 }
@@ -103,7 +103,7 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
         error(
           `${path}.duration`,
           'InvalidField',
-          `is ${show(duration)}; only a parameter or an output can give a duration`,
+          `is ${show(duration)}; a duration can only come from a parameter or an output`,
         ),
       );
     }
@@ -117,7 +117,7 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
       error(
         `${path}.${field}`,
         'InvalidField',
-        'belongs to a wait for an object; remove it, or write for instead of duration',
+        'applies only when waiting for an object; remove it, or use for instead of duration',
       ),
     );
   }
@@ -127,13 +127,13 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
       error(
         `${outer}.target`,
         'UnsupportedField',
-        'is set, but a wait for a time needs no cluster; remove it',
+        'is set, but a timed wait needs no cluster; remove it',
       ),
     );
   }
   for (const field of ['timeout', 'totalTimeout', 'retryPolicy'] as const) {
     if (step[field] === undefined) continue;
-    problems.push(warning(`${outer}.${field}`, 'IgnoredField', 'has no effect on a wait for a time'));
+    problems.push(warning(`${outer}.${field}`, 'IgnoredField', 'has no effect on a timed wait'));
   }
   return problems;
 }
@@ -146,13 +146,13 @@ function checkObject(block: WaitAction, path: string): Problem[] {
   ];
   if ((condition === undefined) === (jsonPath === undefined)) {
     const found = condition === undefined ? 'neither' : 'both';
-    problems.push(error(path, 'InvalidField', `has ${found} of condition and jsonPath; write one of them`));
+    problems.push(error(path, 'InvalidField', `has ${found} of condition and jsonPath; set exactly one`));
   }
   for (const field of ['condition', 'failWhen'] as const) {
     const written = block[field];
     if (written === undefined) continue;
     const fault = isTemplated(written)
-      ? 'holds a placeholder; a condition is over object only: compare with jsonPath and value instead'
+      ? 'contains a placeholder, but a condition can only refer to object; use jsonPath and value instead'
       : checkObjectCondition(written);
     if (fault !== undefined) problems.push(error(`${path}.${field}`, 'InvalidCondition', fault));
   }
@@ -165,14 +165,14 @@ function checkObject(block: WaitAction, path: string): Problem[] {
       error(
         `${path}.value`,
         'InvalidField',
-        'belongs to jsonPath; add jsonPath, or write the value into the condition',
+        'requires jsonPath; add jsonPath, or move the value into the condition',
       ),
     );
   }
   return problems;
 }
 
-/** The timer's length is known unless outputs or a condition decide. */
+/** The timer's duration is known at compile time unless it uses outputs or the action has a `when`. */
 function timerOf(
   { duration }: WaitAction,
   { when }: StepFields,
@@ -183,7 +183,7 @@ function timerOf(
   return { kind: 'timer', ...(ms !== undefined && { ms }) };
 }
 
-/** A duration that parameters give must be one now. */
+/** A duration that comes from parameters must be valid once they are known. */
 function checkDuration({ duration }: WaitAction, params: Record<string, Scalar>, path: string): Problem[] {
   const text = duration === undefined ? undefined : renderKnown(duration, params);
   if (text === undefined || (parseDuration(text) ?? 0) > 0) return [];
@@ -191,7 +191,6 @@ function checkDuration({ duration }: WaitAction, params: Record<string, Scalar>,
   return [error(`${path}.duration`, 'InvalidField', message)];
 }
 
-/** What a Wait waits for. */
 function summaryOf({ duration, for: object, condition, jsonPath, value }: WaitAction): string {
   if (object === undefined) return `for ${duration ?? 'nothing'}`;
   const what = condition ?? `${jsonPath ?? ''}${value === undefined ? '' : ` is ${value}`}`;

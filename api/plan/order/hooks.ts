@@ -1,16 +1,15 @@
 /**
- * Modes and hooks (the original's later releases): which actions a run of a mode carries out, and in which order. Free of
- * the schemas, as workflow code reads it.
+ * Modes and hooks (from later releases of bcs-drplan-controller): which actions run in each mode, and in what order.
+ * Workflow code imports this module, so it must not load the schemas.
  */
 import { dependencies, isGraph } from '../../core/graph.js';
 import type { GraphNode } from '../../core/graph.js';
 
 /** Modes of an execution; a Revert has the mode Rollback. */
 export const MODES = ['Install', 'Upgrade', 'Delete', 'Rollback'] as const;
-/** A mode. */
 export type Mode = (typeof MODES)[number];
 
-/** What `hookType` may be, as Helm names it. */
+/** Values of `hookType`, named as in Helm. */
 export const HOOK_TYPES = [
   'pre-install',
   'post-install',
@@ -22,16 +21,16 @@ export const HOOK_TYPES = [
   'post-rollback',
 ] as const;
 
-/** Where a hook stands: before or after the actions that are none. */
+/** Whether a hook runs before or after the regular actions. */
 export type HookPosition = 'pre' | 'post';
 
-/** A hook type, taken apart. */
+/** A parsed hook type. */
 export interface Hook {
   position: HookPosition;
   mode: Mode;
 }
 
-/** The hook that an action is; undefined for one that is none. */
+/** Parses an action's `hookType`. Returns undefined if the action is not a hook. */
 export function hookOf({ hookType }: { hookType?: string | undefined }): Hook | undefined {
   if (!(HOOK_TYPES as readonly (string | undefined)[]).includes(hookType)) return undefined;
   const [position, name] = (hookType ?? '').split('-');
@@ -39,31 +38,31 @@ export function hookOf({ hookType }: { hookType?: string | undefined }): Hook | 
   return mode === undefined ? undefined : { position: position as HookPosition, mode };
 }
 
-/** Whether a hook belongs to a Revert: it runs around the undoing. */
+/** Whether a hook belongs to a Revert, where it runs before or after the undo. */
 export const isRollbackHook = (item: { hookType?: string | undefined }): boolean =>
   hookOf(item)?.mode === 'Rollback';
 
 /**
- * Whether a hook runs in a mode. While the execution sets none, hooks of Install and Upgrade run, as conditions on `mode`
- * are true then; those of Delete and Rollback never run by omission.
+ * Whether a hook runs in a mode. If the execution sets no mode, Install and Upgrade hooks run, just as conditions on
+ * `mode` are then true. Delete and Rollback hooks run only if their mode is set.
  */
 export function runsIn(hook: Hook, mode: string | undefined): boolean {
   if (mode === undefined || mode === '') return hook.mode === 'Install' || hook.mode === 'Upgrade';
   return hook.mode === mode;
 }
 
-/** Something with a place among hooks. */
+/** A graph node that may be a hook. */
 export interface Ranked extends GraphNode {
   hook?: HookPosition | undefined;
 }
 
-/** 0 for what runs first, 2 for what runs last. */
+/** 0 for pre hooks, 1 for regular actions, 2 for post hooks. */
 export function rankOf({ hook }: Pick<Ranked, 'hook'>): 0 | 1 | 2 {
   if (hook === 'pre') return 0;
   return hook === 'post' ? 2 : 1;
 }
 
-/** Positions in the order in which a list without dependencies runs: pre hooks, the others, post hooks. */
+/** Indexes in the order in which a list without dependencies runs: pre hooks, regular actions, post hooks. */
 export function sequenceOf(items: readonly Pick<Ranked, 'hook'>[]): number[] {
   return items
     .map((item, index) => ({ index, rank: rankOf(item) }))
@@ -71,18 +70,17 @@ export function sequenceOf(items: readonly Pick<Ranked, 'hook'>[]): number[] {
     .map(({ index }) => index);
 }
 
-/** What an action of a workflow waits for. */
 export interface Waits {
-  /** Whether a dependency has to succeed; in list order it only has to end. */
+  /** True if dependencies must succeed. In list order they only have to finish. */
   graph: boolean;
-  /** Positions that each action waits for. */
+  /** For each action, the indexes of the actions that it waits for. */
   needs: number[][];
 }
 
 /**
- * What the actions of a workflow wait for: in a graph what they depend on, else the one before. In a graph hooks come
- * first and last as well, which is left to whoever walks it: an action may start once no action of a lower
- * {@link rankOf} is open.
+ * Computes what each action of a workflow waits for: its dependencies in a graph, otherwise the preceding action. Hooks
+ * also run first and last in a graph, but the caller must enforce that: an action may start only when all actions with
+ * a lower {@link rankOf} have finished.
  */
 export function waitsOf(items: readonly Ranked[]): Waits {
   if (isGraph(items)) return { graph: true, needs: dependencies(items) };
@@ -95,7 +93,7 @@ export function waitsOf(items: readonly Ranked[]): Waits {
   return { graph: false, needs };
 }
 
-/** Positions in an order in which each comes after what it waits for, those that are free in list order. */
+/** Indexes sorted so that each action follows its dependencies. Unconstrained actions keep their list order. */
 export function topologicalOrder(items: readonly Ranked[]): number[] {
   const sequence = sequenceOf(items);
   if (!isGraph(items)) return sequence;
@@ -111,9 +109,9 @@ export function topologicalOrder(items: readonly Ranked[]): number[] {
       progress = true;
     }
   }
-  // What is left is a cycle, which the check of the workflow reports.
+  // Any remaining actions are blocked by a cycle, which workflow validation reports.
   return [...order, ...sequence.filter((index) => !done.has(index))];
 }
 
-/** A mode as conditions, placeholders and parameters see it: in lower case. */
+/** A mode as it appears in conditions, placeholders and parameters: in lowercase. */
 export const modeText = (mode: string): string => mode.toLowerCase();

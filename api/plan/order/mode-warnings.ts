@@ -6,8 +6,8 @@ import type { Snapshot } from '../snapshot/snapshot.js';
 const MAX_NAMES = 5;
 
 /**
- * What a person should know before a run of this mode, or of none, is started: warnings `ModeNotSet` (conditions and hooks
- * ask for a mode that the execution does not set) and `NoDelete` (mode Delete leaves actions alone).
+ * Returns the mode-related warnings to show before a run starts: `ModeNotSet` (conditions or hooks depend on a mode,
+ * but the execution sets none) and `NoDelete` (Delete mode skips some actions).
  */
 export function modeWarnings(snapshot: Snapshot): Problem[] {
   const { mode, operation } = snapshot;
@@ -20,12 +20,12 @@ export function modeWarnings(snapshot: Snapshot): Problem[] {
         .map((action) => `${key}: ${action.name}`),
     );
     if (asking.length === 0) return [];
-    const message = `is not set, though ${list(asking)} ask for it: conditions on mode are true, hooks of install and upgrade run, hooks of delete and rollback do not; set Install, Upgrade or Delete`;
+    const message = `is not set, but is used by ${list(asking)}: conditions on mode are true, install and upgrade hooks run, delete and rollback hooks do not; set Install, Upgrade or Delete`;
     return [{ severity: 'warning', path: 'spec.mode', reason: 'ModeNotSet', message }];
   }
   const left = workflows.flatMap(([key, { skipped = [] }]) => skipped.map((name) => `${key}: ${name}`));
   if (left.length === 0) return [];
-  const message = `is Delete, which leaves alone what it cannot take back: ${list(left)}; write actions for it with when: mode == "delete", or revert the execution that ran them`;
+  const message = `is Delete, which skips actions that it cannot reverse: ${list(left)}; add actions with when: mode == "delete", or revert the execution that ran them`;
   return [{ severity: 'warning', path: 'spec.mode', reason: 'NoDelete', message }];
 }
 

@@ -1,4 +1,4 @@
-/** Which plans a plan runs as a part of itself, by the actions of type Plan in its workflows. */
+/** Finds the plans that a plan runs through the Plan actions in its workflows. */
 import { rollbackOf } from '../actions/action-defaults.js';
 import { mergeParameters } from '../template/parameters.js';
 import { findPlaceholders } from '../template/placeholders.js';
@@ -8,15 +8,15 @@ import type { Action, DRPlan, DRPlanSpec, DRWorkflowSpec, Scalar } from '../type
 
 /** An action that runs another plan. */
 export interface NestedUse {
-  /** Name of the plan, in the namespace of the one that runs it. */
+  /** Name of the nested plan, in the parent plan's namespace. */
   name: string;
-  /** Whether no execution can change the name. */
+  /** True if the name is the same for every execution. */
   fixed: boolean;
-  /** Where the name is written. */
+  /** Field path of the name. */
   path: string;
 }
 
-/** Finds the spec of a workflow that can be used; undefined where there is none. */
+/** Returns the spec of a usable workflow, or undefined if there is none. */
 export type WorkflowSpecLookup = (namespace: string, name: string) => DRWorkflowSpec | undefined;
 
 /** Whether a workflow has an action, or a rollback, that runs another plan. */
@@ -24,8 +24,8 @@ export const nestsPlans = (actions: readonly Action[]): boolean =>
   actions.some((action) => planStepsOf(action, '').length > 0);
 
 /**
- * The plans that a plan runs, as far as that can be told before an execution exists: names that hold outputs, or
- * parameters without a value, are left out. A plan whose spec cannot be read runs nothing.
+ * Finds the nested plans that can be determined before an execution exists. Names that use outputs or parameters
+ * without a value are omitted. Returns nothing for a plan whose spec does not parse.
  */
 export function nestedPlans(plan: DRPlan, lookup: WorkflowSpecLookup): NestedUse[] {
   const { name, namespace = 'default' } = plan.metadata;
@@ -33,7 +33,7 @@ export function nestedPlans(plan: DRPlan, lookup: WorkflowSpecLookup): NestedUse
   return read.success ? nestedPlansOf({ name, namespace, spec: read.data }, lookup) : [];
 }
 
-/** The same for a plan whose spec was read already. */
+/** Like {@link nestedPlans}, for a spec that is already parsed. */
 export function nestedPlansOf(
   { name: planName, namespace, spec }: { name: string; namespace: string; spec: DRPlanSpec },
   lookup: WorkflowSpecLookup,

@@ -1,20 +1,22 @@
-/** How a run is part of another: written by the bridge on the execution that it makes for a nested plan. */
+/**
+ * The link from a nested run to its parent. The bridge writes it on the execution that it creates for a nested plan.
+ */
 import { isObject, parseJson } from '../../core/json.js';
 
-/** Levels of nested plans that a run may have below it. */
+/** Maximum nesting depth of plans below a run. */
 export const MAX_NESTING = 5;
 
-/** The action that a run belongs to. */
+/** The parent action of a nested run. */
 export interface Nesting {
-  /** The execution that the action is part of. */
+  /** The execution that contains the action. */
   parent: { name: string; uid: string };
   /** Position of the action, `stage/workflow/action`. */
   at: string;
-  /** Plans above this run, outermost first: as many as it is deep. */
+  /** The ancestor plans, outermost first. The length is the nesting depth. */
   plans: string[];
 }
 
-/** Reads the annotation; undefined where there is none, or none that can be read. */
+/** Parses the annotation. Returns undefined if it is missing or malformed. */
 export function readNesting(text: string | undefined): Nesting | undefined {
   if (text === undefined) return undefined;
   const value = parseJson(text);
