@@ -34,8 +34,6 @@ import { startMeddlingProxy, type Meddler, type MeddlingProxy, type Seen } from 
 import { digestOf, good, startOwnServer, type OwnServer } from './own-server.js';
 import { HOST, bringPlan, makeRun, prepareApply, preparePlan, takePlan, type BakedPlan } from './runs.js';
 
-/** Waits as long as a busy machine may take. */
-
 /** An operation, and how to look at it. */
 export interface Piece {
   id: string;
