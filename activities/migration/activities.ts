@@ -16,18 +16,21 @@ import { issueCredential, revokeCredential } from './credential.js';
 import type { GlobalContext } from './global-hub.js';
 import { lookUpHolders } from './holders.js';
 
-/** What the worker's part of migrations is made with. */
+/** Dependencies of the worker's migration activities. */
 export interface MigrationDeps {
-  /** The global hub, as the worker. */
+  /** Client for the global hub, with the worker's own identity. */
   kube: KubeClient;
-  /** Of the installation. */
+  /** The namespace that Drover is installed in. */
   namespace: string;
-  /** Whom steps act as (M1.8). Without it they fail, unless `controllerIdentity` lets them act as the worker. */
+  /**
+   * The ServiceAccount that steps impersonate (M1.8). Without one, steps fail unless `controllerIdentity` lets them use
+   * the worker's identity.
+   */
   account: { namespace: string; name: string } | undefined;
   controllerIdentity: boolean;
 }
 
-/** The steps on the global hub. */
+/** The steps that run against the global hub. */
 export const GLOBAL_STEPS: Handlers<GlobalSteps, GlobalContext> = {
   checkHubs,
   lookUpHolders,
@@ -35,7 +38,7 @@ export const GLOBAL_STEPS: Handlers<GlobalSteps, GlobalContext> = {
   revokeCredential,
 };
 
-/** Makes an activity of each step. None does anything without a voucher (M8.4). */
+/** Creates one activity per step. Every activity requires a valid signed token (M8.4). */
 export function createMigrationActivities(deps: MigrationDeps): object {
   const { namespace } = deps;
   const judge = createErrorJudge({ now: Date.now, isFinal: (error) => error instanceof Refused });
@@ -45,7 +48,7 @@ export function createMigrationActivities(deps: MigrationDeps): object {
       const { signer, publicKeys } = await readVoucherKeys(deps.kube, { namespace });
       const run = openVoucher(task?.voucher, { publicKeys, workflowId, now: kube.now() });
       if (run.operation === 'Preflight' && !READING_STEPS.includes(name))
-        throw new Refused('a preflight changes nothing');
+        throw new Refused('a preflight check cannot make changes');
       return step(
         {
           kube,
@@ -67,5 +70,5 @@ function actingClient({ kube, account, controllerIdentity }: MigrationDeps): Kub
   if (account !== undefined)
     return kube.as({ user: `system:serviceaccount:${account.namespace}:${account.name}` });
   if (controllerIdentity) return kube;
-  throw new Refused('it has no account for migrations; start it with --migration-service-account');
+  throw new Refused('no ServiceAccount is configured for migrations; start it with --migration-service-account');
 }

@@ -6,7 +6,7 @@ import { HUB_ANNOTATIONS } from '../../api/migration/names.js';
 import type { Objection } from '../../workflows/migration/contract-steps.js';
 import { readAccountAddon, type GlobalContext } from './global-hub.js';
 
-/** All that the global hub has against source and target. */
+/** Validates the source and target hubs as the global hub sees them, and returns every problem found. */
 export async function checkHubs(context: GlobalContext): Promise<Objection[]> {
   const { from, to } = context.run;
   const [source, target] = await Promise.all(
@@ -19,10 +19,10 @@ export async function checkHubs(context: GlobalContext): Promise<Objection[]> {
         `hub ${to} has no URL in spec.managedClusterClientConfigs, so klusterlets cannot reach it`,
       );
     if ((await readAccountAddon(context)) === undefined)
-      messages.push(`hub ${to} does not have the add-on managed-serviceaccount; enable it`);
+      messages.push(`hub ${to} does not have the managed-serviceaccount add-on; enable it`);
     const [one, other] = [linkOf(source).transport, linkOf(target).transport];
     if (source !== undefined && one !== other)
-      messages.push(`hub ${from} uses transport ${one} and hub ${to} uses ${other}; both need the same`);
+      messages.push(`hub ${from} uses transport ${one} but hub ${to} uses ${other}; both must use the same transport`);
   }
   return messages.map((message) => ({ reason: 'HubClusterInvalid', message }));
 }

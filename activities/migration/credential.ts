@@ -1,4 +1,4 @@
-/** The ManagedServiceAccount whose token lets klusterlets register with the target (M1.6). */
+/** Manages the ManagedServiceAccount whose token lets klusterlets register with the target (M1.6). */
 import { formatDuration } from '../../api/core/duration.js';
 import { readBootstrapKubeconfig } from '../../api/migration/bootstrap-kubeconfig.js';
 import { holderOf, HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
@@ -10,7 +10,10 @@ import { findHolder } from './holders.js';
 import { requirePhase } from './require-phase.js';
 
 const DEFAULT_ACCOUNT_NAMESPACE = 'open-cluster-management-agent-addon';
-/** Between the looks of one attempt for the token. After the last, the attempt fails and says what is missing. */
+/**
+ * Delays between polls for the token within one attempt. After the last poll, the attempt fails and reports what is
+ * missing.
+ */
 const PAUSES_MS = [50, 100, 200, 400, 800, 1600];
 
 const accountKey = ({ run }: GlobalContext): ObjectKey => ({
@@ -19,7 +22,7 @@ const accountKey = ({ run }: GlobalContext): ObjectKey => ({
   name: run.name,
 });
 
-/** Creates the account and waits for its token, which leaves here encrypted or not at all (M4.8). */
+/** Creates the ManagedServiceAccount and waits for its token. The token is never returned unencrypted (M4.8). */
 export async function issueCredential(
   context: GlobalContext,
   { validMs }: { validMs: number },
@@ -43,7 +46,7 @@ export async function issueCredential(
     return makeStatement('credential', { namespace, kubeconfig }, { ...context, now: kube.now() });
   }
   throw new Error(
-    `ManagedServiceAccount ${run.to}/${run.name} has no token yet; look at the add-on managed-serviceaccount of ${run.to}`,
+    `ManagedServiceAccount ${run.to}/${run.name} has no token yet; check the managed-serviceaccount add-on of ${run.to}`,
   );
 }
 
@@ -67,13 +70,13 @@ async function ensureAccount(context: GlobalContext, validMs: number): Promise<v
     throw new Error(`an earlier ${what} is still being deleted`);
   const uid = holderOf(found);
   if (uid === run.uid) return;
-  const holder = uid === undefined ? { name: 'somebody else' } : await findHolder(context, uid);
+  const holder = uid === undefined ? { name: 'another owner' } : await findHolder(context, uid);
   if (holder !== undefined)
-    throw new Refused(`${what} belongs to ${holder.name}; give the migration another name`);
+    throw new Refused(`${what} belongs to ${holder.name}; use a different name for the migration`);
   await kube.replace({ ...found, metadata: { ...found.metadata, annotations }, spec });
 }
 
-/** Deletes the account if it is this migration's, and no other takes it over meanwhile. */
+/** Deletes the ManagedServiceAccount if this migration owns it and no other migration takes it over concurrently. */
 export async function revokeCredential(context: GlobalContext): Promise<void> {
   const found = await context.kube.get<HubObject>(accountKey(context));
   if (holderOf(found) === context.run.uid)

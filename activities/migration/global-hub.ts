@@ -4,11 +4,11 @@ import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import type { MigrationRun } from '../../api/migration/voucher.js';
 import type { KubeClient } from '../../kube/client.js';
 
-/** The global hub during one step of one run. */
+/** Access to the global hub for one step of one run. */
 export interface GlobalContext {
-  /** As the account of migrations. */
+  /** Impersonates the migration ServiceAccount. */
   kube: Pick<KubeClient, 'get' | 'list' | 'create' | 'replace' | 'delete' | 'now'>;
-  /** Of the installation: the locks are there. */
+  /** The namespace that Drover is installed in, which holds the locks. */
   namespace: string;
   run: MigrationRun;
   signer: Signer;
@@ -16,7 +16,7 @@ export interface GlobalContext {
   pause(ms: number): Promise<void>;
 }
 
-/** The add-on of the target that turns ManagedServiceAccounts into tokens. */
+/** Reads the target's managed-serviceaccount add-on, which issues tokens for ManagedServiceAccounts. */
 export const readAccountAddon = ({
   kube,
   run,

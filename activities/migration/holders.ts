@@ -1,4 +1,4 @@
-/** Whether another migration still needs what carries its mark (M1.6, M2.5). */
+/** Determines whether another migration still needs the objects that carry its mark (M1.6, M2.5). */
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { MARK, MIGRATION } from '../../api/migration/names.js';
 import { readResults } from '../../api/migration/results.js';
@@ -10,16 +10,16 @@ import type { GlobalSteps, Objection } from '../../workflows/migration/contract-
 import type { GlobalContext } from './global-hub.js';
 import { requirePhase } from './require-phase.js';
 
-/** Another migration. */
+/** Another migration that owns an object. */
 interface Holder {
-  /** For messages. */
+  /** Display name, for messages. */
   name: string;
   isLive: boolean;
-  /** Clusters that it has ended without finishing. */
+  /** Clusters that the migration left unfinished when it ended. */
   pending: string[];
 }
 
-/** The migration of a uid; undefined when it is gone and its lock is free. */
+/** Finds a migration by UID. Returns undefined if it has been deleted and its lock is released. */
 export async function findHolder(
   { kube, namespace }: GlobalContext,
   uid: string,
@@ -46,12 +46,12 @@ export async function findHolder(
     : undefined;
 }
 
-/** Sorts claims into those that stand, and those that may be taken over. */
+/** Splits claims into those that are still held and those that may be taken over. */
 export async function lookUpHolders(
   context: GlobalContext,
   { claims }: { claims: Record<string, string> },
 ): Promise<ReturnType<GlobalSteps['lookUpHolders']>> {
-  // A preflight has no migration, and cannot claim. Status may be a moment behind.
+  // A preflight check has no migration object and cannot claim clusters. The status may lag slightly behind the run.
   if (context.run.operation !== 'Preflight') await requirePhase(context, 'Validating', { or: 'Pending' });
   const holders = new Map<string, Holder | undefined>();
   const objections: Objection[] = [];
@@ -65,7 +65,7 @@ export async function lookUpHolders(
       objections.push({
         reason: 'ClusterValidateFailed',
         cluster,
-        message: `${holder.name} has claimed it; ${holder.isLive ? 'wait for its end' : 'ask it to roll back or clean first'}`,
+        message: `${holder.name} has claimed it; ${holder.isLive ? 'wait for that migration to finish' : 'roll back or clean up that migration first'}`,
       });
   }
   return {

@@ -1,4 +1,6 @@
-/** A voucher outlives its run. It must not be good for new claims or a new token then. */
+/**
+ * A signed token outlives its run. Once the run is over, the token must not authorize new claims or a new credential.
+ */
 import { MIGRATION } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { Refused } from '../../api/migration/voucher.js';
@@ -7,10 +9,10 @@ import type { GlobalContext } from './global-hub.js';
 type Phase = NonNullable<NonNullable<Migration['status']>['phase']>;
 
 /**
- * Reads the migration of the run. One that has no status yet is Pending.
+ * Reads the run's migration and checks its phase. A migration without a status counts as Pending.
  *
- * @param options.or a second phase that will do
- * @throws Refused if the migration is gone, was made anew, or is in another phase
+ * @param options.or a second acceptable phase
+ * @throws MigrationRejectedError if the migration was deleted or recreated, or is in another phase
  */
 export async function requirePhase(
   { kube, run }: GlobalContext,
@@ -19,6 +21,6 @@ export async function requirePhase(
 ): Promise<Migration> {
   const migration = await kube.get<Migration>({ ...MIGRATION, namespace: run.namespace, name: run.name });
   if (migration?.metadata.uid !== run.uid || ![phase, or].includes(migration.status?.phase ?? 'Pending'))
-    throw new Refused(`the migration is gone, or is not ${phase}`);
+    throw new Refused(`the migration no longer exists or is not ${phase}`);
   return migration;
 }

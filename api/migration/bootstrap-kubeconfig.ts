@@ -1,6 +1,6 @@
 import { HUB_KINDS, type HubObject, type ManagedCluster } from './hub-kinds.js';
 
-/** Reads one object of the global hub. */
+/** Reads one object from the global hub. */
 type Get = <T>(key: {
   apiVersion: string;
   kind: string;
@@ -8,11 +8,13 @@ type Get = <T>(key: {
   name: string;
 }) => Promise<T | undefined>;
 
-/** Address of a hub's API server. */
 export const urlOf = (hub: ManagedCluster | undefined): string | undefined =>
   hub?.spec.managedClusterClientConfigs?.[0]?.url || undefined;
 
-/** The kubeconfig by which klusterlets register with the target (M1.6); undefined until the token is there. */
+/**
+ * Builds the kubeconfig that klusterlets use to register with the target (M1.6). Returns undefined until the token
+ * exists.
+ */
 export async function readBootstrapKubeconfig(
   get: Get,
   { to, name }: { to: string; name: string },
@@ -22,7 +24,7 @@ export async function readBootstrapKubeconfig(
     get<HubObject>({ ...HUB_KINDS.managedAccount, namespace: to, name }),
     get<HubObject & { data?: Record<string, string> }>({ ...HUB_KINDS.secret, namespace: to, name }),
   ]);
-  // The Secret of an earlier account of this name may still be there, with a token that is void.
+  // The Secret of an earlier account with the same name may still exist, and its token is no longer valid.
   const isOfAccount =
     secret?.metadata.ownerReferences?.some(({ uid }) => uid === account?.metadata.uid) === true;
   const { token, 'ca.crt': ca } = secret?.data ?? {};

@@ -1,4 +1,7 @@
-/** Messages as CloudEvents and back. The two protocols differ only as {@link LAYOUTS} says (M9.3). */
+/**
+ * Encodes messages as CloudEvents and decodes them. {@link LAYOUTS} holds every difference between the two protocols
+ * (M9.3).
+ */
 import { z } from 'zod';
 import { EVENT_PROTOCOLS, type EventProtocol } from './hub-link.js';
 import { GLOBAL_HUB, type Heading, type Message, type Order, type Role } from './messages.js';
@@ -10,11 +13,11 @@ export type EventFields = Record<string, unknown>;
 
 interface Layout {
   types: Record<Role | 'report', string>;
-  /** Where id and stage stand. */
+  /** Places the migration ID and the stage in either the attributes or the data. */
   identify(migrationId: string, stage: string | undefined): { attributes?: object; data?: object };
-  /** What an order tells a target beside the name of the account. */
+  /** The fields that an order to the target carries in addition to the account name. */
   forTarget(order: Order): object;
-  /** Further attributes of a report. */
+  /** Additional attributes of a report. */
   ofReport: object;
 }
 
@@ -39,7 +42,7 @@ const LAYOUTS: Record<EventProtocol, Layout> = {
   },
 };
 
-/** The event of a message, without its id. */
+/** Encodes a message as an event. The caller adds the event ID. */
 export function encodeMessage(message: Message, protocol: EventProtocol): EventFields {
   const layout = LAYOUTS[protocol];
   const { type, stage, attributes, data } = partsOf(message, layout);
@@ -96,7 +99,7 @@ function partsOf(
   }
 }
 
-/** The Secret is named in the stages that delete it, too. */
+/** The order also names the bootstrap Secret in the stages that delete it. */
 function forSource({ peer = '', placement, stage, kubeconfig }: Order): object {
   const secret = {
     metadata: { namespace: BOOTSTRAP_NAMESPACE, name: bootstrapSecretName(peer) },
@@ -109,7 +112,7 @@ function forSource({ peer = '', placement, stage, kubeconfig }: Order): object {
   };
 }
 
-/** Go writes what is absent as null, or as an empty text. */
+/** Go serializes an absent value as null or as an empty string. */
 const maybe = <T extends z.ZodType>(type: T): z.ZodType<z.infer<T> | undefined> =>
   z.preprocess((value) => (value === null || value === '' ? undefined : value), type.optional());
 const name = z.string().regex(/^[a-z0-9][-a-z0-9.]{0,252}$/);
@@ -150,18 +153,18 @@ const eventSchema = z.object({
     installNamespace: maybe(name),
     managedServiceAccountInstallNamespace: maybe(name),
     totalClusters: maybe(z.int()),
-    // The second spelling is that of the earliest agents.
+    // The earliest Global Hub agents use the misspelled field name.
     migrationClusterResources: maybe(
       z.array(z.object({ clusterName: name, resourceList: objects, resouceList: objects })),
     ),
   }),
 });
 
-/** The protocol that an event type belongs to; undefined for the many events on the same topics that are about other things. */
+/** Returns the protocol of an event type, or undefined for the many unrelated events on the same topics. */
 export const protocolOf = (type: unknown): EventProtocol | undefined =>
   EVENT_PROTOCOLS.find((protocol) => Object.values<unknown>(LAYOUTS[protocol].types).includes(type));
 
-/** The message in an event that anybody may have sent; undefined where it holds none. */
+/** Decodes an untrusted event. Returns undefined if it does not contain a valid migration message. */
 export function decodeEvent(fields: EventFields): Message | undefined {
   const { data: event } = eventSchema.safeParse(fields);
   if (event === undefined || protocolOf(fields.type) === undefined) return undefined;

@@ -1,18 +1,18 @@
-/** The keys of an agent: Ed25519 for what it states, HPKE (RFC 9180) for what only it may read (M4.8). */
+/** A hub agent's keys: Ed25519 to sign statements, and HPKE (RFC 9180) for data that only the agent may read (M4.8). */
 import { hkdfSync, type webcrypto } from 'node:crypto';
 import { Aes256Gcm, CipherSuite, DhkemP256HkdfSha256, HkdfSha256 } from '@hpke/core';
 import { createSigner, SEED_BYTES, type Signer } from '../core/signature.js';
 
-/** The private side of a hub's key. */
+/** A hub's key pair, including the private operations. */
 export interface HubIdentity {
-  /** `<signing key>.<encryption key>`: what an administrator trusts. */
+  /** `<signing key>.<encryption key>`. This is the value that an administrator trusts. */
   publicKey: string;
   signer: Signer;
-  /** Rejects when the text was changed, or was encrypted for another key or context. */
+  /** Rejects if the ciphertext was modified, or was encrypted for another key or context. */
   decrypt(encrypted: string, context: string): Promise<string>;
 }
 
-/** Encrypts a text for the holder of a hub's key. It can be read only in the same context. */
+/** Encrypts text for the holder of a hub's key. Decryption requires the same context. */
 export type Encrypt = (text: string, to: { publicKey: string; context: string }) => Promise<string>;
 
 const cipherSuite = (): CipherSuite =>
@@ -21,7 +21,7 @@ const bytesOf = (text: string, encoding: 'base64url' | 'utf8'): ArrayBuffer =>
   new Uint8Array(Buffer.from(text, encoding)).buffer;
 const encode = (bytes: ArrayBuffer): string => Buffer.from(bytes).toString('base64url');
 
-/** Whether a text has the form of a hub's public key. */
+/** Whether a string has the format of a hub's public key. */
 export const isHubKey = (text: string): boolean => /^[\w-]{43}\.[\w-]{87}$/.test(text);
 
 /** The part of a hub's public key that verifies signatures. */
@@ -47,7 +47,6 @@ export async function deriveHubIdentity(seed: Uint8Array): Promise<HubIdentity> 
   };
 }
 
-/** See {@link Encrypt}. */
 export const encryptForHub: Encrypt = async (text, { publicKey, context }) => {
   const suite = cipherSuite();
   const recipientPublicKey = (await suite.kem.deserializePublicKey(

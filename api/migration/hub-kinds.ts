@@ -1,4 +1,4 @@
-/** The kinds that a migration reads and writes on hubs, with the fields that it uses. */
+/** The kinds that a migration reads and writes on hubs, typed with only the fields that it uses. */
 import type { ObjectMeta } from '../core/schema.js';
 import { HUB_ANNOTATIONS, MARK } from './names.js';
 
@@ -7,7 +7,6 @@ const ocm = (group: string, version: string, kind: string): { apiVersion: string
   kind,
 });
 
-/** The kinds, as a client asks for them. */
 export const HUB_KINDS = {
   cluster: ocm('cluster', 'v1', 'ManagedCluster'),
   placement: ocm('cluster', 'v1beta1', 'Placement'),
@@ -28,7 +27,6 @@ export const HUB_KINDS = {
   binding: { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding' },
 } as const;
 
-/** Any object of a hub. */
 export interface HubObject {
   apiVersion?: string;
   kind?: string;
@@ -37,7 +35,6 @@ export interface HubObject {
   [field: string]: unknown;
 }
 
-/** A cluster as a hub knows it. */
 export interface ManagedCluster extends HubObject {
   spec: {
     hubAcceptsClient?: boolean;
@@ -46,7 +43,7 @@ export interface ManagedCluster extends HubObject {
   };
 }
 
-/** What a hub wants applied in a cluster. */
+/** The manifests that a hub applies to a managed cluster. */
 export interface ManifestWork extends HubObject {
   spec: {
     workload?: {
@@ -56,23 +53,22 @@ export interface ManifestWork extends HubObject {
   };
 }
 
-/** Whether an object has a condition that is True. */
 export const isTrue = (object: HubObject | undefined, type: string): boolean =>
   object?.status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') ===
   true;
 
-/** Whether a hub has heard from a cluster lately. */
+/** Whether the hub has received a recent heartbeat from the cluster. */
 export const isAvailable = (cluster: ManagedCluster | undefined): boolean =>
   isTrue(cluster, 'ManagedClusterConditionAvailable');
 
-/** Whether a cluster is the hub that lists it. */
+/** Whether a ManagedCluster represents the hub itself. */
 export const isLocalCluster = ({ metadata }: ManagedCluster): boolean =>
   metadata.name === 'local-cluster' || metadata.labels?.['local-cluster'] === 'true';
 
-/** Whether a cluster manages clusters itself. */
+/** Whether a cluster is itself a hub. */
 export const isHub = (cluster: ManagedCluster): boolean =>
   cluster.metadata.annotations?.[HUB_ANNOTATIONS.isHub] === 'true' || isLocalCluster(cluster);
 
-/** Uid of the migration that has created or claimed an object. */
+/** Returns the UID of the migration that created or claimed an object. */
 export const holderOf = (object: Pick<HubObject, 'metadata'> | undefined): string | undefined =>
   object?.metadata.annotations?.[MARK]?.split('/')[0];

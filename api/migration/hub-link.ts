@@ -1,18 +1,20 @@
-/** How the global hub reaches the agent of a hub, as annotations of the hub's ManagedCluster say (M8.5, M9.3). */
+/** How the global hub reaches a hub's agent, as configured by annotations on the hub's ManagedCluster (M8.5, M9.3). */
 import type { HubObject } from './hub-kinds.js';
 import { HUB_ANNOTATIONS } from './names.js';
 
-/** `native`: tasks of Temporal. The others carry CloudEvents. */
+/** `native` uses Temporal tasks. The other transports carry CloudEvents. */
 export const TRANSPORTS = ['native', 'kafka', 'http'] as const;
-/** Layouts of CloudEvents: that of Global Hub today, and an earlier one. */
+/**
+ * CloudEvent layouts: the one that Global Hub uses today, and an earlier one (`seed`, which users write as
+ * `directional`).
+ */
 export const EVENT_PROTOCOLS = ['current', 'seed'] as const;
-/** One of {@link EVENT_PROTOCOLS}. */
 export type EventProtocol = (typeof EVENT_PROTOCOLS)[number];
 
 /** Values that the protocol annotation accepts. `directional` is stored and signed as its older name, `seed`. */
 export const PROTOCOL_NAMES = [...EVENT_PROTOCOLS, 'directional'] as const;
 
-/** The annotations with their defaults. They are checked in Validating. */
+/** Reads the link annotations and applies their defaults. The Validating stage checks the values. */
 export function linkOf(hub: HubObject | undefined): { transport: string; protocol: string; key: string } {
   const annotations = hub?.metadata.annotations ?? {};
   return {
@@ -22,15 +24,15 @@ export function linkOf(hub: HubObject | undefined): { transport: string; protoco
   };
 }
 
-/** What a voucher says about the agents of two hubs. */
+/** The part of a signed token that describes the agents of both hubs. */
 export interface Links {
-  /** The trusted keys; empty where a hub has none. */
+  /** The trusted keys. A key is empty if the hub has none. */
   keys: { source: string; target: string };
-  /** Absent: the agents are native. */
+  /** Absent if the agents use the native transport. */
   events?: { transport: 'kafka' | 'http'; source: EventProtocol; target: EventProtocol };
 }
 
-/** Reads that from both hubs. */
+/** Reads the links of the source and the target, in that order. */
 export function linksOf(hubs: readonly (HubObject | undefined)[]): Links {
   const [source, target] = [linkOf(hubs[0]), linkOf(hubs[1])];
   const keys = { source: source.key, target: target.key };

@@ -1,10 +1,13 @@
-/** The locks of migrations, as Leases (M2.2). The bridge takes them; the gateway learns from them which migrations run. */
+/**
+ * Migration locks, stored as Leases (M2.2). The bridge acquires them, and the gateway reads them to find running
+ * migrations.
+ */
 import { createHash } from 'node:crypto';
 import { GROUP } from '../core/group.js';
 import { HUB_KINDS, type HubObject } from './hub-kinds.js';
 import { MARK } from './names.js';
 
-/** One epoch of one migration. */
+/** Identifies one epoch of one migration. */
 export interface Holder {
   namespace: string;
   name: string;
@@ -12,20 +15,18 @@ export interface Holder {
   epoch: number;
 }
 
-/** A lock. */
 export type Lease = HubObject & { spec?: { holderIdentity?: string } };
 
 const HOLDER = `${GROUP}/holder`;
 const RESOURCE = `${GROUP}/locks`;
 
-/** What every migration locks. */
+/** The resource that every migration locks: its pair of hubs. */
 export const pairResource = ({ from, to }: { from: string; to: string }): string => `pair ${from} ${to}`;
 
-/** Name of the Lease of a resource. */
 export const leaseName = (resource: string): string =>
   `drover-migration-${createHash('sha256').update(resource).digest('hex').slice(0, 16)}`;
 
-/** The Lease by which a holder has a resource. */
+/** Builds the Lease that locks a resource for a holder. */
 export const leaseOf = (resource: string, holder: Holder, namespace: string): Lease => ({
   ...HUB_KINDS.lease,
   metadata: {
@@ -37,7 +38,7 @@ export const leaseOf = (resource: string, holder: Holder, namespace: string): Le
   spec: { holderIdentity: `${holder.uid}/${holder.epoch}` },
 });
 
-/** Who holds a Lease, and the hubs if it locks a pair. */
+/** Returns the holder of a Lease, and the two hubs if the Lease locks a pair. */
 export function readLease({ metadata, spec }: Lease): {
   holder: Holder;
   pair?: { from: string; to: string };

@@ -1,16 +1,16 @@
-/** What global hub and agents tell each other by CloudEvents, whatever the layout on the wire (M9.3). */
+/** The messages that the global hub and the agents exchange as CloudEvents, independent of the wire layout (M9.3). */
 import type { Stage } from './stages.js';
 
-/** What the global hub calls itself in events. */
+/** The name of the global hub in events. */
 export const GLOBAL_HUB = 'global-hub';
 
 /** A stage that agents take part in. */
 export type AgentStage = Exclude<Stage, 'Pending'>;
 
-/** What a hub is in a migration. */
+/** A hub's role in a migration. */
 export type Role = 'source' | 'target';
 
-/** What every message has. Times are in milliseconds since the epoch. */
+/** Fields common to all messages. Times are in milliseconds since the Unix epoch. */
 export interface Heading {
   sender: string;
   receiver: string;
@@ -19,50 +19,49 @@ export interface Heading {
   expires?: number;
 }
 
-/** The global hub asks a hub to do its part of a stage. */
+/** A request from the global hub that a hub execute its part of a stage. */
 export interface Order extends Heading {
   kind: 'order';
   role: Role;
   stage: AgentStage;
-  /** The other hub. Protocol `seed` does not tell a target. */
+  /** The other hub. The `seed` (directional) protocol does not send it to the target. */
   peer?: string;
   clusters: string[];
-  /** `<uid>/<epoch>`, which stays the same when the id changes (M9.7). Agents of another make ignore it. */
+  /** `<uid>/<epoch>`, which stays the same when the migration ID changes (M9.7). Third-party agents ignore it. */
   run?: string;
   rollbackStage?: string;
-  /** For a source. The kubeconfig is in base64. */
+  /** Source only, like `kubeconfig`, which is base64-encoded. */
   placement?: string;
   kubeconfig?: string;
-  /** For a target. */
+  /** Target only. */
   account?: { name: string; namespace?: string };
 }
 
-/** The source sends the target the objects of some clusters. */
+/** The objects of some clusters, sent from the source to the target. */
 export interface Bundle extends Heading {
   kind: 'bundle';
-  /** Clusters in all bundles together. */
+  /** The number of clusters across all bundles. */
   total: number;
   clusters: { name: string; objects: Record<string, unknown>[] }[];
 }
 
-/** What a hub says about a stage. */
+/** The result that a hub reports for a stage. */
 export interface Findings {
   errMessage?: string;
   managedClusters?: string[];
   clusterErrors?: Record<string, string>;
   failedClusters?: string[];
-  /** This report only says which clusters have not arrived; the result of the rollback follows. */
+  /** Set on an interim report that only lists the clusters that did not register. The rollback result follows. */
   failedClustersReported?: boolean;
-  /** The agent has started anew, and has forgotten what it was asked. */
+  /** The agent has restarted and lost its orders. */
   resync?: boolean;
 }
 
-/** A hub answers. A resync has neither id nor stage. */
+/** A hub's response. A resync report has no migration ID or stage. */
 export interface Report extends Heading {
   kind: 'report';
   stage?: AgentStage;
   findings: Findings;
 }
 
-/** Any of them. */
 export type Message = Order | Bundle | Report;

@@ -1,10 +1,9 @@
-/** Names that migrations share with Multicluster Global Hub and Open Cluster Management, and our own beside them. */
+/** Names shared with Multicluster Global Hub and Open Cluster Management, and Drover's own names for migrations. */
 import { GROUP } from '../core/group.js';
 import type { KindName } from '../core/kind-descriptor.js';
 
 const GLOBAL_HUB = 'global-hub.open-cluster-management.io';
 
-/** What the kind is called. */
 export const MIGRATION_NAME = {
   group: GLOBAL_HUB,
   version: 'v1alpha1',
@@ -16,17 +15,15 @@ export const MIGRATION_NAME = {
   scope: 'Namespaced',
 } as const satisfies KindName;
 
-/** The kind, as a client asks for it. */
 export const MIGRATION = { apiVersion: `${GLOBAL_HUB}/v1alpha1`, kind: MIGRATION_NAME.kind } as const;
 
-/** Where migrations are served unless the bridge is told otherwise. */
+/** The default namespace in which the bridge serves migrations. */
 export const GLOBAL_HUB_NAMESPACE = 'multicluster-global-hub';
 
-/** Annotations of a migration. */
 export const MIGRATION_ANNOTATIONS = {
-  /** By a person: `rollback` or `clean` (M6.4). */
+  /** Set by the user to `rollback` or `clean` (M6.4). */
   request: `${GLOBAL_HUB}/migration-request`,
-  /** By a person: namespace of the ServiceAccount on the target. */
+  /** Set by the user to the namespace of the ServiceAccount on the target. */
   installNamespace: `${GLOBAL_HUB}/managed-serviceaccount-install-namespace`,
   workflowId: `${GROUP}/workflow-id`,
   runId: `${GROUP}/run-id`,
@@ -34,13 +31,13 @@ export const MIGRATION_ANNOTATIONS = {
   epoch: `${GROUP}/epoch`,
 } as const;
 
-/** Finalizers of a migration: ours, and the one that older releases of Global Hub left. */
+/** Drover's finalizer, and the one left by older releases of Global Hub. */
 export const MIGRATION_FINALIZERS = {
   own: `${GROUP}/migration-cleanup`,
   inherited: `${GLOBAL_HUB}/migration-cleanup`,
 } as const;
 
-/** Annotations of a hub's ManagedCluster on the global hub. */
+/** Annotations on a hub's ManagedCluster on the global hub. */
 export const HUB_ANNOTATIONS = {
   isHub: 'addon.open-cluster-management.io/on-multicluster-hub',
   key: `${GROUP}/hub-key`,
@@ -48,12 +45,15 @@ export const HUB_ANNOTATIONS = {
   protocol: `${GROUP}/hub-protocol`,
 } as const;
 
-/** Annotation on what a migration creates or claims, and label of its locks. The value begins with the migration's uid. */
+/**
+ * The ownership mark: an annotation on objects that a migration creates or claims, and a label on its locks. The value
+ * begins with the migration's UID.
+ */
 export const MARK = `${GROUP}/migration`;
 
-/** Annotations of a ManagedCluster that moves. */
+/** Annotations on a ManagedCluster that is being migrated. */
 export const CLUSTER_ANNOTATIONS = {
-  /** What a rollback has to know, as JSON. */
+  /** The state that a rollback needs, as JSON. */
   before: `${GROUP}/before`,
   migrating: `${GLOBAL_HUB}/migrating`,
   klusterletConfig: 'agent.open-cluster-management.io/klusterlet-config',
@@ -62,9 +62,9 @@ export const CLUSTER_ANNOTATIONS = {
   acceptedOn: 'open-cluster-management.io/automatically-accepted-on',
 } as const;
 
-/** Name of the Secret on the source by which klusterlets reach a target. */
+/** Name of the Secret on the source that klusterlets use to reach the target. */
 export const bootstrapSecretName = (to: string): string => `bootstrap-${to}`;
-/** Namespace of that Secret. */
+/** Namespace of the bootstrap Secret. */
 export const BOOTSTRAP_NAMESPACE = 'multicluster-engine';
-/** Name of the KlusterletConfig that hands that Secret to klusterlets. */
+/** Name of the KlusterletConfig that delivers the bootstrap Secret to klusterlets. */
 export const klusterletConfigName = (to: string): string => `migration-${to}`;

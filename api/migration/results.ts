@@ -1,8 +1,8 @@
-/** The result ConfigMap of a migration (M1.7). */
+/** Reads and writes a migration's result ConfigMap (M1.7). */
 import { isObject, parseJson } from '../core/json.js';
 import { hasMoved, namesWhere, RESULTS, type ClusterResults } from './stages.js';
 
-/** Reads the results from the data of the ConfigMap. What is not a result is left out: people can edit it. */
+/** Parses the results in the ConfigMap's data. Invalid entries are skipped, because users can edit the ConfigMap. */
 export function readResults(data: Record<string, string> | undefined): ClusterResults {
   const value = parseJson(data?.clusters ?? '');
   const entries = Object.entries(isObject(value) ? value : {});
@@ -11,14 +11,14 @@ export function readResults(data: Record<string, string> | undefined): ClusterRe
   ) as ClusterResults;
 }
 
-/** Whether {@link readResults} leaves something out. Drover writes no ConfigMap without a result. */
+/** Whether {@link readResults} skips any entry. Drover never writes the ConfigMap without at least one result. */
 export function areResultsDamaged(data: Record<string, string> | undefined): boolean {
   const read = Object.keys(readResults(data)).length;
   const all = parseJson(data?.['all-clusters'] ?? '');
   return read === 0 || (Array.isArray(all) && read < all.length);
 }
 
-/** The data with newer results laid over it. No cluster is dropped, and none goes back to Pending. */
+/** Merges newer results into the data. No cluster is dropped, and none returns to Pending. */
 export function withResults(
   data: Record<string, string> | undefined,
   newer: ClusterResults,

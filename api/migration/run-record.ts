@@ -1,6 +1,7 @@
 /**
- * Which run works for a migration (M1.2). The schema has no field for that, so the record is the message of a condition: there
- * it changes in one write with the phase, and those who may only edit the object cannot touch it. Annotations repeat it.
+ * Records which run executes a migration (M1.2). The schema has no field for this, so the record is stored in a
+ * condition's message. There it is updated atomically with the phase, and users who can edit only the object, not its
+ * status, cannot change it. Annotations hold a copy.
  */
 import { ANNOTATIONS } from '../core/group.js';
 import { MIGRATION_ANNOTATIONS } from './names.js';
@@ -10,15 +11,15 @@ import type { Operation } from './voucher.js';
 
 /** The run of one epoch. */
 export interface RunRecord {
-  /** Of the migration that it was written for: a restored copy has another one. */
+  /** UID of the migration that the record was written for. A restored copy has a different UID. */
   uid: string;
   epoch: number;
   operation: Operation;
   from: string;
   to: string;
-  /** The phase that a further epoch returns to. */
+  /** The phase that the migration returns to when a later epoch ends. */
   endsIn?: EndPhase;
-  /** Absent until the start is confirmed; likewise the two ids of its Temporal. */
+  /** Absent until the start is confirmed, as are the Temporal cluster and namespace IDs. */
   runId?: string;
   clusterId?: string;
   namespaceId?: string;
@@ -35,13 +36,12 @@ export const RECORD_ANNOTATIONS = [
   MIGRATION_ANNOTATIONS.epoch,
 ] as const;
 
-/** A condition of a migration. */
 export const conditionOf = (
   { status }: Pick<Migration, 'status'>,
   type: string,
 ): MigrationCondition | undefined => status?.conditions?.find((condition) => condition.type === type);
 
-/** The condition that keeps a record. */
+/** Builds the condition that stores a record. */
 export function recordCondition({
   operation,
   ...fields
@@ -52,7 +52,9 @@ export function recordCondition({
   return { type: TYPE, status: 'True', reason: operation, message: pairs.join(' ') };
 }
 
-/** The record of a migration; undefined before its start, and in a copy of another one. */
+/**
+ * Reads a migration's run record. Returns undefined before the migration starts, and for a copy of another migration.
+ */
 export function recordOf(migration: Migration): RunRecord | undefined {
   const condition = conditionOf(migration, TYPE);
   if (condition === undefined) return repeatedRecord(migration);
@@ -64,8 +66,9 @@ export function recordOf(migration: Migration): RunRecord | undefined {
 }
 
 /**
- * The record from its annotations, where somebody has erased the condition. They count only past Pending, so that those who cannot
- * write status cannot make a migration live. The operation matters only for a start, which is over: it is inferred.
+ * Recovers the record from annotations if the condition was removed. The annotations count only after Pending, so that
+ * users who cannot write status cannot make a migration appear to be running. The operation is inferred, because it
+ * matters only for starting the run, which has already happened.
  */
 function repeatedRecord({ metadata, spec, status }: Migration): RunRecord | undefined {
   const { uid, annotations = {} } = metadata;
@@ -77,7 +80,7 @@ function repeatedRecord({ metadata, spec, status }: Migration): RunRecord | unde
   const [clusterId, namespaceId] = (annotations[MIGRATION_ANNOTATIONS.temporal] ?? '')
     .split('/')
     .map((id) => id || undefined);
-  // Global Hub's own definition lets an object in without a spec.
+  // Global Hub's own CRD admits objects without a spec.
   const { from, to } = { ...spec };
   return {
     uid,

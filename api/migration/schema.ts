@@ -1,4 +1,4 @@
-/** The fields of Global Hub's kind, no more and no fewer (M1.1). What else must hold is in `validate.ts`. */
+/** Exactly the fields of Global Hub's kind (M1.1). Further constraints are in `validate.ts`. */
 import { z } from 'zod';
 import { cel, conditionSchema, time, type KubernetesObject } from '../core/schema.js';
 import { PHASES } from './stages.js';
@@ -7,8 +7,8 @@ export const migrationSpecSchema = z
   .object({
     from: z
       .string()
-      .describe('The hub that the clusters leave: the name of its ManagedCluster on the global hub.'),
-    to: z.string().describe('The hub that the clusters join.'),
+      .describe('The source hub: the name of its ManagedCluster on the global hub.'),
+    to: z.string().describe('The target hub: the name of its ManagedCluster on the global hub.'),
     includedManagedClusters: z
       .array(z.string())
       .optional()
@@ -17,7 +17,7 @@ export const migrationSpecSchema = z
       .string()
       .optional()
       .describe(
-        "A Placement in the agent's namespace on the source. The clusters that it selects at the start are moved.",
+        'Name of a Placement in the agent\'s namespace on the source hub. The clusters that it selects when the migration starts are moved.',
       ),
     supportedConfigs: z
       .object({
@@ -25,11 +25,11 @@ export const migrationSpecSchema = z
           .string()
           .optional()
           .describe(
-            'Time for each stage, from 1s to 24h. Default: 5m, and 12m for Registering and Rollbacking.',
+            'Timeout for each stage, from 1s to 24h. Default: 5m, or 12m for Registering and Rollbacking.',
           ),
       })
       .optional()
-      .describe('Settings of this migration.'),
+      .describe('Settings for this migration.'),
   })
   .meta(
     cel({
@@ -38,27 +38,24 @@ export const migrationSpecSchema = z
         'exactly one of includedManagedClustersPlacementRef or includedManagedClusters must be specified',
     }),
   )
-  .describe('Which clusters move, and between which hubs.');
+  .describe('The clusters to move, and the source and target hubs.');
 
 const migrationConditionSchema = conditionSchema
-  .extend({ lastUpdateTime: time('When status, reason or message last changed.') })
+  .extend({ lastUpdateTime: time('When the status, reason or message last changed.') })
   .describe('A condition.');
 
 export const migrationStatusSchema = z
   .object({
-    phase: z.enum(PHASES).optional().describe('How far the migration is.'),
+    phase: z.enum(PHASES).optional().describe('Current phase of the migration.'),
     conditions: z
       .array(migrationConditionSchema)
       .optional()
-      .describe('One condition for each stage that has begun, and some about the whole.'),
+      .describe('One condition for each stage that has started, plus conditions for the migration as a whole.'),
   })
-  .describe('How far the migration is. The ConfigMap of the same name has the result of each cluster.');
+  .describe('Progress of the migration. The ConfigMap with the same name holds the result for each cluster.');
 
-/** What a migration is asked to do. */
 export type MigrationSpec = z.infer<typeof migrationSpecSchema>;
-/** How far it is. */
 export type MigrationStatus = z.infer<typeof migrationStatusSchema>;
-/** One of its conditions. */
 export type MigrationCondition = z.infer<typeof migrationConditionSchema>;
 /** A ManagedClusterMigration. */
 export type Migration = KubernetesObject<MigrationSpec, MigrationStatus>;

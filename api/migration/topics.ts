@@ -1,13 +1,13 @@
 /** The Kafka topics of Global Hub (M9.2). */
 
-/** The topic that all hubs report on where they have none of their own. */
+/** The status topic for hubs that do not have their own. */
 export const SHARED_STATUS_TOPIC = 'gh-status';
 
 /** The topic for orders and bundles. */
 export const orderTopic = (existing: readonly string[]): string =>
   existing.includes('gh-migration') ? 'gh-migration' : 'gh-spec';
 
-/** The hub that alone may write to a topic. */
+/** Returns the only hub that may write to a topic. */
 export const ownerOfTopic = (topic: string): string | undefined => /^gh-status\.(.+)$/.exec(topic)?.[1];
 
 /** The topic that a hub reports on. */

@@ -4,7 +4,7 @@ import { cutText } from '../core/text.js';
 import type { MigrationSpec } from './schema.js';
 import { firstFive } from './stages.js';
 
-/** Most clusters of one migration. */
+/** Maximum number of clusters in one migration. */
 export const MAX_CLUSTERS = 2000;
 
 const MINUTE_MS = 60_000;
@@ -24,22 +24,24 @@ const warning = (path: string, message: string): Problem => ({
 });
 const show = (value: string): string => JSON.stringify(cutText(value, 70, '…'));
 
-/** What is wrong or doubtful in a spec (M1.3). Admission, bridge and command line all ask this. */
+/** Returns the errors and warnings for a spec (M1.3). Used by the admission webhook, the bridge and the CLI. */
 export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] {
   const { from = '', to = '' } = spec;
   return [
     ...checkLabel('spec.from', from),
     ...checkLabel('spec.to', to),
-    ...(from === to ? [error('spec.to', `${show(to)} is also spec.from; name two different hubs`)] : []),
+    ...(from === to ? [error('spec.to', `${show(to)} is the same as spec.from; specify two different hubs`)] : []),
     ...checkSelection(spec),
     ...checkTimeout(spec.supportedConfigs?.stageTimeout),
   ];
 }
 
-/** How long stages may take, in milliseconds: those in which klusterlets change their hub, and the others. */
+/**
+ * Stage timeouts in milliseconds: `switchMs` for stages in which klusterlets switch hubs, and `stageMs` for the rest.
+ */
 export function stageTimes(spec: MigrationSpec): { stageMs: number; switchMs: number } {
   const given = parseDuration(spec.supportedConfigs?.stageTimeout ?? '');
-  // A klusterlet that has missed the flip looks for another hub after ten minutes.
+  // A klusterlet that missed the flip tries another hub after ten minutes.
   return { stageMs: given ?? 5 * MINUTE_MS, switchMs: given ?? 12 * MINUTE_MS };
 }
 
@@ -49,7 +51,7 @@ const checkLabel = (path: string, name: string): Problem[] =>
     : [
         error(
           path,
-          `${show(name)} is not a cluster name; use 1 to 63 lower-case letters, digits and "-", with no "-" at either end`,
+          `${show(name)} is not a valid cluster name; use 1 to 63 lowercase letters, digits and "-", with no "-" at either end`,
         ),
       ];
 
@@ -61,7 +63,7 @@ function checkSelection(spec: Partial<MigrationSpec>): Problem[] {
     return [
       error(
         'spec',
-        `selects clusters ${hasList ? 'twice' : 'in no way'}; give either includedManagedClusters with at least one name, or includedManagedClustersPlacementRef`,
+        `${hasList ? 'selects clusters twice' : 'selects no clusters'}; set either includedManagedClusters with at least one name, or includedManagedClustersPlacementRef`,
       ),
     ];
   if (!hasList)
@@ -70,7 +72,7 @@ function checkSelection(spec: Partial<MigrationSpec>): Problem[] {
       : [
           error(
             `${path}PlacementRef`,
-            `${show(placement)} is not the name of a Placement; give it without a namespace`,
+            `${show(placement)} is not a valid Placement name; specify the name without a namespace`,
           ),
         ];
   const seen = new Set<string>();
@@ -78,7 +80,7 @@ function checkSelection(spec: Partial<MigrationSpec>): Problem[] {
   for (const name of names) (seen.has(name) ? repeated : seen).add(name);
   if (seen.size > MAX_CLUSTERS)
     return [
-      error(path, `has ${seen.size} clusters, and at most ${MAX_CLUSTERS} are allowed; split the migration`),
+      error(path, `has ${seen.size} clusters, but at most ${MAX_CLUSTERS} are allowed; split the migration`),
     ];
   return [
     ...names.flatMap((name, index) => checkLabel(`${path}[${index}]`, name)),
@@ -98,7 +100,7 @@ function checkTimeout(text: string | undefined): Problem[] {
     ? [
         warning(
           path,
-          `${show(text)} is less than a minute; a real klusterlet may need longer to change its hub`,
+          `${show(text)} is less than a minute; a real klusterlet may need longer to switch hubs`,
         ),
       ]
     : [];

@@ -1,8 +1,8 @@
-/** What each reason of M1.4 means for an operator. */
+/** Troubleshooting advice for each condition reason in M1.4. */
 import type { Migration } from '../../../api/migration/schema.js';
 import { isEndPhase, STAGES } from '../../../api/migration/stages.js';
 
-/** One thing that has happened, and what to do about it. */
+/** One problem and the next step to take. */
 export interface Explanation {
   condition: string;
   reason: string;
@@ -13,40 +13,42 @@ export interface Explanation {
 const ANEW = 'Then create a new migration.';
 const UNCHANGED = 'Nothing was changed.';
 
-/** By `<condition> <reason>`, else by reason, else by condition. NAME stands for the migration. */
+/**
+ * Looked up by `<condition> <reason>`, then by reason, then by condition. NAME is replaced with the migration's name.
+ */
 const ADVICE: Record<string, string> = {
   'MigrationStarted Waiting':
-    'It starts by itself when it is its turn. To give up: drover migration cancel NAME',
+    'The migration is queued and starts automatically. To cancel it: drover migration cancel NAME',
   Waiting:
-    'Nothing needs doing yet: the stage goes on until its deadline. To follow it: drover migration watch NAME',
+    'No action is needed yet: the stage continues until its deadline. To watch it: drover migration watch NAME',
   Cancelled:
-    'It was cancelled or deleted. Clusters that had arrived stay on the target; create a new migration for the others.',
-  ResourceInvalid: `${UNCHANGED} Correct what the message names. ${ANEW}`,
-  HubClusterInvalid: `${UNCHANGED} Repair the hub or its agent as the message says; "drover migration agents" lists the hubs. ${ANEW}`,
-  ClusterNotFound: `${UNCHANGED} Compare the names, or the Placement's decisions, with the ManagedClusters on the source. ${ANEW}`,
-  ClusterConflict: `${UNCHANGED} Leave the cluster out, or remove the object from the target if it is a leftover. ${ANEW}`,
-  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" has the reason for each cluster; repair them or leave them out. ${ANEW}`,
-  ResourceValidated: `${UNCHANGED} Check that both agents run and reach their hubs and Temporal. ${ANEW}`,
-  ResourceInitialized: `No cluster has left the source. Check the add-on managed-serviceaccount of the target, and the rights of the agents. ${ANEW}`,
-  ResourceDeployed: `No cluster has left the source. Check the target's agent and what its API server refuses. ${ANEW}`,
-  ClusterRegistered: `Clusters that have arrived stay on the target. Check that the others reach the target's URL, and read the logs of their klusterlets. ${ANEW}`,
+    'The migration was canceled or deleted. Clusters that reached the target stay there; create a new migration for the others.',
+  ResourceInvalid: `${UNCHANGED} Fix the problem described in the message. ${ANEW}`,
+  HubClusterInvalid: `${UNCHANGED} Fix the hub or its agent as described in the message; "drover migration agents" lists the hubs. ${ANEW}`,
+  ClusterNotFound: `${UNCHANGED} Compare the cluster names, or the Placement's decisions, with the ManagedClusters on the source. ${ANEW}`,
+  ClusterConflict: `${UNCHANGED} Exclude the cluster, or delete the object from the target if it is a leftover. ${ANEW}`,
+  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters. ${ANEW}`,
+  ResourceValidated: `${UNCHANGED} Check that both agents are running and can reach their hubs and Temporal. ${ANEW}`,
+  ResourceInitialized: `No cluster has left the source. Check the target's managed-serviceaccount add-on and the agents' permissions. ${ANEW}`,
+  ResourceDeployed: `No cluster has left the source. Check the target's agent and any requests that its API server rejects. ${ANEW}`,
+  ClusterRegistered: `Clusters that reached the target stay there. Check that the others can reach the target's URL, and read their klusterlet logs. ${ANEW}`,
   ResourceRolledBack:
-    'Some clusters may be without a hub. Bring hubs, agents and klusterlets back, then: drover migration rollback NAME',
+    'Some clusters may not be connected to any hub. Restore the hubs, agents and klusterlets, then run: drover migration rollback NAME',
   ResourceCleaned:
-    'Clusters that have arrived stay on the target, but something is left behind. Remove the cause, then: drover migration clean NAME',
+    'Clusters that reached the target stay there, but the cleanup is incomplete. Fix the cause, then run: drover migration clean NAME',
   AgentUnreachable:
-    'Start the agent, or repair its way to Temporal. The migration goes on by itself until the deadline of the stage.',
-  NoWorker: 'Start the program that the message names. The migration goes on by itself.',
+    'Start the agent or fix its connection to Temporal. The migration resumes automatically if that happens before the stage\'s deadline.',
+  NoWorker: 'Start the component named in the message. The migration resumes automatically.',
   TemporalUnreachable:
-    'Bring Temporal back. The migration goes on by itself, and the outage does not count against it.',
+    'Restore Temporal. The migration resumes automatically, and the outage does not count toward its timeouts.',
   TemporalMismatch:
-    'Connect the bridge to the Temporal that has the run. If that is lost, set the annotation that the message names, and ask for a rollback.',
+    'Connect the bridge to the Temporal cluster that has the run. If that cluster is lost, set the annotation named in the message and request a rollback.',
   WorkflowTaskFailing:
-    'Go back to the release of the worker that began the run: see "Upgrading" in the Drover manual.',
-  Progressing: 'The bridge tries again by itself; its log has the details.',
+    'Roll the worker back to the release that started the run: see "Upgrading" in the Drover manual.',
+  Progressing: 'The bridge retries automatically; see its log for details.',
 };
 
-/** Explains every condition that is False for a reason. */
+/** Explains each stage condition that is False, and Progressing if the migration has not ended. */
 export function explain({ metadata, status }: Migration): Explanation[] {
   const hasEnded = isEndPhase(status?.phase);
   const types: string[] = [
@@ -63,7 +65,7 @@ export function explain({ metadata, status }: Migration): Explanation[] {
     .map(({ type, reason, message }) => {
       const isCutShort = /^(RunTerminated|RunLost|AbandonedByPreviousController)/.test(message);
       const advice = isCutShort
-        ? 'Nothing was undone by itself. Do as the message says.'
+        ? 'Nothing was rolled back automatically. Follow the instructions in the message.'
         : (ADVICE[`${type} ${reason}`] ?? ADVICE[reason] ?? ADVICE[type] ?? '');
       return { condition: type, reason, message, next: advice.replaceAll('NAME', metadata.name) };
     });

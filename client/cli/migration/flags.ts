@@ -4,7 +4,7 @@ import { validateMigration } from '../../../api/migration/validate.js';
 import { usageError } from '../core/cli-error.js';
 import type { OutputFormat } from '../core/output-format.js';
 
-/** Options that several commands have. */
+/** Options shared by several commands. */
 export interface MigrationFlags {
   output?: OutputFormat;
   watch?: boolean;
@@ -20,13 +20,17 @@ export interface SpecFlags extends MigrationFlags {
   stageTimeout?: string;
 }
 
-/** The spec that a command line means. @throws CliError when admission would refuse it */
+/**
+ * Builds a spec from command-line arguments.
+ *
+ * @throws CliError if the admission webhook would reject the spec
+ */
 export function specOf(
   clusters: string[],
   { from, to, placement, stageTimeout }: SpecFlags,
 ): { spec: MigrationSpec; warnings: string[] } {
   const hasClusters = clusters.length > 0;
-  if (hasClusters === (placement !== undefined)) throw usageError('name either clusters or a --placement');
+  if (hasClusters === (placement !== undefined)) throw usageError('specify either cluster names or --placement');
   const spec = {
     from,
     to,

@@ -13,27 +13,27 @@ import type { Cluster } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { shippedArgument } from '../core/shipped-argument.js';
 
-/** The global hub, in the namespace of migrations. */
+/** A connection to the global hub, scoped to the migration namespace. */
 export interface GlobalHub extends Cluster {
-  /** @throws CliError when there is none of this name */
+  /** @throws CliError if no migration has this name */
   read(name: string): Promise<Migration>;
-  /** Warns of a damaged ConfigMap. @throws CliError instead, with `mustBeWhole` */
+  /** Warns if the result ConfigMap is damaged, or throws a CliError if `mustBeComplete` is set. */
   results(name: string, options?: { mustBeWhole?: boolean }): Promise<ClusterResults>;
-  /** For administrators: it reads a Secret in the namespace of the installation. */
+  /** Requires administrator permissions, because it reads a Secret in the namespace that Drover is installed in. */
   identity(): Promise<VoucherKeys & { id: string }>;
 }
 
-/** @throws CliError when the cluster does not know migrations */
+/** @throws CliError if the migration CRD is not installed */
 export async function openGlobalHub(context: CommandContext): Promise<GlobalHub> {
   const cluster = await context.openCluster();
   const { kube } = cluster;
   const namespace = context.options.namespace ?? GLOBAL_HUB_NAMESPACE;
   await kube.resolve(MIGRATION.apiVersion, MIGRATION.kind).catch((error: unknown) => {
     if (!isKindMissing(error)) throw error;
-    throw new CliError(`this cluster has no kind ${MIGRATION.kind}`, {
+    throw new CliError(`the ${MIGRATION.kind} CRD is not installed in this cluster`, {
       hints: [
         `to try migrations: ${context.say('up --hubs hub-a,hub-b')}`,
-        `to install them: kubectl apply -f ${shippedArgument('deploy/crds/migration')}, and see "Moving clusters between hubs" in the Drover manual`,
+        `to install it: kubectl apply -f ${shippedArgument('deploy/crds/migration')}, and see "Hub migration" in the Drover manual`,
       ],
     });
   });
@@ -43,7 +43,7 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
     async read(name) {
       const migration = await kube.get<Migration>({ ...MIGRATION, namespace, name });
       if (migration === undefined)
-        throw new CliError(`there is no migration "${name}" in namespace ${namespace}`, {
+        throw new CliError(`migration "${name}" not found in namespace ${namespace}`, {
           hints: [context.say('migration get')],
         });
       return migration;
@@ -55,10 +55,10 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
         name,
       });
       if (map !== undefined && areResultsDamaged(map.data)) {
-        const message = `entry "clusters" of ConfigMap ${namespace}/${name} is damaged, so results are missing`;
+        const message = `the "clusters" entry of ConfigMap ${namespace}/${name} is damaged, so some results are missing`;
         if (mustBeWhole)
           throw new CliError(message, {
-            hints: [`for what is still known: ${context.say(`migration describe ${name}`)}`],
+            hints: [`to see the remaining information: ${context.say(`migration describe ${name}`)}`],
           });
         context.terminal.note(message);
       }

@@ -18,7 +18,7 @@ import { table } from '../core/render/table.js';
 import { age } from '../core/render/time.js';
 import { explain } from './explain.js';
 
-/** A table of text that others have written. */
+/** Renders a table of untrusted text, made safe for the terminal. */
 export const safeTable = (
   header: readonly string[],
   rows: readonly (readonly (string | undefined)[])[],
@@ -28,7 +28,7 @@ export const safeTable = (
     rows.map((row) => row.map((cell = '') => printable(cell))),
   );
 
-/** The stages that have begun, and what holds the run up. */
+/** Lists the stages that have started, plus anything that is blocking the run. */
 export function stagesOf(
   migration: Migration,
 ): { stage: string; state: string; time: string; message: string }[] {
@@ -48,14 +48,13 @@ export function stagesOf(
   });
 }
 
-/** Clusters by result. */
+/** Groups clusters by result. */
 export const resultFields = (results: ClusterResults): Field[] =>
   RESULTS.map((result) => [
     result,
     printable(firstFive(namesWhere(results, (one) => one.result === result))),
   ]);
 
-/** One migration in full. */
 export function describeLines(
   migration: Migration,
   results: ClusterResults,
@@ -88,7 +87,6 @@ export function describeLines(
   ];
 }
 
-/** One line for each cluster. */
 export const clusterLines = (results: ClusterResults): string[] =>
   safeTable(
     ['CLUSTER', 'RESULT', 'STAGE', 'REASON', 'MESSAGE'],
@@ -103,13 +101,13 @@ export const clusterLines = (results: ClusterResults): string[] =>
 
 function whereaboutLines(results: ClusterResults): string[] {
   const words: Record<Result, string> = {
-    Pending: 'Under way',
+    Pending: 'In progress',
     Migrated: 'Moved to the target',
-    CleanupPending: 'On the target, with something left to clean',
+    CleanupPending: 'On the target, cleanup pending',
     RolledBack: 'Safely back on the source',
-    RollbackPending: 'Not known to be back, or with a copy left',
+    RollbackPending: 'Return not confirmed, or a copy remains',
     Deleted: 'Deleted on both hubs',
-    Untouched: 'Not touched',
+    Untouched: 'Not changed',
   };
   return RESULTS.flatMap((result) => {
     const names = namesWhere(results, (one) => one.result === result);
@@ -117,11 +115,11 @@ function whereaboutLines(results: ClusterResults): string[] {
   });
 }
 
-/** What has happened, where the clusters are, and what to do. */
+/** Renders what happened, where the clusters are, and what to do next. */
 export function explainLines(migration: Migration, results: ClusterResults): string[] {
   if (migration.status === undefined)
     return [
-      'No bridge has taken it up. Check --systems and --migration-namespaces of the bridge, and the Events of the migration.',
+      'No bridge has picked up this migration. Check the bridge\'s --systems and --migration-namespaces, and the migration\'s Events.',
     ];
   const lines = explain(migration).flatMap(({ condition, reason, message, next }) => [
     '',
@@ -131,6 +129,6 @@ export function explainLines(migration: Migration, results: ClusterResults): str
   return [
     `The migration is ${migration.status.phase}.`,
     ...whereaboutLines(results),
-    ...(lines.length > 0 ? lines : ['Nothing needs doing.']),
+    ...(lines.length > 0 ? lines : ['No action is needed.']),
   ];
 }

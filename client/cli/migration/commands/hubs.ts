@@ -2,50 +2,50 @@ import type { Command } from 'commander';
 import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
 import type { MigrationFlags } from '../flags.js';
 
-/** `drover hubs …`: the simulated hubs of `up --hubs`. */
+/** Adds `drover hubs …`, which manages the simulated hubs started by `up --hubs`. */
 export function addHubs(program: Command, perform: Perform): void {
-  const hubs = program.command('hubs').description('the simulated hubs and clusters of "up --hubs"');
+  const hubs = program.command('hubs').description('manage the simulated hubs and clusters started by "up --hubs"');
   const get = hubs
     .command('get', { isDefault: true })
-    .description('show where each klusterlet really is')
+    .description('show which hub each klusterlet is actually connected to')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/hubs.js')).get(context, flags)),
     );
   const add = hubs
     .command('add <hub> <clusters...>')
-    .description('give a hub simulated clusters')
+    .description('add simulated clusters to a hub')
     .action((hub: string, clusters: string[], _: object, self: Command) =>
       perform(self, async (context) => (await import('../work/hubs.js')).add(context, hub, clusters)),
     );
   const set = hubs
-    .command('set <cluster> [knob=value...]')
-    .description('delay something that a cluster or hub does; without knobs, list them')
+    .command('set <cluster> [setting=value...]')
+    .description('delay an action of a cluster or hub; without settings, list the available ones')
     .action((name: string, knobs: string[], _: object, self: Command) =>
       perform(self, async (context) => (await import('../work/hubs.js')).set(context, name, knobs)),
     );
-  for (const command of [hubs, get]) addExamples(command, [['hubs get', 'clusters with their hubs']]);
-  addExamples(add, [['hubs add hub-a cluster1 cluster2', 'two clusters to move']]);
-  addExamples(set, [['hubs set cluster2 reconnect=never', 'it will not reach another hub']]);
+  for (const command of [hubs, get]) addExamples(command, [['hubs get', 'list clusters and their hubs']]);
+  addExamples(add, [['hubs add hub-a cluster1 cluster2', 'add two clusters to migrate']]);
+  addExamples(set, [['hubs set cluster2 reconnect=never', 'stop cluster2 from connecting to another hub']]);
 }
 
-/** `drover hub-agent` and `drover gateway`: programs with options of their own. */
+/** Adds `drover hub-agent` and `drover gateway`, which start components that parse their own options. */
 export function addMigrationPrograms(program: Command, perform: Perform): void {
   const programs = {
-    'hub-agent': 'run the agent of a hub',
-    gateway: 'run the gateway to agents that take CloudEvents',
+    'hub-agent': 'run the hub agent',
+    gateway: 'run the gateway for agents that use CloudEvents',
   };
   for (const [name, summary] of Object.entries(programs)) {
     const command = program
       .command(`${name} [options...]`)
       .summary(summary)
-      .description(`Runs the program ${name} with the options given. "${name} -- --help" lists them.`)
+      .description(`Runs the ${name} component with the given options. Run "${name} -- --help" to list them.`)
       .allowUnknownOption()
       .action((args: string[], _: object, self: Command) =>
         perform(self, async (context) =>
           (await import('../work/program.js')).runProgram(context, name, args),
         ),
       );
-    addExamples(command, [[`${name} -- --help`, 'its options']]);
+    addExamples(command, [[`${name} -- --help`, 'list its options']]);
   }
 }

@@ -3,30 +3,29 @@ import { addExamples, outputOption, type Perform, yesOption } from '../../core/c
 import type { MigrationFlags, SpecFlags } from '../flags.js';
 
 const LOOKS = {
-  describe: 'show its stages, its clusters by result, and what it waits for',
-  clusters: 'show what has become of each cluster',
-  explain: 'say what has happened, and what to do next',
+  describe: 'show a migration\'s stages, its clusters by result, and what it is waiting for',
+  clusters: 'show the result for each cluster',
+  explain: 'explain what happened and what to do next',
 } as const;
 const REQUESTS = {
-  cancel: 'stop it, and bring back the clusters that have not arrived',
-  rollback: 'try the rollback of a failed migration again',
-  clean: 'try the cleaning of an ended migration again',
+  cancel: 'stop a migration and roll back the clusters that have not reached the target',
+  rollback: 'retry the rollback of a failed migration',
+  clean: 'retry the cleanup of a finished migration',
 } as const;
 
-/** `drover migration …`. */
 export function addMigration(program: Command, perform: Perform): void {
   const migration = program
     .command('migration')
     .summary('move managed clusters between hubs')
     .description(
-      'Moves managed clusters from one hub to another. The namespace is multicluster-global-hub unless -n names another.',
+      'Moves managed clusters from one hub to another. The default namespace is multicluster-global-hub; use -n to change it.',
     );
   addStarts(migration, perform);
   for (const [verb, summary] of Object.entries(REQUESTS) as [keyof typeof REQUESTS, string][]) {
     const command = migration
       .command(`${verb} <migration>`)
       .description(summary)
-      .option('-w, --watch', 'follow it to its end')
+      .option('-w, --watch', 'watch the migration until it finishes')
       .addOption(yesOption())
       .addOption(outputOption())
       .action((name: string, flags: MigrationFlags, self: Command) =>
@@ -40,7 +39,7 @@ export function addMigration(program: Command, perform: Perform): void {
   addAgents(migration, perform);
   addExamples(migration, [
     ['migration run cluster1 cluster2 --from hub-a --to hub-b --watch', 'move two clusters'],
-    ['migration explain move-six', 'why it has failed, and what to do'],
+    ['migration explain move-six', 'show why it failed and what to do'],
   ]);
 }
 
@@ -50,19 +49,19 @@ function addStarts(migration: Command, perform: Perform): void {
       [`migration ${name} cluster1 cluster2 --from hub-a --to hub-b`, summary],
     ])
       .description(summary)
-      .requiredOption('--from <hub>', 'the hub that the clusters leave')
-      .requiredOption('--to <hub>', 'the hub that they join')
-      .option('--placement <name>', 'take the clusters that this Placement on the source selects')
-      .option('--stage-timeout <duration>', 'time for each stage, from 1s to 24h')
+      .requiredOption('--from <hub>', 'the source hub')
+      .requiredOption('--to <hub>', 'the target hub')
+      .option('--placement <name>', 'migrate the clusters that this Placement on the source hub selects')
+      .option('--stage-timeout <duration>', 'timeout for each stage, from 1s to 24h')
       .addOption(outputOption());
   withSpec('run', 'start a migration')
-    .option('--name <name>', 'name of the migration (default: made from the hubs)')
-    .option('-w, --watch', 'follow it to its end')
+    .option('--name <name>', 'name of the migration (default: generated from the hub names)')
+    .option('-w, --watch', 'watch the migration until it finishes')
     .addOption(yesOption())
     .action((clusters: string[], flags: SpecFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/run.js')).run(context, clusters, flags)),
     );
-  withSpec('preflight', 'check hubs, agents and clusters, and change nothing').action(
+  withSpec('preflight', 'check hubs, agents and clusters without changing anything').action(
     (clusters: string[], flags: SpecFlags, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/preflight.js')).preflight(context, clusters, flags),
@@ -75,7 +74,7 @@ function addLooks(migration: Command, perform: Perform): void {
     addExamples(migration.command(`${verb} ${argument}`), [[`migration ${verb} move-six`, summary]])
       .description(summary)
       .addOption(outputOption());
-  add('get', '[migration]', 'list migrations, or one').action(
+  add('get', '[migration]', 'list migrations, or show one').action(
     (name: string | undefined, flags: MigrationFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/look.js')).get(context, name, flags)),
   );
@@ -85,24 +84,24 @@ function addLooks(migration: Command, perform: Perform): void {
         (await import('../work/look.js')).look(context, { verb, name }, flags),
       ),
     );
-  add('watch', '<migration>', 'follow a migration to its end').action(
+  add('watch', '<migration>', 'watch a migration until it finishes').action(
     (name: string, flags: MigrationFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/watch.js')).watch(context, name, flags)),
   );
 }
 
 function addAgents(migration: Command, perform: Perform): void {
-  const agents = migration.command('agents').description('the agents of hubs, and their keys');
+  const agents = migration.command('agents').description('manage hub agents and their keys');
   const list = agents
     .command('list', { isDefault: true })
-    .description('list hubs with the transport and the trusted key of each')
+    .description('list hubs with their transports and trusted keys')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/agents.js')).list(context, flags)),
     );
   const key = agents
     .command('key')
-    .description("print the global hub's id and public keys, which agents are installed with")
+    .description('print the global hub\'s ID and public keys, which are needed to install an agent')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/agents.js')).key(context, flags)),
@@ -110,13 +109,13 @@ function addAgents(migration: Command, perform: Perform): void {
   const trust = agents
     .command('trust <hub>')
     .description("trust the key of a hub's agent")
-    .option('--key <key>', 'entry "public" of Secret drover-hub-agent on that hub')
+    .option('--key <key>', 'the "public" entry of Secret drover-hub-agent on that hub')
     .addOption(yesOption())
     .action((hub: string, flags: MigrationFlags & { key?: string }, self: Command) =>
       perform(self, async (context) => (await import('../work/agents.js')).trust(context, hub, flags)),
     );
   for (const command of [agents, list])
-    addExamples(command, [['migration agents list', 'which hubs can take part']]);
-  addExamples(key, [['migration agents key', 'before installing an agent']]);
-  addExamples(trust, [['migration agents trust hub-a --key KEY', 'after installing it']]);
+    addExamples(command, [['migration agents list', 'show which hubs can take part in a migration']]);
+  addExamples(key, [['migration agents key', 'run before installing an agent']]);
+  addExamples(trust, [['migration agents trust hub-a --key KEY', 'run after installing an agent']]);
 }
