@@ -9,16 +9,20 @@ import { readTransportConfig } from '../shared/events/settings.js';
 import type { Satellite } from '../shared/satellite.js';
 import type { GatewayConfig } from './config.js';
 
-/** The transports of a gateway. */
+/** The gateway's transports. */
 export interface Channels {
-  /** Sends an event to the hub that is its subject. */
+  /** Sends an event to the hub named in its subject. */
   send(transport: string | undefined, event: EventFields): Promise<void>;
   close(): Promise<unknown>;
 }
 
 const HTTP_PAUSES_MS = [0, 1000, 2000];
 
-/** Opens those that are configured. @param parts.take gets each event with the hub that the transport vouches for */
+/**
+ * Opens the configured transports.
+ *
+ * @param parts.onEvent receives each event, with the hub that the transport authenticated as the sender
+ */
 export async function openChannels(
   config: GatewayConfig,
   parts: {
@@ -65,8 +69,8 @@ export async function openChannels(
 }
 
 /**
- * An agent that does not answer is silent, like one behind a broker: the event counts as sent, and the run sends again or times
- * out. Were it a failed send, the run would wait for that agent for ever.
+ * An unresponsive agent is treated like a silent agent behind a broker: the event counts as sent, and the run either
+ * resends it or times out. If the send failed instead, the run would wait for that agent forever.
  */
 async function post(http: Channel, event: EventFields, log: Logger): Promise<void> {
   for (const ms of HTTP_PAUSES_MS) {

@@ -1,4 +1,3 @@
-/** What can be set on the gateway. */
 import { EVENT_TRANSPORTS } from '../shared/events/settings.js';
 import { group, setting, type OptionValues, type Program } from '../../../runtime/options/option.js';
 import { INSTALLATION } from '../../../runtime/options/shared.js';
@@ -12,20 +11,19 @@ const OPTIONS = {
   ...EVENT_TRANSPORTS,
   ...group('CloudEvents', {
     'trust-shared-status-topic': setting(onOff, 'false', {
-      means: 'read topic gh-status too, although any hub can report there in the name of another',
+      means: 'also read the gh-status topic, although any hub can impersonate another there',
     }),
   }),
   ...SATELLITE_PROBES,
 };
 
-/** What the gateway was told, by name of the option. */
+/** The gateway's option values, by option name. */
 export type GatewayConfig = OptionValues<typeof OPTIONS>;
 
-/** The gateway. */
 export const GATEWAY: Program<typeof OPTIONS> = {
   name: 'gateway',
   summary:
-    'Connects migrations to agents that take CloudEvents. Temporal is configured by the standard TEMPORAL_* variables.',
+    'Connects migrations to agents that use CloudEvents. Configure Temporal with the standard TEMPORAL_* variables.',
   options: OPTIONS,
   check: (values) => [
     ...(['global', 'voucher-keys'] as const)

@@ -4,13 +4,13 @@ import type { Findings } from '../../../api/migration/messages.js';
 import type { HubReport } from '../../../workflows/migration/contract-events.js';
 import { liveRuns, migrationIds, type GlobalHub, type LiveRun } from './live-runs.js';
 
-/** What became of an event that came in. All but the first two mean that it was dropped. */
+/** The outcome of an inbound event. Every value except the first two means that the event was dropped. */
 export type Fate = 'signalled' | 'relayed' | 'malformed' | 'wrong_sender' | 'unknown_migration';
 
-/** Where events go on to. */
+/** The destinations of inbound events. */
 export interface Inbound extends GlobalHub {
   signal(run: LiveRun, report: HubReport): Promise<unknown>;
-  /** Hands a bundle to its target, where hubs do not reach each other. */
+  /** Forwards a bundle to its target when the hubs cannot reach each other. */
   relay(event: EventFields): Promise<void>;
 }
 
@@ -18,9 +18,9 @@ const MAX_ERRORS = 100;
 const MAX_TEXT = 500;
 
 /**
- * Hands an event to the run that it is for (M9.1). Rejects when that could not be done, so that it comes again.
+ * Delivers an event to its run (M9.1). Rejects if delivery fails, so that the event is redelivered.
  *
- * @param sender whom the transport vouches for
+ * @param sender the hub that the transport authenticated
  */
 export async function takeEvent(
   inbound: Inbound,
@@ -53,7 +53,10 @@ export async function takeEvent(
   return 'signalled';
 }
 
-/** Texts go into history and status (M11.5). The lists that decide are kept whole. */
+/**
+ * Truncates messages, which end up in workflow history and status (M11.5). The cluster lists drive decisions and are
+ * kept whole.
+ */
 function bounded({ errMessage, clusterErrors = {}, ...lists }: Findings): Findings {
   const errors = Object.entries(clusterErrors).slice(0, MAX_ERRORS);
   return {

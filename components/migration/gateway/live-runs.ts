@@ -5,17 +5,20 @@ import { MARK } from '../../../api/migration/names.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { MAX_ROUNDS } from '../../../workflows/migration/contract-events.js';
 
-/** The global hub, as the gateway reads it. */
+/** The gateway's read access to the global hub. */
 export interface GlobalHub {
   kube: Pick<KubeClient, 'get' | 'list' | 'now'>;
-  /** Of the installation. */
+  /** The namespace that Drover is installed in. */
   namespace: string;
 }
 
-/** An epoch that holds the lock of its hubs. */
+/** An epoch that holds the lock on its pair of hubs. */
 export type LiveRun = Holder & { from: string; to: string };
 
-/** The runs that are live. The locks know them even where the migration was deleted, so the gateway keeps no state. */
+/**
+ * Lists the live runs from their locks. The locks outlive a deleted migration, so the gateway needs no state of its
+ * own.
+ */
 export async function liveRuns({ kube, namespace }: GlobalHub): Promise<LiveRun[]> {
   const { items } = await kube.list<Lease>(HUB_KINDS.lease, { namespace, labelSelector: MARK });
   return items
@@ -23,7 +26,10 @@ export async function liveRuns({ kube, namespace }: GlobalHub): Promise<LiveRun[
     .flatMap(({ holder, pair }) => (pair === undefined ? [] : [{ ...holder, ...pair }]));
 }
 
-/** The migration ids of an epoch's rounds. The very first is the uid, as agents expect (M9.7). */
+/**
+ * Returns the migration ID of each round of an epoch. The first round of the first epoch uses the UID, as agents expect
+ * (M9.7).
+ */
 export const migrationIds = ({ uid, epoch }: Holder): string[] =>
   Array.from({ length: MAX_ROUNDS }, (_, round) =>
     epoch === 1 && round === 0 ? uid : v5(`${epoch}/${round}`, uid),

@@ -1,4 +1,4 @@
-/** The gateway: sends the orders of runs as CloudEvents, and turns the reports of agents into signals (M9.1). */
+/** The gateway sends the orders of runs as CloudEvents, and converts agent reports into signals (M9.1). */
 import { Client } from '@temporalio/client';
 import { Counter } from 'prom-client';
 import { openVoucher, Refused } from '../../../api/migration/voucher.js';
@@ -28,7 +28,7 @@ async function run(context: ProgramContext<GatewayConfig>): Promise<void> {
   const { registry, onExchange } = satellite.metrics;
   const events = new Counter({
     name: 'drover_gateway_events_total',
-    help: 'Events by what became of them.',
+    help: 'Number of events, by outcome.',
     labelNames: ['fate'],
     registers: [registry],
   });
@@ -40,7 +40,8 @@ async function run(context: ProgramContext<GatewayConfig>): Promise<void> {
     namespace: await ownNamespace(config.namespace),
     signal: (live, report) =>
       workflows.signal(migrationWorkflowId(cluster, live, live.epoch), HUB_REPORT, report),
-    // A bundle that cannot be passed on is lost, and a new round replaces it. It must not hold up the reports behind it.
+    // A bundle that cannot be relayed is dropped, and the next round replaces it. It must not block the reports behind
+    // it.
     relay: (event) =>
       channels
         .send('http', event)

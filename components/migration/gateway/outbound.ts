@@ -7,9 +7,9 @@ import type { Dispatch } from '../../../workflows/migration/contract-events.js';
 import { liveRuns, migrationIds, type GlobalHub } from './live-runs.js';
 
 /**
- * The event that a run asks for.
+ * Builds the event that a run has requested.
  *
- * @throws Refused for a run that is over, or whose agents are native
+ * @throws MigrationRejectedError if the run has ended, or if its agents use the native transport
  */
 export async function eventFor(
   hub: GlobalHub,
@@ -20,7 +20,7 @@ export async function eventFor(
   const migrationId = migrationIds(run)[round];
   const isLive = (await liveRuns(hub)).some(({ uid, epoch }) => uid === run.uid && epoch === run.epoch);
   if (run.events === undefined || migrationId === undefined || !isLive)
-    throw new Refused('the voucher is not for a live migration with CloudEvents');
+    throw new Refused('the signed token is not for a running migration that uses CloudEvents');
   checkDispatch(dispatch, run, hub.kube.now());
   const [receiver, peer] = role === 'source' ? [run.from, run.to] : [run.to, run.from];
   const order: Order = {
@@ -33,7 +33,7 @@ export async function eventFor(
     role,
     stage,
     clusters,
-    // The source claims nothing else than what it selects.
+    // Lets the source check that it claims only clusters that the Placement selects.
     placement:
       stage === 'Initializing' ? dispatch.spec.includedManagedClustersPlacementRef || undefined : placement,
     rollbackStage,
@@ -49,22 +49,22 @@ export async function eventFor(
   } else if (stage === 'Initializing') {
     const kubeconfig = await readBootstrapKubeconfig((key) => hub.kube.get(key), run);
     if (kubeconfig === undefined)
-      throw new Refused(`the token of ManagedServiceAccount ${run.to}/${run.name} is gone`);
+      throw new Refused(`the token of ManagedServiceAccount ${run.to}/${run.name} no longer exists`);
     order.kubeconfig = Buffer.from(kubeconfig).toString('base64');
   }
   return encodeMessage(order, run.events[role]);
 }
 
-/** Agents drop every order that is older than one they have seen. */
+/** Agents drop any order older than one they have already seen, so a future timestamp would block later orders. */
 const MAX_AHEAD_MS = 120_000;
 
-/** Only the source knows what a Placement selects, so it checks those names itself. */
+/** Only the source knows what a Placement selects, so the source checks those names itself. */
 function checkDispatch({ spec, clusters, placement, time }: Dispatch, run: MigrationRun, now: number): void {
   const { includedManagedClusters: listed = [], includedManagedClustersPlacementRef: named } = spec;
   const isSelected =
     (placement ?? named) === named && (Boolean(named) || clusters.every((name) => listed.includes(name)));
   if (specDigest(spec) !== run.specDigest || !isSelected)
-    throw new Refused('the order names what the spec does not select');
+    throw new Refused('the order names clusters or a Placement that the spec does not select');
   if (!(time <= now + MAX_AHEAD_MS))
     throw new Refused("the order is dated in the future; compare Temporal's clock with the API server's");
 }

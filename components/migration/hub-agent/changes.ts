@@ -3,18 +3,18 @@ import { HUB_KINDS, type HubObject } from '../../../api/migration/hub-kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { Hub } from './hub.js';
 
-/** Each of these is named after a cluster, or is in its namespace. */
+/** Each of these objects is either named after a cluster or in the cluster's namespace. */
 const WATCHED = [
   { type: HUB_KINDS.cluster },
   { type: HUB_KINDS.work },
   { type: HUB_KINDS.namespace },
   { type: HUB_KINDS.lease, fieldSelector: 'metadata.name=managed-cluster-lease' },
 ];
-/** The watches outlast a step by this much, since the next one usually follows. */
+/** How long the watches stay open after a step ends, because the next step usually follows soon. */
 const LINGER_MS = 15_000;
 const RETRY_MS = 2000;
 
-/** One set of watches for all steps that wait. It keeps no object, and an idle agent watches nothing. */
+/** Shares one set of watches among all waiting steps. It caches no objects, and an idle agent watches nothing. */
 export function watchChanges(kube: KubeClient, onError: (error: unknown) => void): Hub['onChange'] {
   const listeners = new Set<(cluster: string | undefined) => void>();
   let watching: AbortController | undefined;
@@ -30,7 +30,7 @@ export function watchChanges(kube: KubeClient, onError: (error: unknown) => void
         const { resourceVersion } = (
           await kube.list(type, { fieldSelector, limit: 1, metadataOnly: true, signal })
         ).metadata;
-        // Anything may have happened before that version.
+        // Any cluster may have changed before this resourceVersion.
         tell(undefined);
         for await (const event of kube.watch<HubObject>(type, { resourceVersion, fieldSelector, signal })) {
           if (event.type !== 'BOOKMARK') tell(event.object.metadata.namespace ?? event.object.metadata.name);

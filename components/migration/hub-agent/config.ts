@@ -1,4 +1,3 @@
-/** What can be set on a hub agent. */
 import { TRANSPORTS } from '../../../api/migration/hub-link.js';
 import { EVENT_TRANSPORTS } from '../shared/events/settings.js';
 import {
@@ -22,12 +21,12 @@ const OPTIONS = {
     namespace: optional(
       { ...text, placeholder: 'name' },
       {
-        means: "namespace of the agent's key, and of the Placements that migrations name",
-        otherwise: 'that of the pod',
+        means: 'namespace of the agent\'s key and of the Placements that migrations refer to',
+        otherwise: 'the pod\'s namespace',
       },
     ),
     transport: setting(oneOf(...TRANSPORTS), 'native', {
-      means: 'native: it takes tasks from Temporal; kafka, http: it takes CloudEvents',
+      means: 'native: receive tasks from Temporal; kafka, http: receive CloudEvents',
     }),
   }),
   ...GLOBAL_LINK,
@@ -41,14 +40,13 @@ const REQUIRED = {
   http: ['hub', 'http-config'],
 } as const;
 
-/** What the agent was told, by name of the option. */
+/** The agent's option values, by option name. */
 export type AgentConfig = OptionValues<typeof OPTIONS>;
 
-/** The hub agent. */
 export const HUB_AGENT: Program<typeof OPTIONS> = {
   name: 'hub-agent',
   summary:
-    'Carries out the steps of migrations on one hub. Temporal is configured by the standard TEMPORAL_* variables.',
+    'Runs migration steps on one hub. Configure Temporal with the standard TEMPORAL_* variables.',
   options: OPTIONS,
   check: (values) =>
     REQUIRED[values.transport]

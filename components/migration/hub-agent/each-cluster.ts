@@ -3,20 +3,20 @@ import { isConflict } from '../../../kube/error.js';
 import type { Selection, Tally } from '../../../workflows/migration/contract-steps.js';
 import type { StepContext } from './hub.js';
 
-/** What a cluster waits for; undefined when nothing is missing. */
+/** Describes what a cluster is waiting for, or is undefined if the cluster is done. */
 export type Missing = string | undefined;
 
-/** Requests of one task at once (M11.4). */
+/** Maximum number of concurrent requests per task (M11.4). */
 const MAX_REQUESTS = 16;
-/** Open clusters are looked at this often even if no watch has spoken. */
+/** Unfinished clusters are reconciled at this interval even without a watch event. */
 const LOOK_AGAIN_MS = 4000;
-/** Changes that follow each other closely cause one look. */
+/** Changes that arrive in quick succession trigger a single reconcile. */
 const GATHER_MS = 50;
 const MAX_CONFLICTS = 5;
 const MAX_MESSAGE = 300;
 const MAX_EXPLAINED = 100;
 
-/** Calls `work` for each name, a few at once. Rejects with the first error, once nothing runs any more. */
+/** Calls `work` for each name with limited concurrency. Rejects with the first error once all calls have finished. */
 export async function inParallel(
   { signal }: StepContext,
   names: readonly string[],
@@ -34,7 +34,7 @@ export async function inParallel(
   await Promise.all(lanes);
 }
 
-/** Repeats a read with its conditional write while others write in between. */
+/** Retries a read and its conditional write after an update conflict. */
 export async function despiteConflicts<T>(work: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -46,8 +46,8 @@ export async function despiteConflicts<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Brings each cluster forward, again whenever it changes, until all are done or the time is up. The trouble of one cluster
- * never keeps another from being done (M5.2).
+ * Reconciles each cluster, and again whenever it changes, until all are done or the time limit is reached. A problem
+ * with one cluster never blocks another (M5.2).
  */
 export async function eachCluster(
   context: StepContext,

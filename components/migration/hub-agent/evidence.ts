@@ -1,4 +1,7 @@
-/** The only judges of where a klusterlet is (M4.1, M4.2, M5.4). Each says what is missing; no absence counts as a yes. */
+/**
+ * The only checks that determine which hub a klusterlet is connected to (M4.1, M4.2, M5.4). Each returns the evidence
+ * that is still missing. The absence of information never counts as success.
+ */
 import {
   isAvailable,
   isTrue,
@@ -18,7 +21,7 @@ const isCurrent = (work: Work, type: string): boolean =>
       condition.observedGeneration === work.metadata.generation,
   ) === true;
 
-/** Such a work becomes Applied although nothing of it reaches the cluster. */
+/** A read-only ManifestWork becomes Applied even though none of it reaches the cluster. */
 const isReadOnly = (work: Work): boolean =>
   work?.spec.manifestConfigs?.some(({ updateStrategy }) => updateStrategy?.type === 'ReadOnly') === true;
 
@@ -28,58 +31,68 @@ const bootstrapIn = (work: Work, to: string): { data?: Record<string, string> } 
   );
 
 function missingForDelivered(work: Work): Missing {
-  if (isReadOnly(work)) return 'its klusterlet work is still read-only';
-  return isCurrent(work, 'Applied') ? undefined : 'its klusterlet has not applied the latest klusterlet work';
+  if (isReadOnly(work)) return 'its klusterlet ManifestWork is still read-only';
+  return isCurrent(work, 'Applied') ? undefined : 'its klusterlet has not applied the latest klusterlet ManifestWork';
 }
 
-/** Whether the import controller is told to leave a cluster's klusterlet alone. */
+/** Whether the import controller is instructed to leave the cluster's klusterlet alone. */
 export const isGuarded = (cluster: ManagedCluster): boolean =>
   cluster.metadata.annotations?.[CLUSTER_ANNOTATIONS.guard] !== undefined;
 
-/** Whether the klusterlet has worked for the target. */
+/** Whether the klusterlet has applied a ManifestWork from the target. */
 export const hasArrived = (work: Work): boolean => isTrue(work, 'Applied');
 
-/** On the source: the klusterlet has the present way to the target. @param target.kubeconfig base64, as in the Secret */
+/**
+ * On the source: checks that the klusterlet has the current bootstrap kubeconfig for the target.
+ *
+ * @param target.kubeconfig base64-encoded, as in the Secret
+ */
 export function missingForPrepared(work: Work, target: { name: string; kubeconfig: string }): Missing {
   if (bootstrapIn(work, target.name)?.data?.kubeconfig !== target.kubeconfig)
-    return `its klusterlet work does not contain the present Secret ${bootstrapSecretName(target.name)}`;
+    return `its klusterlet ManifestWork does not contain the current Secret ${bootstrapSecretName(target.name)}`;
   return missingForDelivered(work);
 }
 
-/** On the target: the cluster is managed from here. */
+/** On the target: checks that this hub manages the cluster. */
 export function missingForProven(copy: ManagedCluster, work: Work): Missing {
   if (copy.metadata.deletionTimestamp !== undefined) return 'it is being deleted on the target';
   if (copy.spec.hubAcceptsClient !== true || !isTrue(copy, 'HubAcceptedManagedCluster'))
     return 'the target has not accepted it';
   if (!isTrue(copy, 'ManagedClusterJoined')) return 'its klusterlet has not joined the target';
   if (!isAvailable(copy)) return 'it is not Available on the target';
-  return isCurrent(work, 'Applied') ? undefined : 'its klusterlet work on the target is not Applied';
+  return isCurrent(work, 'Applied') ? undefined : 'its klusterlet ManifestWork on the target is not Applied';
 }
 
-/** On the target: the klusterlet has this hub's own bootstrap credential, and no longer needs ours. */
+/**
+ * On the target: checks that the klusterlet has this hub's own bootstrap credential and no longer needs the
+ * migration's.
+ */
 export function missingForSecured(copy: ManagedCluster, work: Work): Missing {
   if (isGuarded(copy)) return 'the target has not taken over its klusterlet';
   return (
     missingForDelivered(work) ??
-    (isCurrent(work, 'Available') ? undefined : 'its klusterlet work is not Available')
+    (isCurrent(work, 'Available') ? undefined : 'its klusterlet ManifestWork is not Available')
   );
 }
 
-/** On the target: no klusterlet is connected. One that is reports Available as True or False; the hub makes its silence Unknown. */
+/**
+ * On the target: checks that no klusterlet is connected. A connected klusterlet reports Available as True or False, and
+ * the hub sets it to Unknown when heartbeats stop.
+ */
 export function missingForDisconnected(copy: ManagedCluster): Missing {
   const isReporting = copy.status?.conditions?.some(
     ({ type, status }) => type === 'ManagedClusterConditionAvailable' && status !== 'Unknown',
   );
   return isReporting === true && isTrue(copy, 'HubAcceptedManagedCluster')
-    ? 'the target still counts it as connected; that ends five lease periods after it has left'
+    ? 'the target still considers it connected, until five lease periods after it disconnects'
     : undefined;
 }
 
-/** On the source: the klusterlet has forgotten the target. */
+/** On the source: checks that the klusterlet is back and no longer has the target's bootstrap Secret. */
 export function missingForBack(cluster: ManagedCluster, work: Work, to: string): Missing {
   if (cluster.spec.hubAcceptsClient !== true) return 'the source does not accept it';
   if (!isAvailable(cluster)) return 'it is not Available on the source';
   if (bootstrapIn(work, to) !== undefined)
-    return `its klusterlet work still contains Secret ${bootstrapSecretName(to)}`;
+    return `its klusterlet ManifestWork still contains Secret ${bootstrapSecretName(to)}`;
   return missingForDelivered(work);
 }

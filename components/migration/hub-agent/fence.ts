@@ -1,6 +1,6 @@
 /**
- * Writes of ManagedClusters (M4.7). Each leaves the mark `<uid>/<epoch>/<rank>`, and none passes a higher one. So an attempt
- * that Temporal has given up, and that wakes up later, cannot undo what came after it.
+ * Fences writes to ManagedClusters (M4.7). Each write sets the mark `<uid>/<epoch>/<rank>` and is rejected if the
+ * existing mark is higher. An attempt that Temporal has abandoned therefore cannot undo later writes if it resumes.
  */
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { holderOf, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
@@ -8,7 +8,9 @@ import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
 import { Refused } from '../../../api/migration/voucher.js';
 import { annotated, readCluster, type StepContext } from './hub.js';
 
-/** The writes in the order in which a run can ask for them. The numbers stand in marks on hubs: never change one. */
+/**
+ * The writes, in the order in which a run can request them. The numbers are stored in marks on hubs: never change them.
+ */
 const RANKS = {
   claim: 1,
   annotate: 2,
@@ -22,39 +24,44 @@ const RANKS = {
 } as const;
 type Write = keyof typeof RANKS;
 
-/** What a rollback needs to know of a ManagedCluster. It is written together with the change that it describes. */
+/** The state of a ManagedCluster that a rollback needs. It is written atomically with the change that it describes. */
 export interface Before {
-  /** On the source: former values of the annotations that were changed; null where there was none. */
+  /** On the source: the previous values of the changed annotations, or null if an annotation was not set. */
   annotations?: Record<string, string | null>;
   flipped?: boolean;
-  /** On a copy: its namespace did not exist. */
+  /** On a copy: the migration created the cluster's namespace. */
   ownsNamespace?: boolean;
-  /** On a copy: a KlusterletAddonConfig came with it. */
+  /** On a copy: the migration also created a KlusterletAddonConfig. */
   ownsAddonConfig?: boolean;
 }
 
-/** Reads what was noted on a ManagedCluster. */
 export function beforeOf({ metadata }: ManagedCluster): Before {
   const value = parseJson(metadata.annotations?.[CLUSTER_ANNOTATIONS.before] ?? '');
   return isObject(value) ? value : {};
 }
 
-/** The cluster with more noted on it. */
+/** Returns the cluster with additional rollback information. */
 export const noting = (cluster: ManagedCluster, more: Before): ManagedCluster =>
   annotated(cluster, { [CLUSTER_ANNOTATIONS.before]: JSON.stringify({ ...beforeOf(cluster), ...more }) });
 
-/** Whether the source has sent a cluster away. The mark says so too, for people can remove the note. */
+/**
+ * Whether the source has flipped the cluster: set hubAcceptsClient to false to send it to the target. The mark is
+ * checked too, because users can remove the rollback annotation.
+ */
 export const wasFlipped = (cluster: ManagedCluster): boolean =>
   beforeOf(cluster).flipped === true ||
   [RANKS.flip, RANKS.remove].some((rank) => cluster.metadata.annotations?.[MARK]?.endsWith(`/${rank}`));
 
 const markOf = ({ run }: StepContext, write: Write): string => `${run.uid}/${run.epoch}/${RANKS[write]}`;
 
-/** The command that puts a lost mark back. Only a person may decide that an unmarked cluster is the migration's (M8.4). */
+/**
+ * Returns the command that restores a lost mark. Only a user may decide that an unmarked cluster belongs to the
+ * migration (M8.4).
+ */
 export const markCommand = (context: StepContext, name: string, write: Write): string =>
   `kubectl annotate managedcluster ${name} ${MARK}=${markOf(context, write)}`;
 
-/** The cluster with the mark of a write. */
+/** Returns the cluster with the mark for a write. `release` removes the mark. */
 export const marked = (context: StepContext, cluster: ManagedCluster, write: Write): ManagedCluster =>
   annotated(
     cluster,
@@ -63,13 +70,15 @@ export const marked = (context: StepContext, cluster: ManagedCluster, write: Wri
       : { [MARK]: markOf(context, write) },
   );
 
-/** The cluster, accepted by its hub. */
 export const accepting = (cluster: ManagedCluster): ManagedCluster => ({
   ...cluster,
   spec: { ...cluster.spec, hubAcceptsClient: true },
 });
 
-/** The cluster, refused by its hub. Without the annotation, automatic approval would accept it again (M4.5). */
+/**
+ * Returns the cluster with hubAcceptsClient set to false. Without the annotation, automatic approval would accept it
+ * again (M4.5).
+ */
 export function refusing({ kube }: StepContext, cluster: ManagedCluster): ManagedCluster {
   const { acceptedOn } = CLUSTER_ANNOTATIONS;
   const since = cluster.metadata.annotations?.[acceptedOn] ?? new Date(kube.now()).toISOString();
@@ -85,32 +94,32 @@ export async function findOwn(context: StepContext, name: string): Promise<Manag
   return holderOf(cluster) === context.run.uid ? cluster : undefined;
 }
 
-/** Like {@link findOwn}. @throws Refused where there is none */
+/** Like {@link findOwn}, but throws a MigrationRejectedError if there is no such cluster. */
 export async function readOwn(context: StepContext, name: string): Promise<ManagedCluster> {
   const cluster = await findOwn(context, name);
   if (cluster === undefined)
     throw new Refused(
-      `${context.name} has no ManagedCluster ${name} that carries the mark of this migration`,
+      `${context.name} has no ManagedCluster ${name} with this migration's mark`,
     );
   return cluster;
 }
 
-/** Positive where a cluster has seen a later write than this one, 0 where it has seen this one. */
+/** Returns a positive number if the cluster has had a later write than this one, and 0 if this write was its last. */
 export function compareMark({ run }: StepContext, { metadata }: ManagedCluster, write: Write): number {
   const [, epoch, rank] = (metadata.annotations?.[MARK] ?? '').split('/');
   return Number(epoch) - run.epoch || Number(rank) - RANKS[write];
 }
 
-/** @throws Refused unless the cluster is this migration's and has seen no later write */
+/** @throws MigrationRejectedError unless the cluster belongs to this migration and has had no later write */
 export function checkFence(context: StepContext, cluster: ManagedCluster, write: Write): void {
   context.signal.throwIfAborted();
   if (holderOf(cluster) !== context.run.uid || !(compareMark(context, cluster, write) <= 0))
     throw new Refused(
-      `"${write}" comes too late: ManagedCluster ${cluster.metadata.name} carries a later mark`,
+      `"${write}" is out of date: ManagedCluster ${cluster.metadata.name} has a later mark`,
     );
 }
 
-/** Writes a cluster that was read and then changed, under its resourceVersion. */
+/** Writes a modified cluster, conditional on the resourceVersion that was read. */
 export function writeCluster(
   context: StepContext,
   changed: ManagedCluster,

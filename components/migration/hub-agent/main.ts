@@ -1,4 +1,4 @@
-/** The hub agent: does on one hub what migrations ask for. */
+/** The hub agent executes migration steps on one hub. */
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { runProgram, type ProgramContext } from '../../../runtime/run-program.js';
@@ -14,7 +14,7 @@ async function run(context: ProgramContext<AgentConfig>): Promise<void> {
     onExchange: satellite.metrics.onExchange,
   });
   const hub = await satellite.waitFor('the hub', () => openHub(config, { kube, log }));
-  // A native agent never loads the client of Kafka.
+  // Imported lazily, so that a native agent never loads the Kafka client.
   const serve =
     config.transport === 'native' ? serveTasks : (await import('./events/serve-events.js')).serveEvents;
   await serve(hub, satellite, context);

@@ -1,4 +1,7 @@
-/** What travels from source to target (M3.3). Both sides reduce objects by the same rules: the target does not rely on the source. */
+/**
+ * The objects that move from the source to the target (M3.3). Both sides sanitize them by the same rules, so the target
+ * does not have to trust the source.
+ */
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
 import { beforeOf } from './fence.js';
@@ -10,13 +13,12 @@ export interface Moved {
   addonConfig?: HubObject;
 }
 
-/** Largest size of one cluster's objects, and of those in one parcel, as JSON. */
+/** Maximum JSON size of one cluster's objects, and of all the objects in one parcel. */
 export const MAX_MOVED_BYTES = 128 * 1024;
 
-/** Size as JSON. */
 export const sizeOf = (moved: Moved): number => Buffer.byteLength(JSON.stringify(moved));
 
-/** The cluster with the annotations that it had before the migration. */
+/** Returns the cluster with the annotations that it had before the migration. */
 export const withFormerAnnotations = (cluster: ManagedCluster): ManagedCluster =>
   annotated(
     cluster,
@@ -25,7 +27,7 @@ export const withFormerAnnotations = (cluster: ManagedCluster): ManagedCluster =
     ),
   );
 
-/** The objects without all that belongs to one hub. Their kinds are fixed, and their names are the cluster's (M3.4). */
+/** Strips all hub-specific fields. The kinds are fixed, and every object is named after the cluster (M3.4). */
 export function portable({ cluster, addonConfig }: Moved): Moved {
   const { before, migrating, guard, acceptedOn } = CLUSTER_ANNOTATIONS;
   const dropped = Object.fromEntries(
@@ -40,7 +42,7 @@ export function portable({ cluster, addonConfig }: Moved): Moved {
     annotations: annotated(object, dropped).metadata.annotations,
   });
   const { managedClusterClientConfigs: _, ...spec } = cluster.spec;
-  // A hub sets the time of a taint itself.
+  // Each hub sets the time of a taint itself.
   spec.taints &&= spec.taints.map(({ timeAdded: _time, ...taint }) => taint);
   return {
     cluster: { ...HUB_KINDS.cluster, metadata: metadataOf(withFormerAnnotations(cluster)), spec },

@@ -13,10 +13,10 @@ import { watchChanges } from './changes.js';
 import type { AgentConfig } from './config.js';
 import type { Hub } from './hub.js';
 
-/** The agent's Secret: `seed` is its private key, `public` what an administrator trusts. */
+/** The agent's Secret. `seed` is the private key, and `public` is the key that an administrator trusts. */
 const KEY_SECRET = 'drover-hub-agent';
 
-/** Puts together what steps need of a real hub. Rejects while the hub cannot be reached. */
+/** Builds the step dependencies for a real hub. Rejects if the hub is unreachable. */
 export async function openHub(
   config: AgentConfig,
   { kube, log }: { kube: KubeClient; log: Logger },
@@ -37,12 +37,12 @@ export async function openHub(
         return () => clearTimeout(timer);
       },
     },
-    onChange: watchChanges(kube, (error) => log.warn({ err: error }, 'watch failed; trying again')),
+    onChange: watchChanges(kube, (error) => log.warn({ err: error }, 'watch failed; retrying')),
     sightings: new LRUCache<string, string>({ max: 20_000 }),
   };
 }
 
-/** Of replicas that start together one creates the key; the others fail here, and read it at their next attempt. */
+/** If several replicas start together, one creates the key. The others fail here and read it on their next attempt. */
 async function loadIdentity(kube: KubeClient, namespace: string): Promise<HubIdentity> {
   const metadata = { namespace, name: KEY_SECRET };
   const secret = await kube.get<{ data?: { seed?: string } }>({ ...HUB_KINDS.secret, ...metadata });
@@ -50,7 +50,7 @@ async function loadIdentity(kube: KubeClient, namespace: string): Promise<HubIde
     secret === undefined ? randomBytes(SEED_BYTES) : Buffer.from(secret.data?.seed ?? '', 'base64');
   if (seed.length !== SEED_BYTES)
     throw new Error(
-      `Secret ${namespace}/${KEY_SECRET} has no entry "seed" of ${SEED_BYTES} bytes; delete it to get a new key`,
+      `Secret ${namespace}/${KEY_SECRET} has no ${SEED_BYTES}-byte "seed" entry; delete the Secret to generate a new key`,
     );
   const identity = await deriveHubIdentity(seed);
   if (secret === undefined)

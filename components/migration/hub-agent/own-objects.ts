@@ -6,14 +6,18 @@ import { keyOf } from '../../../kube/client.js';
 import { describeKey } from '../../../kube/object.js';
 import { annotated, type StepContext } from './hub.js';
 
-/** Orders the migrations that want one name: a task of an ended one can be sent again while its credential is young. */
+/**
+ * Orders migrations that compete for one name, because a finished migration's task can be replayed while its credential
+ * is recent.
+ */
 const ISSUED_AT = `${GROUP}/issued-at`;
 
 /**
- * Creates an object with the migration's mark. One that an earlier migration has left is taken over: the lock of the pair, and
- * the ManagedServiceAccount of this name, are this migration's, so no other one that runs can be using it (M1.6).
+ * Creates an object with the migration's mark, or takes over one left by an earlier migration. This is safe because
+ * this migration holds the lock on the hub pair and the ManagedServiceAccount of this name, so no other running
+ * migration can be using the object (M1.6).
  *
- * @throws Refused when somebody else's object, or a later migration's, has the name
+ * @throws MigrationRejectedError if the existing object was not created by a migration, or belongs to a later one
  */
 export async function putOwnObject(
   { kube, run, name, signal, issuedAt }: StepContext,
@@ -26,7 +30,7 @@ export async function putOwnObject(
   if (found === undefined) return kube.create(wanted);
   if (holderOf(found) === undefined)
     throw new Refused(
-      `${describeKey(keyOf(object))} exists on ${name}, and no migration has created it; delete it if nothing needs it`,
+      `${describeKey(keyOf(object))} exists on ${name} but was not created by a migration; delete it if it is not needed`,
     );
   if (holderOf(found) !== run.uid && Number(found.metadata.annotations?.[ISSUED_AT]) > (issuedAt ?? Infinity))
     throw new Refused(`${describeKey(keyOf(object))} on ${name} belongs to a later migration`);

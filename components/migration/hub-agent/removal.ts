@@ -1,4 +1,4 @@
-/** The only file of the agent that may delete; lint refuses it elsewhere. */
+/** The only module in the agent that may delete objects. A lint rule enforces this. */
 import {
   holderOf,
   HUB_KINDS,
@@ -11,10 +11,10 @@ import { checkFence } from './fence.js';
 import type { StepContext } from './hub.js';
 
 /**
- * Deletes a ManagedCluster, exactly as it was read. A hub uninstalls the klusterlet of a connected cluster that is deleted, so
- * the cluster must be refused here and known to be on the other hub (M4.3, M4.4).
+ * Deletes a ManagedCluster if it is unchanged since it was read. Deleting a connected cluster makes the hub uninstall
+ * its klusterlet, so the cluster must be rejected here and confirmed on the other hub (M4.3, M4.4).
  *
- * @param elsewhere the clusters that the other hub has vouched for
+ * @param elsewhere the clusters that the other hub has confirmed in a signed statement
  */
 export async function deleteCluster(
   context: StepContext,
@@ -23,26 +23,26 @@ export async function deleteCluster(
 ): Promise<void> {
   const { name, uid, resourceVersion, deletionTimestamp } = cluster.metadata;
   checkFence(context, cluster, 'remove');
-  if (!elsewhere.includes(name)) throw new Refused(`the other hub has not stated that it has ${name}`);
+  if (!elsewhere.includes(name)) throw new Refused(`the other hub has not confirmed that it has ${name}`);
   if (cluster.spec.hubAcceptsClient === true) throw new Refused(`${context.name} still accepts ${name}`);
   if (deletionTimestamp === undefined)
     await context.kube.delete({ ...HUB_KINDS.cluster, name }, { uid, resourceVersion });
 }
 
-/** Deletes an object of any other kind that was read, and no later one of its name. */
+/** Deletes an object of any other kind. A newer object with the same name is never deleted. */
 export async function deleteObject(
   { kube, signal }: StepContext,
   object: HubObject | undefined,
 ): Promise<void> {
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) return;
   if (object.kind === HUB_KINDS.cluster.kind)
-    throw new Refused('a ManagedCluster is deleted only with evidence');
+    throw new Refused('a ManagedCluster can be deleted only with evidence from the other hub');
   signal.throwIfAborted();
   const { uid, resourceVersion } = object.metadata;
-  // A marked object keeps its uid when another migration takes it over.
+  // A marked object keeps its UID when another migration takes it over, so the resourceVersion is checked too.
   await kube.delete(keyOf(object), holderOf(object) === undefined ? { uid } : { uid, resourceVersion });
 }
 
-/** What keeps a deleted object from going. */
+/** Describes what is blocking the deletion of an object. */
 export const heldBy = ({ kind, metadata }: HubObject): string =>
   `its ${kind} is still being deleted${metadata.finalizers?.length ? `; finalizers: ${metadata.finalizers.join(', ')}` : ''}`;

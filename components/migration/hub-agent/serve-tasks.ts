@@ -8,7 +8,7 @@ import type { AgentConfig } from './config.js';
 import type { Hub } from './hub.js';
 import { performTask, STEP_NAMES } from './tasks.js';
 
-/** Takes tasks from Temporal until the program is told to stop (M8.1). */
+/** Handles Temporal tasks until the process is asked to stop (M8.1). */
 export async function serveTasks(
   hub: Hub,
   satellite: Satellite,
@@ -17,12 +17,12 @@ export async function serveTasks(
   const { config, log, stopped } = context;
   log.info(
     { hub: hub.name, publicKey: hub.identity.publicKey },
-    'this key has to be trusted on the global hub',
+    'this key must be trusted on the global hub',
   );
   const activityOf = (step: string): unknown =>
     stepActivity(async (task: Task, attempt) => {
       const answer = await performTask(hub, step, task, attempt);
-      log.info({ step, workflowId: attempt.workflowId }, 'step answered');
+      log.info({ step, workflowId: attempt.workflowId }, 'step returned');
       return answer;
     }, hub.judge);
   await serveActivities(satellite, {

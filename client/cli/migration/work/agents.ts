@@ -11,7 +11,7 @@ import { openGlobalHub } from '../global-hub.js';
 import { safeTable } from '../render.js';
 import { show } from './look.js';
 
-/** `migration agents list`. */
+/** Implements `migration agents list`. */
 export async function list(context: CommandContext, flags: MigrationFlags): Promise<number> {
   const { kube } = await openGlobalHub(context);
   const { items } = await kube.list<ManagedCluster>(HUB_KINDS.cluster);
@@ -30,7 +30,7 @@ export async function list(context: CommandContext, flags: MigrationFlags): Prom
   });
 }
 
-/** `migration agents key`. Its lines are what `kubectl create configmap --from-env-file` reads. */
+/** Implements `migration agents key`. The output is in the format of `kubectl create configmap --from-env-file`. */
 export async function key(context: CommandContext, flags: MigrationFlags): Promise<number> {
   const { id, publicKeys } = await (await openGlobalHub(context)).identity();
   return show(context, flags, {
@@ -39,7 +39,10 @@ export async function key(context: CommandContext, flags: MigrationFlags): Promi
   });
 }
 
-/** `migration agents trust`. The key comes from the hub itself: one that came through Temporal could be anybody's. */
+/**
+ * Implements `migration agents trust`. The user must read the key from the hub itself, because a key received through
+ * Temporal could come from anyone.
+ */
 export async function trust(
   context: CommandContext,
   name: string,
@@ -54,10 +57,10 @@ export async function trust(
   const { kube } = await openGlobalHub(context);
   const hub = await kube.get<ManagedCluster>({ ...HUB_KINDS.cluster, name });
   if (hub === undefined || !isHub(hub))
-    throw new CliError(`there is no hub "${name}"`, { hints: [context.say('migration agents')] });
+    throw new CliError(`hub "${name}" not found`, { hints: [context.say('migration agents')] });
   const warnings = ['', publicKey].includes(linkOf(hub).key)
     ? []
-    : ['this replaces another key; migrations that run keep the old one'];
+    : ['this replaces another key; running migrations keep using the old one'];
   await confirmIntent(
     context.terminal,
     {

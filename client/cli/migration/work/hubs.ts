@@ -7,7 +7,7 @@ import type { MigrationFlags } from '../flags.js';
 import { safeTable } from '../render.js';
 import { show } from './look.js';
 
-/** `hubs get`. */
+/** Implements `hubs get`. */
 export async function get(context: CommandContext, flags: MigrationFlags): Promise<number> {
   const oracle = await (await openHubs(context.dataDir)).oracle();
   const names = Object.keys({ ...oracle.clusters, ...oracle.violations }).sort();
@@ -19,11 +19,11 @@ export async function get(context: CommandContext, flags: MigrationFlags): Promi
   ]);
   return show(context, flags, {
     value: oracle,
-    lines: safeTable(['CLUSTER', 'HUB', 'KNOBS', 'VIOLATION'], rows),
+    lines: safeTable(['CLUSTER', 'HUB', 'SETTINGS', 'VIOLATION'], rows),
   });
 }
 
-/** `hubs add`. */
+/** Implements `hubs add`. */
 export async function add(
   { dataDir, terminal }: CommandContext,
   hub: string,
@@ -34,17 +34,17 @@ export async function add(
   return EXIT.ok;
 }
 
-/** `hubs set`. */
+/** Implements `hubs set`. */
 export async function set(context: CommandContext, name: string, knobs: string[]): Promise<number> {
   if (knobs.length === 0)
     return show(
       context,
       {},
-      { value: KNOBS, lines: safeTable(['KNOB', 'A DURATION, OR "never", UNTIL'], Object.entries(KNOBS)) },
+      { value: KNOBS, lines: safeTable(['SETTING', 'DELAY (A DURATION OR "never") UNTIL'], Object.entries(KNOBS)) },
     );
   const hubs = await openHubs(context.dataDir);
   if (!hubs.names.includes(name) && !Object.hasOwn((await hubs.oracle()).clusters, name))
-    throw new CliError(`there is no cluster or hub "${name}"`, { hints: [context.say('hubs get')] });
+    throw new CliError(`cluster or hub "${name}" not found`, { hints: [context.say('hubs get')] });
   await hubs.setKnobs(
     [name],
     Object.fromEntries(knobs.map((knob) => knob.split('=')).map(([knob = '', value = '']) => [knob, value])),

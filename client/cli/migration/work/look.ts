@@ -9,7 +9,7 @@ import type { MigrationFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
 import { clusterLines, describeLines, explainLines, safeTable } from '../render.js';
 
-/** Writes the lines for a person, or the value for a program. */
+/** Prints the human-readable lines, or the value if an output format is set. */
 export async function show(
   { terminal }: CommandContext,
   { output }: MigrationFlags,
@@ -20,7 +20,7 @@ export async function show(
   return EXIT.ok;
 }
 
-/** `migration get`. */
+/** Implements `migration get`. */
 export async function get(
   context: CommandContext,
   name: string | undefined,
@@ -46,7 +46,7 @@ export async function get(
   });
 }
 
-/** `migration describe`, `clusters` and `explain`. */
+/** Implements `migration describe`, `clusters` and `explain`. */
 export async function look(
   context: CommandContext,
   { verb, name }: { verb: 'describe' | 'clusters' | 'explain'; name: string },

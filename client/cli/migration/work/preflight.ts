@@ -20,13 +20,13 @@ import { show } from './look.js';
 
 const LAST_ATTEMPT_MS = 30_000;
 
-/** `migration preflight`: Validating, under a voucher for which agents change nothing. */
+/** Implements `migration preflight`: runs the Validating stage with a signed token that does not permit any changes. */
 export async function preflight(
   context: CommandContext,
   clusters: string[],
   flags: SpecFlags,
 ): Promise<number> {
-  // Somebody waits at a terminal.
+  // Use a short default timeout, because the user is waiting.
   const { spec } = specOf(clusters, { stageTimeout: '1m', ...flags });
   const { from, to } = spec;
   const hub = await openGlobalHub(context);
@@ -59,7 +59,7 @@ export async function preflight(
     recordedNamespace: undefined,
     whose: 'the global hub',
   });
-  context.terminal.note(`asking the global hub, ${from} and ${to}`);
+  context.terminal.note(`checking the global hub, ${from} and ${to}`);
   const {
     phase,
     stages,

@@ -5,7 +5,9 @@ import { packageRoot } from '../../../../runtime/package-root.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 
-/** Runs another of Drover's programs on this terminal, and hands on the options that the command line has taken for its own. */
+/**
+ * Runs another Drover component in this terminal, and passes on the global options that the CLI has already consumed.
+ */
 export async function runProgram(
   { options, environment }: CommandContext,
   name: string,

@@ -12,7 +12,10 @@ import { openGlobalHub } from '../global-hub.js';
 import { show } from './look.js';
 import { exitCodeOf, follow } from './watch.js';
 
-/** `migration cancel`, `rollback` and `clean`. The last two end with 0 when nothing is left to do, whatever the phase. */
+/**
+ * Implements `migration cancel`, `rollback` and `clean`. The last two exit with 0 if nothing is left to do, regardless
+ * of the phase.
+ */
 export async function request(
   context: CommandContext,
   { verb, name }: { verb: 'cancel' | 'rollback' | 'clean'; name: string },
@@ -21,11 +24,11 @@ export async function request(
   const hub = await openGlobalHub(context);
   const migration = withoutManagedFields(await hub.read(name));
   const phase = migration.status?.phase ?? 'Pending';
-  const tooLate = isEndPhase(phase) ? `it is ${phase} already` : undefined;
+  const tooLate = isEndPhase(phase) ? `it is already ${phase}` : undefined;
   const objection = verb === 'cancel' ? tooLate : whyIgnored(verb, migration, await hub.results(name));
   if (objection === NOTHING_LEFT)
     return show(context, flags, { value: migration, lines: [`migration ${name}: ${NOTHING_LEFT}`] });
-  if (objection !== undefined) throw new CliError(`no ${verb} of migration ${name}: ${objection}`);
+  if (objection !== undefined) throw new CliError(`cannot ${verb} migration ${name}: ${objection}`);
 
   const facts = [
     ['migration', `${hub.namespace}/${name}`],
@@ -43,7 +46,7 @@ export async function request(
   if (flags.watch !== true)
     return show(context, flags, {
       value: withoutManagedFields(asked),
-      lines: [`${verb} of migration ${name} is requested`],
+      lines: [`requested ${verb} of migration ${name}`],
     });
   const ended = await follow(context, { hub, name }, flags);
   if (verb === 'cancel') return exitCodeOf(ended);

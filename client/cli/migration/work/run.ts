@@ -9,7 +9,7 @@ import { openGlobalHub } from '../global-hub.js';
 import { show } from './look.js';
 import { exitCodeOf, follow } from './watch.js';
 
-/** `migration run`. */
+/** Implements `migration run`. */
 export async function run(context: CommandContext, clusters: string[], flags: SpecFlags): Promise<number> {
   const { spec, warnings } = specOf(clusters, flags);
   const hub = await openGlobalHub(context);
@@ -18,7 +18,7 @@ export async function run(context: CommandContext, clusters: string[], flags: Sp
     ['global hub', hub.kube.server],
     ['migration', `${hub.namespace}/${name}`],
     ['hubs', `${from} to ${to}`],
-    ['clusters', placement === undefined ? firstFive(clusters) : `those of Placement ${placement}`],
+    ['clusters', placement === undefined ? firstFive(clusters) : `selected by Placement ${placement}`],
   ] as const;
   await confirmIntent(
     context.terminal,
@@ -29,6 +29,6 @@ export async function run(context: CommandContext, clusters: string[], flags: Sp
   if (flags.watch === true) return exitCodeOf(await follow(context, { hub, name }, flags));
   return show(context, flags, {
     value: withoutManagedFields(created),
-    lines: [`migration ${name} is created`, `Next: ${context.say(`migration watch ${name}`)}`],
+    lines: [`migration ${name} created`, `Next: ${context.say(`migration watch ${name}`)}`],
   });
 }

@@ -17,17 +17,17 @@ import { show } from './look.js';
 
 const LOOK_MS = 500;
 
-/** `migration watch`. */
+/** Implements `migration watch`. */
 export const watch = async (context: CommandContext, name: string, flags: MigrationFlags): Promise<number> =>
   exitCodeOf(await follow(context, { hub: await openGlobalHub(context), name }, flags));
 
-/** 0 for Completed, 2 for cancelled, 1 for any other failure (M7.2). */
+/** Returns 0 for Completed, 2 for canceled, and 1 for any other failure (M7.2). */
 export function exitCodeOf(migration: Migration): number {
   if (migration.status?.phase === 'Completed') return EXIT.ok;
   return conditionOf(migration, 'Succeeded')?.reason === 'Cancelled' ? EXIT.runCancelled : EXIT.runFailed;
 }
 
-/** Prints each change of a stage until the migration has ended and no request is open, and then the result. */
+/** Prints each stage change until the migration has ended and no request is pending, then prints the result. */
 export async function follow(
   context: CommandContext,
   { hub, name }: { hub: GlobalHub; name: string },
@@ -42,7 +42,7 @@ export async function follow(
   for (; ; await sleep(LOOK_MS)) {
     const migration = await hub.read(name).catch((error: unknown) => {
       if (!isRetryable(error)) throw error;
-      say('server', 'the API server does not answer; still watching');
+      say('server', 'the API server is not responding; still watching');
     });
     if (migration === undefined) continue;
     for (const { stage, state, message } of stagesOf(migration))

@@ -1,6 +1,7 @@
 /**
- * An agent that takes CloudEvents. What it has done stands on the hub, so it carries out a repeated order again, and a restart
- * loses only the wait for bundles. A repeat of what it is working on is answered by that work (M9.6).
+ * An agent that receives CloudEvents. Its progress is stored on the hub, so it can execute a repeated order again, and
+ * a restart loses only the wait for bundles. If an order is repeated while it is still running, the running work
+ * answers it (M9.6).
  */
 import {
   decodeEvent,
@@ -21,7 +22,7 @@ import { findingsOf, type Job } from './job.js';
 import { SOURCE_STAGES } from './source-stages.js';
 import { applyBundle, TARGET_STAGES } from './target-stages.js';
 
-/** The latest order in one role. */
+/** The state of the latest order for one role. */
 interface Engagement {
   order: Order;
   protocol: EventProtocol;
@@ -33,15 +34,16 @@ interface Engagement {
   deployed: Set<string>;
 }
 
-/** For an order without an expiry. */
+/** Applies to orders without an expiry time. */
 const DEFAULT_MS = 5 * 60_000;
-/** Waits end this far into the time of an order, so that the report is in time. */
+/** Waits use only this fraction of an order's time, so that the report arrives before the deadline. */
 const WAITING_SHARE = 0.9;
 
 /**
- * Makes the function that takes each event. It returns at once; the work goes on, and reports by itself.
+ * Creates the event handler. The handler returns immediately; the work continues in the background and sends its own
+ * report.
  *
- * @param send never rejects: what it cannot send is lost, and asked for again
+ * @param send must not reject: an event that cannot be sent is dropped, and the global hub requests it again
  */
 export function createEventAgent(
   hub: Hub,
@@ -65,7 +67,7 @@ export function createEventAgent(
   function takeOrder(order: Order, protocol: EventProtocol): void {
     const latest = engagements.get(order.role);
     const isRepeat = latest?.order.migrationId === order.migrationId && latest.order.stage === order.stage;
-    // Orders have one sender and so one clock; bundles are not compared with it.
+    // All orders come from one sender, so their timestamps share a clock. Bundle timestamps are not compared with them.
     if (latest !== undefined && (order.time <= latest.order.time || (isRepeat && latest.isWorking))) return;
     latest?.stop.abort();
     const stages = order.role === 'source' ? SOURCE_STAGES : TARGET_STAGES;
@@ -118,7 +120,7 @@ export function createEventAgent(
   };
 }
 
-/** The event by which an agent says that it has started. */
+/** Builds the event that announces that the agent has started. */
 export const resyncEvent = ({ name, kube }: Hub): EventFields =>
   encodeMessage(
     {

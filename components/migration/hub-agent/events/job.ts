@@ -3,24 +3,24 @@ import type { Objection, Tally } from '../../../../workflows/migration/contract-
 import { eachCluster, type Missing } from '../each-cluster.js';
 import type { StepContext } from '../hub.js';
 
-/** A hub while it carries out an order. */
+/** The context in which a hub executes an order. */
 export interface Job extends StepContext {
   order: Order;
-  /** Milliseconds that are left for waiting. */
+  /** The time left for waiting, in milliseconds. */
   left(): number;
-  /** Reports something before the result. */
+  /** Sends an interim report. */
   report(findings: Findings): Promise<void>;
   sendBundle(bundle: Pick<Bundle, 'total' | 'clusters'>): Promise<void>;
 }
 
-/** Brings clusters forward for as long as the order allows. */
+/** Reconciles clusters for as long as the order allows. */
 export const forClusters = (
   job: Job,
   clusters: string[],
   advance: (name: string) => Promise<Missing>,
 ): Promise<Tally> => eachCluster(job, { clusters, waitMs: job.left() }, advance);
 
-/** The report on tallies: a success only if every cluster is done in each. */
+/** Builds the findings for a set of tallies. They report success only if every cluster is done in every tally. */
 export const findingsOf = (...tallies: Tally[]): Findings =>
   objecting(
     tallies
@@ -28,7 +28,6 @@ export const findingsOf = (...tallies: Tally[]): Findings =>
       .map(([cluster, message]) => ({ cluster, message })),
   );
 
-/** The report on objections. */
 export function objecting(objections: readonly Omit<Objection, 'reason'>[]): Findings {
   const [first] = objections;
   if (first === undefined) return {};

@@ -17,7 +17,7 @@ import { createEventAgent, resyncEvent } from './event-agent.js';
 const MAX_SENDS = 30;
 const RETRY_MS = 2000;
 
-/** Takes CloudEvents until the program is told to stop. */
+/** Handles CloudEvents until the process is asked to stop. */
 export async function serveEvents(
   hub: Hub,
   satellite: Satellite,
@@ -48,7 +48,7 @@ export async function serveEvents(
   await channel.close();
 }
 
-/** A channel whose addresses are hubs. */
+/** Opens a channel that is addressed by hub name. */
 async function openChannel(
   name: string,
   { config, log, satellite }: ProgramContext<AgentConfig> & { satellite: Satellite },
@@ -59,7 +59,7 @@ async function openChannel(
       readTransportConfig(config['http-config'] ?? '', httpConfigSchema),
       receive,
     );
-    // The gateway passes bundles on, so that hubs need neither each other's addresses nor tokens.
+    // The gateway relays bundles, so hubs do not need each other's addresses or tokens.
     return { ...http, send: (_, event) => http.send(GLOBAL_HUB, event) };
   }
   const settings = readTransportConfig(config['kafka-config'] ?? '', kafkaConfigSchema);

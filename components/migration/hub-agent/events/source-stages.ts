@@ -1,4 +1,7 @@
-/** The source's part of each stage, from the same writes as the native steps. It keeps what one hub can keep alone (M9.8). */
+/**
+ * The source's part of each stage, built from the same writes as the native steps. It provides only the guarantees that
+ * a single hub can enforce on its own (M9.8).
+ */
 import { holderOf, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
 import type { AgentStage, Findings } from '../../../../api/migration/messages.js';
 import type { MigrationSpec } from '../../../../api/migration/schema.js';
@@ -21,7 +24,6 @@ import {
 } from '../source/cluster.js';
 import { findingsOf, forClusters, objecting, type Job } from './job.js';
 
-/** By stage. */
 export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) => Promise<Findings>> = {
   async Validating(job, listed) {
     const { clusters, claims, objections } = await checkSource(job, specOf(job, listed));
@@ -32,12 +34,12 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
       if (found !== undefined && !isAbandoned(found))
         claimed.push({
           cluster,
-          message: `the migration with uid ${uid} has sent it away; ask that to roll back, or see "By hand" under "Moving clusters between hubs" in the Drover manual`,
+          message: `the migration with UID ${uid} has already sent it to another hub; roll back that migration, or see "Troubleshoot hub migrations" in the Drover manual`,
         });
     }
     return { managedClusters: clusters, ...objecting([...claimed, ...objections]) };
   },
-  // The claims are made here: nothing tells the source that Validating has failed on the target.
+  // Clusters are claimed here, not in Validating, because the source is not notified if Validating fails on the target.
   async Initializing(job, clusters) {
     if (job.order.kubeconfig === undefined) throw new Refused('the order has no bootstrap kubeconfig');
     await requireSelected(job, clusters);
@@ -82,7 +84,7 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
     const removed = await forClusters(job, clusters, async (name) => {
       const cluster = await readCluster(job, name);
       if (cluster !== undefined && holderOf(cluster) === job.run.uid && !wasFlipped(cluster))
-        throw new Refused('it was never sent away');
+        throw new Refused('it was never sent to the target');
       await remove(job, cluster, () => clusters);
       return lookForRemoval(job, name);
     });
@@ -100,7 +102,11 @@ const specOf = ({ name, run, order }: Job, listed: string[]): MigrationSpec => (
 
 const selectionKey = ({ run, order }: Job): string => `${run.uid} selects by ${order.placement}`;
 
-/** @throws Refused for a cluster that the Placement has not selected. After a restart it is resolved again. */
+/**
+ * Checks the clusters against the Placement's selection, which is resolved again after a restart.
+ *
+ * @throws MigrationRejectedError if the Placement did not select one of the clusters
+ */
 async function requireSelected(job: Job, clusters: readonly string[]): Promise<void> {
   if (!job.order.placement) return;
   const selected = job.sightings.get(selectionKey(job))?.split(',') ?? (await select(job, specOf(job, [])));
@@ -109,10 +115,16 @@ async function requireSelected(job: Job, clusters: readonly string[]): Promise<v
       throw new Refused(`Placement ${job.order.placement} does not select ${name}`);
 }
 
-/** A hub is the source of one migration at a time, so another's claim is over. It stands where the cluster was sent away (M2.5). */
+/**
+ * A hub is the source of only one migration at a time, so another migration's claim is stale, unless that migration has
+ * flipped the cluster (M2.5).
+ */
 const isAbandoned = (cluster: ManagedCluster): boolean => !wasFlipped(cluster);
 
-/** A cluster without a mark was never claimed or is released, unless it shows that somebody has only removed the mark. */
+/**
+ * A cluster without a mark was never claimed or has been released, unless its state shows that only the mark was
+ * removed.
+ */
 function needsRollback(job: Job, cluster: ManagedCluster): boolean {
   const holder = holderOf(cluster);
   if (holder !== undefined) return holder === job.run.uid;

@@ -1,4 +1,7 @@
-/** The target's part of each stage, from the same writes as the native steps. It keeps what one hub can keep alone (M9.8). */
+/**
+ * The target's part of each stage, built from the same writes as the native steps. It provides only the guarantees that
+ * a single hub can enforce on its own (M9.8).
+ */
 import { isObject } from '../../../../api/core/json.js';
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
 import type { AgentStage, Bundle, Findings } from '../../../../api/migration/messages.js';
@@ -14,20 +17,20 @@ import { createCopy, refuse, releaseCopy, removeCopy, welcome } from '../target/
 import { checkTarget } from '../target/steps.js';
 import { findingsOf, forClusters, objecting, type Job } from './job.js';
 
-/** Time for a klusterlet to notice a refusal. This hub cannot learn that it is back on the source. */
+/** Time allowed for a klusterlet to notice that it is rejected. The target cannot observe its return to the source. */
 const NOTICE_MS = 10_000;
 
-/** By stage. Deploying has no order: see {@link applyBundle}. */
+/** The target receives no order for Deploying: see {@link applyBundle}. */
 export const TARGET_STAGES: Record<AgentStage, (job: Job, clusters: string[]) => Promise<Findings>> = {
   Validating: async (job, clusters) => objecting(await checkTarget(job, clusters)),
   async Initializing(job) {
     const namespace = job.order.account?.namespace;
     if (namespace === undefined)
-      throw new Refused('the order does not name the namespace of the ServiceAccount');
+      throw new Refused('the order does not specify the namespace of the ServiceAccount');
     await grantAccess(job, namespace);
     return {};
   },
-  Deploying: () => Promise.reject(new Refused('a target gets bundles in Deploying, and no order')),
+  Deploying: () => Promise.reject(new Refused('a target receives bundles in Deploying, not an order')),
   Registering: async (job, clusters) =>
     findingsOf(await forClusters(job, clusters, (name) => settle(job, name))),
   Rollbacking: rollBack,
@@ -42,7 +45,10 @@ export const TARGET_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
   },
 };
 
-/** Proven and secured, since the credential may go as soon as this hub has reported. A repeated Cleaning finds no mark. */
+/**
+ * Waits until the cluster is both proven and secured, because the credential may be revoked as soon as this hub
+ * reports. A repeated Cleaning order finds no mark.
+ */
 async function settle(job: Job, name: string): Promise<Missing> {
   const isReleased = job.order.stage === 'Cleaning' && (await findOwn(job, name)) === undefined;
   const { copy, work } = isReleased
@@ -66,28 +72,31 @@ async function rollBack(job: Job, clusters: string[]): Promise<Findings> {
   if (wereFlipped)
     await turnAway().then(() => new Promise<void>((resolve) => job.clock.after(NOTICE_MS, resolve)));
   const refused = await turnAway();
-  // Whatever the next report leaves out counts as arrived, so it needs an answer for every cluster.
+  // Any cluster missing from the next report counts as arrived, so every cluster needs a definite answer first.
   if (refused.done.length < clusters.length) return findingsOf(refused);
   const failedClusters = clusters.filter((name) => !arrived.has(name));
   if (wereFlipped) await job.report({ failedClusters, failedClustersReported: true });
   const secured = await forClusters(job, [...arrived], (name) => settle(job, name));
-  // An earlier epoch may have left clusters here that this order does not name.
+  // An earlier epoch may have left clusters here that this order does not list.
   const { marked } = await survey(job, []);
   const dependant = marked.find((name) => !secured.done.includes(name) && !failedClusters.includes(name));
   if (dependant === undefined) await removeAccess(job);
-  // A klusterlet that may register, and finds no ManagedCluster, makes one and stays. So the copies go on refusing until none may.
+  // A klusterlet that may register and finds no ManagedCluster creates one and stays. The copies must therefore keep
+  // rejecting klusterlets until none can register.
   else if (wereFlipped)
     return objecting([
       {
         cluster: dependant,
-        message: 'it may still need the credential, so the copies of the others stay; have it cleaned first',
+        message: 'it may still need the credential, so the copies of the other clusters are kept; clean it up first',
       },
     ]);
   const removed = await forClusters(job, failedClusters, (name) => removeCopy(job, name, failedClusters));
   return findingsOf(secured, removed);
 }
 
-/** Creates the copies in a bundle. Only two kinds are taken, and only under the name of a cluster of the order (M3.4). */
+/**
+ * Creates the copies in a bundle. Only two kinds are accepted, and only if named after a cluster in the order (M3.4).
+ */
 export function applyBundle(job: Job, { clusters }: Bundle): Promise<Tally> {
   return forClusters(
     job,
@@ -104,7 +113,7 @@ export function applyBundle(job: Job, { clusters }: Bundle): Promise<Tally> {
       if (!job.order.clusters.includes(name)) throw new Refused('the global hub has not announced it');
       if (cluster === undefined || objects.some((one) => one !== cluster && one !== addonConfig))
         throw new Refused(
-          'a bundle may hold its ManagedCluster and its KlusterletAddonConfig, and nothing else',
+          'a bundle may contain only the cluster\'s ManagedCluster and KlusterletAddonConfig',
         );
       return createCopy(job, { cluster, addonConfig }, () => undefined);
     },

@@ -1,4 +1,4 @@
-/** The Secret and the KlusterletConfig by which the source tells klusterlets about the target (M1.6). */
+/** The Secret and the KlusterletConfig that the source uses to point klusterlets at the target (M1.6). */
 import { isObject } from '../../../../api/core/json.js';
 import { holderOf, HUB_KINDS, type HubObject } from '../../../../api/migration/hub-kinds.js';
 import {
@@ -17,7 +17,6 @@ const secretOf = ({ run }: StepContext): { namespace: string; name: string } => 
   name: bootstrapSecretName(run.to),
 });
 
-/** Creates both. */
 export async function putBootstrap(context: StepContext, kubeconfig: string): Promise<void> {
   const metadata = secretOf(context);
   await putOwnObject(context, {
@@ -40,11 +39,15 @@ export async function putBootstrap(context: StepContext, kubeconfig: string): Pr
   });
   if (!isObject(spec) || spec.multipleHubsConfig === undefined)
     throw new Refused(
-      `KlusterletConfig on ${context.name} has no field multipleHubsConfig; a source needs release 2.14 or later`,
+      `KlusterletConfig on ${context.name} has no multipleHubsConfig field; a source hub requires release 2.14 or later`,
     );
 }
 
-/** The kubeconfig in the Secret, in base64. @throws Refused when this migration has no such Secret */
+/**
+ * Returns the base64-encoded kubeconfig in the bootstrap Secret.
+ *
+ * @throws MigrationRejectedError if the Secret is missing or does not belong to this migration
+ */
 export async function readBootstrap(context: StepContext): Promise<string> {
   const secret = await context.kube.get<HubObject & { data?: { kubeconfig?: string } }>({
     ...HUB_KINDS.secret,
@@ -53,22 +56,22 @@ export async function readBootstrap(context: StepContext): Promise<string> {
   const kubeconfig = secret?.data?.kubeconfig;
   if (holderOf(secret) !== context.run.uid || kubeconfig === undefined)
     throw new Refused(
-      `Secret ${secretOf(context).name} on ${context.name} is gone, or is not this migration's`,
+      `Secret ${secretOf(context).name} on ${context.name} is missing or does not belong to this migration`,
     );
   return kubeconfig;
 }
 
-/** Whether a cluster names the KlusterletConfig. */
+/** Whether a cluster refers to the migration's KlusterletConfig. */
 export const namesBootstrap = ({ run }: StepContext, { metadata }: Pick<HubObject, 'metadata'>): boolean =>
   metadata.annotations?.[CLUSTER_ANNOTATIONS.klusterletConfig] === klusterletConfigName(run.to);
 
 /**
- * Deletes both, unless a cluster names them or they belong to another migration that has claimed a cluster. Then the migration of
- * that cluster deletes them when it is finished.
+ * Deletes the Secret and the KlusterletConfig, unless a cluster refers to them or they belong to another migration that
+ * has claimed a cluster. In that case, that cluster's migration deletes them when it finishes.
  */
 export async function removeBootstrap(context: StepContext): Promise<void> {
   const name = klusterletConfigName(context.run.to);
-  // Read first: objects that a later migration creates or takes over meanwhile stay.
+  // Read the objects first, so that any that a later migration creates or takes over in the meantime are not deleted.
   const objects = await Promise.all(
     [
       { ...HUB_KINDS.klusterletConfig, name },
