@@ -1,4 +1,4 @@
-/** What carries out actions: one line for each type. */
+/** The registry of action handlers. */
 import type { TraceRequest } from '../../../api/core/trace-context.js';
 import type { ACTIONS } from '../../../api/plan/actions/table.js';
 import { createWatchPool } from '../objects/watch-pool.js';
@@ -16,15 +16,14 @@ import { createKubernetesResourceHandler } from './objects/kubernetes-resource.j
 import { createPlacementHandler } from './placement/placement.js';
 import { createWaitHandler } from './wait/wait.js';
 
-/** What handlers are made with. */
 export interface HandlerDeps {
-  /** Where actions may go: HTTP, and other clusters. */
+  /** Restricts the hosts that actions may reach, for HTTP requests and other clusters. */
   egress: EgressPolicy;
-  /** Shows requests in the trace of their action (default: in none). */
+  /** Records requests in their action's trace. By default they are not traced. */
   traceRequest?: TraceRequest;
 }
 
-/** A handler can do what the descriptor of its type says. */
+/** Requires a handler to implement the capabilities that its action type's descriptor declares. */
 type HandlerOf<Descriptor> = Handler &
   (Descriptor extends { preflight: 'writes' } ? Can<'writes'> : unknown) &
   (Descriptor extends { preflight: 'look' } ? Can<'look'> : unknown) &
@@ -33,14 +32,13 @@ type HandlerOf<Descriptor> = Handler &
   (Descriptor extends { perCluster: true } ? Can<'targets'> : unknown);
 type Can<Method extends keyof Handler> = Required<Pick<Handler, Method>>;
 
-/** Makes a handler for each type of a table that workflow code does not carry out itself. */
+/** A handler factory for each action type, except those that workflow code executes itself. */
 export type Handlers<Actions> = {
   readonly [Type in keyof Actions as Actions[Type] extends { traits: { isStep: true } } ? never : Type]: (
     deps: HandlerDeps,
   ) => HandlerOf<Actions[Type]>;
 };
 
-/** Those of the types that there are. */
 export const HANDLERS: Handlers<typeof ACTIONS> = {
   HTTP: ({ egress, traceRequest }) => createHttpHandler(egress, traceRequest),
   Job: () => jobHandler,

@@ -31,19 +31,19 @@ import { chooseTargets, chosenBy, strandedBy } from './subscription-targets.js';
 import { awaitSubscription, subscriptionKey } from './subscription-wait.js';
 import type { Ending } from './subscription-wait.js';
 
-/** Longest look at readiness when an attempt that waited for it was lost. */
+/** How long to check readiness when settling an attempt that was lost during its wait. */
 const SETTLE_LOOK_MS = 5000;
 
-/** What the handler is made with. */
 export interface SubscriptionHandlerOptions extends ObjectHandlerOptions {
-  /** See `CheckBounds`; default 15 s. */
+  /** See `ChildCheckTimeouts`. Defaults to 15 s. */
   driftAfterMs: number;
 }
 
 /**
- * Subscription actions: which clusters run what (in the original: SubscriptionAction; S3.30, S3.37). Replace deletes,
- * waits until the old one is gone, and creates: Clusternet removes asynchronously, and until then a new Subscription of
- * the same name is refused. Replace also restarts a deployment that Clusternet has given up.
+ * Handles Subscription actions, which decide what runs on which clusters (SubscriptionAction in bcs-drplan-controller;
+ * S3.30, S3.37). Replace deletes the Subscription, waits until it is gone, and then creates the new one, because
+ * Clusternet deletes asynchronously and the name is taken until it finishes. Replace also restarts a deployment that
+ * Clusternet has given up on.
  */
 export function createSubscriptionHandler(options: Partial<SubscriptionHandlerOptions> = {}): ObjectHandler {
   const bounds = { finalizerWaitMs: options.finalizerWaitMs ?? FINALIZER_WAIT_MS };
@@ -96,7 +96,7 @@ export function createSubscriptionHandler(options: Partial<SubscriptionHandlerOp
       return {
         kind: 'failed',
         reason: 'NotReady',
-        message: `the Subscription is written, but not ready: ${ending.message}`,
+        message: `the Subscription was written, but is not ready: ${ending.message}`,
         effect: 'Done',
         ...(settled.outputs !== undefined && { outputs: settled.outputs }),
       };
@@ -111,7 +111,7 @@ async function conclude(
   driftAfterMs: number,
 ): Promise<AttemptResult> {
   const { task } = plan;
-  // An apply or patch that drops a cluster is known by what was bound before it.
+  // The previous bindings show whether an apply or patch drops a cluster.
   const former = performed.state?.documents[0]?.object ?? plan.former;
   const isDelete = task.operation === 'Delete';
   const { name, namespace = '' } = task.object.metadata;
@@ -129,7 +129,7 @@ async function conclude(
   return endingAs(ending, outputs, [stops?.message, plan.warning, performed.notes, ending?.message]);
 }
 
-/** Waits for what an undo has brought back as long as the action would, and checks whether the rest has stopped. */
+/** Waits for a restored Subscription as the action would, and checks that the removed workloads have stopped. */
 async function concludeUndo(
   attempt: Attempt,
   undone: { before: KubeObject | undefined; now: KubeObject | undefined; message: string | undefined },
@@ -154,7 +154,7 @@ async function concludeUndo(
   return endingAs(ending, outputs, [stops?.message, undone.message, ending?.message]);
 }
 
-/** Restoring subscribers, too, must not take down what runs without bringing it up elsewhere. */
+/** Like a forward write, restoring subscribers must not stop running workloads without starting them elsewhere. */
 async function refuseStranding(
   object: KubeObject,
   before: KubeObject | undefined,
@@ -167,7 +167,7 @@ async function refuseStranding(
   return stranded === undefined ? undefined : { kind: 'retry', reason: 'NoReadyCluster', message: stranded };
 }
 
-/** What could not be confirmed; a cut attempt looks no more. */
+/** Finds unconfirmed stops. An aborted attempt skips the check. */
 async function unconfirmedStops(
   attempt: Attempt,
   removal: Removal,
@@ -177,7 +177,7 @@ async function unconfirmedStops(
   return findUnconfirmedStops(attempt, removal, look);
 }
 
-/** The result of what was carried out, given how the wait for it ended, if it was waited for. */
+/** Builds the attempt result from the outcome of the wait, if there was one. */
 function endingAs(
   ending: Ending | undefined,
   outputs: ActionOutputs | undefined,
@@ -202,7 +202,10 @@ function endingAs(
   }
 }
 
-/** What an action takes away; undefined when it leaves the clusters as they are. */
+/**
+ * Determines which clusters the action removes the Subscription from. Returns undefined if the set of clusters is
+ * unchanged.
+ */
 function removedBy(
   task: ObjectTask,
   matched: ManagedCluster[] | undefined,
@@ -213,7 +216,7 @@ function removedBy(
   return { bindings: bindingsOf(former).filter((binding) => !kept.includes(binding)), kept, former };
 }
 
-/** The answer while only clusters out of reach are chosen: they may come back. */
+/** The result when only unreachable clusters are selected. It is retryable because they may recover. */
 const notReady = (message: string): AttemptResult => ({
   kind: 'retry',
   reason: 'NoReadyCluster',
@@ -222,7 +225,7 @@ const notReady = (message: string): AttemptResult => ({
   effect: 'None',
 });
 
-/** What there was before a write; undefined when the Subscription has been replaced since. */
+/** The state before a write. Undefined if the Subscription has been recreated since. */
 function stateOf(former: KubeObject | undefined, uid: string): Before | undefined {
   if (former === undefined || former.metadata.uid !== uid) return undefined;
   const { metadata, status } = former;
@@ -231,11 +234,11 @@ function stateOf(former: KubeObject | undefined, uid: string): Before | undefine
 
 interface Plan extends ObjectPlan {
   task: ObjectTask;
-  /** What was there before the effect, unless it is created. */
+  /** The object before the write. Absent for Create. */
   former?: KubeObject;
-  /** Clusters that the written subscribers choose; undefined when none are written. */
+  /** The clusters that the new subscribers select. Undefined if the action does not write subscribers. */
   matched?: ManagedCluster[];
-  /** Why it would take everything down without bringing it up elsewhere. */
+  /** Set, with an explanation, if the write would stop all workloads without starting them elsewhere. */
   stranded?: string;
   warning?: string;
 }
@@ -246,7 +249,7 @@ async function render(
 ): Promise<Rendered<Plan>> {
   const block = action.subscription;
   if (block === undefined) {
-    return invalid(`action "${action.name}" has no block "subscription"; write the Subscription to change`);
+    return invalid(`action "${action.name}" has no "subscription" block; specify the Subscription to change`);
   }
   const named = operationOf('Subscription', block.operation, scope);
   if (!named.ok) return named;
@@ -267,7 +270,7 @@ async function render(
   if (operation !== 'Delete') {
     if ((isWhole && spec.feeds === undefined) || spec.feeds === null || isEmptyList(spec.feeds)) {
       return invalid(
-        'feeds is empty; name at least one source. To stop what is deployed use operation Delete: without feeds newer versions of Clusternet remove it too, and older ones leave it running',
+        'feeds is empty; specify at least one feed. To stop the workloads, use operation Delete: with no feeds, newer Clusternet versions remove them but older ones leave them running',
       );
     }
   }
@@ -290,7 +293,7 @@ async function render(
   };
 }
 
-/** Deletes the Subscription that was there before, waits until it is gone, and creates the new one. */
+/** Deletes the existing Subscription, waits until it is gone, and creates the new one. */
 async function replace(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Promise<ObjectEffect> {
   const { kube, signal } = attempt;
   const key = keyOf(task.object);
@@ -303,7 +306,7 @@ async function replace(task: ObjectTask, attempt: Attempt, bounds: EffectBounds)
       : current.metadata.uid === former.metadata.uid);
   let deleted = former !== undefined && current === undefined;
   if (isFormer) {
-    // Refused only after the delete, a bad spec would leave nothing deployed at all.
+    // Dry-run first. If a bad spec were rejected only after the delete, nothing would be left deployed.
     await kube.patch(key, task.object, {
       kind: 'apply',
       force: true,

@@ -14,9 +14,8 @@ import type { OutgoingRequest } from '../../../core/http-exchange.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
 
-/** The request of an action. */
 export interface HttpRequest extends OutgoingRequest {
-  /** Lower-case names of headers that the action asks for; no other origin may see them. */
+  /** Lowercase names of the headers set by the action. They must never be sent to another origin. */
   ownHeaders: ReadonlySet<string>;
 }
 
@@ -24,10 +23,10 @@ type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
 /**
- * The request of an HTTP action: everything rendered, headers from Secrets read with the action's own identity. Always
- * carries `Idempotency-Key`, unless the action sets its own (S3.7).
+ * Builds the request of an HTTP action: renders its templates and reads headers from Secrets with the action's
+ * identity. Adds `Idempotency-Key` unless the action sets its own (S3.7).
  *
- * @throws RenderError for placeholders; KubeError when a Secret cannot be read
+ * @throws RenderError for bad placeholders; KubeError if a Secret cannot be read
  */
 export async function buildRequest(
   http: HTTPAction,
@@ -40,7 +39,7 @@ export async function buildRequest(
   if (!METHODS.includes(method)) {
     return invalid(
       'InvalidMethod',
-      `http.method is ${JSON.stringify(method)}; allowed are ${METHODS.join(', ')}`,
+      `http.method is ${JSON.stringify(method)}; must be one of ${METHODS.join(', ')}`,
     );
   }
   const url = new URL(renderUrl(http.url, scope));
@@ -73,7 +72,10 @@ export async function buildRequest(
   };
 }
 
-/** Headers of a request to `url` whose values are in Secrets, by lower-case name; the values are added to `secrets`. */
+/**
+ * Reads the Secret-backed headers for a request to `url`, keyed by lowercase name. Adds their values to `secrets` for
+ * redaction.
+ */
 export async function readHeaders(
   sources: NonNullable<HTTPAction['headersFrom']>,
   url: URL,
@@ -102,14 +104,14 @@ function refuseName(name: string): Failed | undefined {
     case 'Framing':
       return invalid(
         'InvalidHeader',
-        `header ${name} is set by the client itself; remove it from http.headers`,
+        `header ${name} is set automatically by the HTTP client; remove it from http.headers`,
       );
     case undefined:
       return undefined;
   }
 }
 
-/** The client sets `Host` itself; one that names another host would get past every check of hosts. */
+/** The HTTP client sets `Host` itself. A header that names a different host would bypass all host checks. */
 function refuseHost(headers: Map<string, string>, url: URL): Failed | undefined {
   const host = headers.get('host');
   if (host === undefined) return undefined;
@@ -118,7 +120,7 @@ function refuseHost(headers: Map<string, string>, url: URL): Failed | undefined 
     ? undefined
     : invalid(
         'InvalidHeader',
-        `header Host differs from ${url.host}, the host of http.url; remove the header, and write the host that is meant in http.url`,
+        `header Host differs from ${url.host}, the host of http.url; remove the header, and put the intended host in http.url`,
       );
 }
 
@@ -129,7 +131,7 @@ async function readSecret(
   { task, kube, signal }: Attempt,
 ): Promise<string | Failed> {
   const { namespace } = task.run.plan;
-  const read = await readSecretKey(ref, `which header ${header} comes from`, {
+  const read = await readSecretKey(ref, `referenced by header ${header}`, {
     kube,
     namespace,
     signal,
@@ -139,7 +141,7 @@ async function readSecret(
   if (!/^[\t\x20-\x7e\x80-\xff]*$/.test(read.text)) {
     return invalid(
       'InvalidHeader',
-      `key "${ref.key}" of Secret ${namespace}/${ref.name} holds characters that header ${header} cannot carry (line ends or characters beyond Latin-1)`,
+      `key "${ref.key}" of Secret ${namespace}/${ref.name} contains characters that are invalid in header ${header} (line breaks or characters outside Latin-1)`,
     );
   }
   return read.text;

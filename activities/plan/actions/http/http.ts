@@ -18,21 +18,19 @@ import { cutText, printable, withoutControls } from '../../../../api/core/text.j
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
-/** Redirects that are followed. */
 export const MAX_REDIRECTS = 5;
-/** Characters of a body that are kept (S3.19). */
+/** Number of response body characters kept in the outputs (S3.19). */
 export const KEPT_CHARACTERS = 1000;
-/** Characters of a body that stand in a message. */
+/** Number of response body characters quoted in a message. */
 const QUOTED_CHARACTERS = 120;
 const SHOWN_URL_CHARACTERS = 200;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
-/** Answers that may change by themselves (S3.6). */
+/** Status codes for transient failures (S3.6). */
 const isRetryableStatus = (status: number): boolean =>
   status === 408 || status === 425 || status === 429 || status >= 500;
-/** A gateway that lost its backend cannot say whether the request had its effect. */
+/** A gateway that lost its backend does not know whether the request took effect. */
 const isAmbiguousStatus = (status: number): boolean => status === 502 || status === 504;
 
-/** Sends HTTP requests under one egress policy. */
 export function createHttpHandler(
   egress: EgressPolicy,
   traceRequest: TraceRequest = untraced,
@@ -50,7 +48,7 @@ export function createHttpHandler(
       Promise.resolve({
         kind: 'failed',
         reason: 'Interrupted',
-        message: 'whether the server acted on the request is not known; look there before trying again',
+        message: 'it is unknown whether the server processed the request; check the server before retrying',
         effect: 'Unknown',
       }),
   };
@@ -58,12 +56,12 @@ export function createHttpHandler(
 
 async function look(attempt: Attempt, egress: EgressPolicy, listsUnknown: boolean): Promise<Finding> {
   const { http } = attempt.action;
-  if (http === undefined) return untried('the action has no block "http"');
+  if (http === undefined) return untried('the action has no "http" block');
   const built = await buildRequest(http, attempt);
   if ('kind' in built) return problem(built);
   const refused = refusalOf(built, attempt.policy, egress);
   return refused === undefined
-    ? untried('the request is not sent; its URL, headers and Secrets are complete')
+    ? untried('the request is not sent during preflight; its URL, headers and Secrets are complete')
     : notLetOut(refused, listsUnknown);
 }
 
@@ -73,7 +71,7 @@ async function send(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult
     return {
       kind: 'failed',
       reason: 'InvalidAction',
-      message: 'the action has no block "http"',
+      message: 'the action has no "http" block',
       effect: 'None',
     };
   }
@@ -85,15 +83,18 @@ async function send(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult
   return sendRequest({ ...built, isSuccess }, attempt, outgoing);
 }
 
-/** A request, and how its answer is read. */
+/** A request, and how to interpret its response. */
 export interface Sending {
   request: HttpRequest;
-  /** Takes secrets out of whatever is reported. */
+  /** Removes secrets from anything that is reported. */
   redact: Redactor;
   isSuccess: (status: number) => boolean;
 }
 
-/** Sends a request and follows redirects, each under the egress policy. Throws only what `beforeEffect` throws. */
+/**
+ * Sends a request and follows redirects, checking each one against the egress policy. Throws only errors from
+ * `beforeEffect`.
+ */
 export async function sendRequest(
   { request: first, redact, isSuccess }: Sending,
   attempt: Pick<Attempt, 'beforeEffect' | 'policy' | 'signal'>,
@@ -122,14 +123,14 @@ export async function sendRequest(
     }
     const next = follow(request, answer.status, location);
     if ('reason' in next) {
-      const message = `${shown} answered ${answer.status} and was not redirected: ${redact(next.why)}`;
+      const message = `${shown} returned ${answer.status}, but the redirect was not followed: ${redact(next.why)}`;
       return final(next.reason, message, answer, redact);
     }
     request = next;
   }
 }
 
-/** Why a request may not be sent, as far as that is known before the name of its host is resolved. */
+/** Returns a failure if the request is not allowed, as far as that is known before DNS resolution. */
 export function refusalOf(
   { request, redact }: Pick<Sending, 'request' | 'redact'>,
   policy: Policy,
@@ -157,7 +158,7 @@ function judge(answer: Answered, { shown, redact, redirected, isSuccess }: Answe
   const outputs = outputsOf(answer, redact);
   const body = outputs.httpResponse?.body ?? '';
   const quoted = cutText(printable(body), QUOTED_CHARACTERS, '…');
-  const message = `${shown} answered ${answer.status}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`;
+  const message = `${shown} returned ${answer.status}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`;
   if (isSuccess(answer.status)) return { kind: 'succeeded', outputs, message };
   if (isRetryableStatus(answer.status)) {
     const afterMs = retryAfter(single(answer.headers['retry-after']), Date.now());
@@ -200,7 +201,7 @@ function broken(
     answer.status === undefined ? {} : { outputs: { httpResponse: { statusCode: answer.status } } };
   if (answer.kind === 'aborted') {
     const message =
-      answer.status === undefined ? `${shown} has not answered` : `${shown} has not finished its answer`;
+      answer.status === undefined ? `${shown} has not responded` : `${shown} has not finished responding`;
     return { kind: 'interrupted', effect, message, ...outputs };
   }
   const detail = redact(answer.detail);
@@ -213,7 +214,7 @@ function broken(
       return {
         kind: 'failed',
         reason: answer.reason,
-        message: `${shown} got no valid HTTP answer: ${detail}`,
+        message: `${shown} got an invalid HTTP response: ${detail}`,
         effect,
         ...outputs,
       };
@@ -235,7 +236,7 @@ function broken(
       return {
         kind: 'retry',
         reason: answer.reason,
-        message: `${shown}: the connection broke before the whole answer was there: ${detail}`,
+        message: `${shown}: the connection was lost before the response was complete: ${detail}`,
         round: 'Unclear',
         ...outputs,
       };
@@ -247,33 +248,33 @@ interface NotFollowed {
   why: string;
 }
 
-/** The request that a redirect asks for, or why it is not followed (S3.20, S3.21). */
+/** Builds the request for a redirect, or returns why it is not followed (S3.20, S3.21). */
 function follow(request: HttpRequest, status: number, location: string): HttpRequest | NotFollowed {
   let url: URL;
   try {
     url = new URL(location, request.url);
   } catch {
     const quoted = JSON.stringify(withoutUserInfo(location).slice(0, SHOWN_URL_CHARACTERS));
-    return { reason: 'RedirectRefused', why: `its Location ${quoted} is no URL` };
+    return { reason: 'RedirectRefused', why: `its Location ${quoted} is not a URL` };
   }
   url.hash = '';
   if (url.username !== '' || url.password !== '') {
     return {
       reason: 'RedirectRefused',
-      why: `its Location at ${url.host} carries a user name or a password`,
+      why: `its Location at ${url.host} contains a user name or password`,
     };
   }
   const to = cutText(url.href, SHOWN_URL_CHARACTERS, '…');
   if (request.url.protocol === 'https:' && url.protocol === 'http:') {
-    return { reason: 'EgressRefused', why: `${url.origin} is not encrypted while the first request was` };
+    return { reason: 'EgressRefused', why: `${url.origin} is not encrypted, but the original request was` };
   }
-  // Browsers and most clients would go on with a GET here, and the request itself would never be carried out.
+  // Browsers and most clients would switch to GET here, so the original request would never be executed.
   const { method } = request;
   const asGet = status === 303 ? method !== 'HEAD' && method !== 'GET' : status < 303 && method === 'POST';
   if (asGet) {
     return {
       reason: 'RedirectRefused',
-      why: `following it would send GET ${to} in place of ${method}, so the request would not be carried out; write the URL that answers itself, or list ${status} in successCodes`,
+      why: `following it would send GET ${to} instead of ${method}, so the request would not be executed; use the final URL, or list ${status} in successCodes`,
     };
   }
   if (url.origin === request.url.origin) return { ...request, url };
@@ -284,7 +285,7 @@ function follow(request: HttpRequest, status: number, location: string): HttpReq
   if (carried.length > 0) {
     return {
       reason: 'RedirectRefused',
-      why: `${to} is another origin, and would be sent ${carried.join(', ')}; write that URL in the action, or list ${status} in successCodes`,
+      why: `${to} is a different origin and would receive ${carried.join(', ')}; use that URL in the action, or list ${status} in successCodes`,
     };
   }
   return { ...request, url };
@@ -295,7 +296,7 @@ function outputsOf(answer: Answered, redact: Redactor): ActionOutputs {
   return { httpResponse: { statusCode: answer.status, body } };
 }
 
-/** Never with a user name or password, whoever wrote them there. */
+/** Formats a request for messages, always without a user name or password. */
 function show(request: HttpRequest, redact: Redactor): string {
   const bare = new URL(request.url);
   bare.username = '';
@@ -304,7 +305,7 @@ function show(request: HttpRequest, redact: Redactor): string {
   return `${request.method} ${url.length <= SHOWN_URL_CHARACTERS ? url : `${url.slice(0, SHOWN_URL_CHARACTERS)}…`}`;
 }
 
-/** Milliseconds that `Retry-After` asks to wait: seconds or a date. */
+/** Parses `Retry-After`, given as seconds or a date, into milliseconds. */
 export function retryAfter(value: string | undefined, now: number): number | undefined {
   if (value === undefined) return undefined;
   if (/^\d{1,9}$/.test(value.trim())) return Number(value) * 1000;

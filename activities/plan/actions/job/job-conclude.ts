@@ -1,24 +1,22 @@
-/** What a Job that has ended has come to, and its TTL. */
+/** Builds the result of a finished Job and sets its TTL. */
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { endOf, explainPods, keyOfJob } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 
-/** Time that the result has to be recorded before a TTL may remove the Job. */
+/** Minimum time for recording the result before a TTL may delete the Job. */
 const MIN_TTL_SECONDS = 60;
 
 type Concluded = Extract<AttemptResult, { kind: 'succeeded' | 'failed' | 'retry' }>;
 
-/** The outputs of an action that ran this Job. */
 export function outputsOf(job: Job): ActionOutputs {
   const { uid } = job.metadata;
   return { jobRef: { ...keyOfJob(job), ...(uid !== undefined && { uid }) } };
 }
 
-/** A Job in messages. */
 export const show = (job: Job): string => `Job ${job.metadata.namespace ?? 'default'}/${job.metadata.name}`;
 
-/** The result of an attempt whose Job has ended. */
+/** Builds the result of an attempt whose Job has finished. */
 export async function conclude(
   job: Job,
   end: JobEnd,
@@ -47,7 +45,7 @@ export async function conclude(
     : { kind: 'failed', ...failure };
 }
 
-/** The Job got a long TTL while it ran, so that its result could not get lost; now it gets the one that was asked for. */
+/** A running Job has a long TTL so that its result cannot be lost. This replaces it with the requested TTL. */
 async function setTtl(job: Job, ttlSeconds: number | undefined, attempt: Attempt): Promise<void> {
   if (ttlSeconds === undefined) return;
   attempt.remember({ jobUid: job.metadata.uid ?? '', completed: endOf(job)?.kind === 'complete' });
@@ -63,7 +61,7 @@ async function setTtl(job: Job, ttlSeconds: number | undefined, attempt: Attempt
   } catch (error) {
     attempt.log.warn(
       { err: error, job: keyOfJob(job) },
-      'ttlSecondsAfterFinished could not be set; the Job stays a day',
+      'failed to set ttlSecondsAfterFinished; the Job is kept for a day',
     );
   }
 }

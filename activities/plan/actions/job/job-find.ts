@@ -1,4 +1,4 @@
-/** Finds what an action has begun by its marks: its Jobs, and the pods that outlive them. */
+/** Uses labels and annotations to find an action's Jobs, and the pods that outlive them. */
 import { LABELS } from '../../../../api/core/group.js';
 import { positionLabel } from '../../../../api/plan/naming.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
@@ -12,7 +12,7 @@ import { isMarkedBy } from '../../objects/marks.js';
 
 type Direction = 'forward' | 'undo';
 
-/** The Job that is gone, as its pods, or an earlier attempt that saw them, name it. */
+/** Identifies a deleted Job from its pods, or from what an earlier attempt remembered. */
 export async function formerJob(
   attempt: Attempt,
   find: (signal: AbortSignal) => Promise<Pod[]>,
@@ -24,7 +24,7 @@ export async function formerJob(
     pods = await find(attempt.signal);
   } catch (error) {
     if (attempt.signal.aborted || isRetryable(error) || !(error instanceof KubeError)) throw error;
-    // Nobody can tell whether there were any: what the action asks for tells how long they may take.
+    // It is unknown whether pods exist. The action's template shows how long they may take to stop.
     const plan = planJob(block, attempt);
     return 'kind' in plan ? undefined : plan.job;
   }
@@ -36,10 +36,10 @@ export async function formerJob(
   return jobAt({ name, namespace, uid });
 }
 
-/** Marks of the action, in all its rounds. */
+/** The label selector and key that identify the action's objects across all rounds. */
 function marksOf(attempt: Attempt, direction: Direction): { labelSelector: string; key: string } {
   const { run: identity, at } = attempt.task;
-  // For an undo the marks are those of the run that made the Job.
+  // An undo uses the marks of the run that created the Job.
   const uid = direction === attempt.task.direction ? identity.uid : undoneUid(identity);
   return {
     labelSelector: `${LABELS.execution}=${uid},${LABELS.action}=${positionLabel(at)}`,
@@ -47,7 +47,7 @@ function marksOf(attempt: Attempt, direction: Direction): { labelSelector: strin
   };
 }
 
-/** Jobs of the action in all its rounds, oldest first. */
+/** Lists the action's Jobs from all rounds, oldest first. */
 export async function findJobs(attempt: Attempt, direction: Direction): Promise<Job[]> {
   const { job: block } = attempt.action;
   if (block === undefined) return [];
@@ -61,7 +61,10 @@ export async function findJobs(attempt: Attempt, direction: Direction): Promise<
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''));
 }
 
-/** Pods of the action in all its rounds; those of Jobs that an earlier release made have no marks. */
+/**
+ * Lists the action's pods from all rounds. Pods of Jobs created by an older release have no marks, so they are found
+ * through their Job.
+ */
 export async function findPods(
   attempt: Attempt,
   jobs: readonly Job[],
@@ -79,7 +82,7 @@ export async function findPods(
   return [...new Map(found.map((pod) => [pod.metadata.uid, pod])).values()];
 }
 
-/** Jobs, perhaps gone themselves, whose pods still run, of an action that has recorded none. */
+/** Finds Jobs, possibly deleted, that the action has not recorded but whose pods are still running. */
 export async function orphanedJobs(
   attempt: Attempt,
   jobs: readonly Job[],
@@ -91,7 +94,7 @@ export async function orphanedJobs(
   return found.filter(({ metadata }) => !known.has(metadata.uid));
 }
 
-/** The Jobs of all pods of a label that still run. Whoever may not list pods learns of none. */
+/** Finds the Jobs that own the running pods matching a label selector. Returns none if listing pods is forbidden. */
 export async function jobsOfPods(
   attempt: Attempt,
   labelSelector: string,
@@ -115,7 +118,6 @@ export async function jobsOfPods(
   }
 }
 
-/** The Jobs that pods belong to. */
 function ownersOf(pods: readonly Pod[], namespace: string): Job[] {
   const owners = pods
     .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
@@ -123,7 +125,7 @@ function ownersOf(pods: readonly Pod[], namespace: string): Job[] {
   return [...new Map(owners.map(({ name, uid }) => [uid, jobAt({ name, namespace, uid })])).values()];
 }
 
-/** The Job that status names. */
+/** Builds a Job stub from a reference in status. */
 export const fromReference = ({ name, namespace, uid }: ObjectReference): Job =>
   jobAt({ name, namespace: namespace ?? 'default', uid });
 

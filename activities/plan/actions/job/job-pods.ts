@@ -1,4 +1,4 @@
-/** Whether what a Job has started has really stopped: its pods outlive it (S3.26, S3.27). */
+/** Confirms that a Job's pods, which outlive the Job, have really stopped (S3.26, S3.27). */
 import type { PodsEnd } from '../../attempt/handler.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
@@ -6,21 +6,23 @@ import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { isLive } from './job-state.js';
 import type { Pod } from './job-state.js';
 
-/** Time between two looks for pods that are going away. */
 const POD_POLL_MS = 500;
-/** Kubernetes' own default, for pods that set none. */
+/** The Kubernetes default for terminationGracePeriodSeconds. */
 const DEFAULT_GRACE_SECONDS = 30;
-/** Default wait for pods past the end of their grace. */
+/** How long to wait for pods after their grace period, by default. */
 export const STOP_WAIT_MS = 300_000;
 const MAX_NAMED = 20;
 
-/** What one look has found; `none`: no pod at all, not even one that has ended. */
+/** The result of one poll. `none` means that there are no pods at all, not even terminated ones. */
 type Look = Exclude<PodsEnd, { kind: 'quiet' }> | { kind: 'quiet'; none: boolean };
 
 /**
- * Why a Job runs no more. `interrupted`: its action ended without an answer. `stageEnded`: its stage was ended from
- * outside. `displaced`: an earlier run left it in the way of a hook. `disappeared`: it is gone, although nothing here
- * deleted it. `unknown`: a run that an earlier release began does not say.
+ * Why a Job is no longer running.
+ * - `interrupted`: its action ended without a result.
+ * - `stageEnded`: its stage was terminated externally.
+ * - `displaced`: it was left by an earlier run and blocked a hook.
+ * - `disappeared`: it is gone, although Drover did not delete it.
+ * - `unknown`: the run was started by an older release, which does not record the cause.
  */
 export type StopCause =
   | {
@@ -29,9 +31,9 @@ export type StopCause =
   | { kind: 'timedOut'; timeoutMs: number };
 
 /**
- * What has become of a Job, in words.
+ * Describes what happened to a Job.
  *
- * @param isGone it was not there any more when it was to be deleted
+ * @param isGone whether the Job was already gone when Drover tried to delete it
  */
 export function fateOf(cause: StopCause, isGone: boolean): string {
   const because = (why: string): string => (isGone ? `is gone, ${why}` : `was deleted because ${why}`);
@@ -39,36 +41,36 @@ export function fateOf(cause: StopCause, isGone: boolean): string {
     case 'cancelled':
       return because('its action was cancelled');
     case 'timedOut':
-      return because(`it did not end within ${formatDuration(cause.timeoutMs)}`);
+      return because(`it did not finish within ${formatDuration(cause.timeoutMs)}`);
     case 'interrupted':
-      return because('its action ended without an answer');
+      return because('its action ended without a result');
     case 'stageEnded':
-      return because('its stage was ended from outside');
+      return because('its stage was terminated externally');
     case 'undone':
       return isGone ? 'is gone, its action is undone' : 'was deleted to undo its action';
     case 'displaced':
-      return `was left by an earlier run and ${isGone ? 'is gone' : 'was deleted to make room'}`;
+      return `was left by an earlier run and ${isGone ? 'is gone' : 'was deleted to make way for this one'}`;
     case 'disappeared':
-      return 'was deleted by somebody else, or by a time limit';
+      return 'was deleted by another client or by its TTL';
     case 'unknown':
       return isGone ? 'is gone' : 'was deleted';
   }
 }
 
-/** What is waited for. */
+/** Options for waiting until a Job's pods have stopped. */
 export interface PodsWait {
-  /** The Job, as in messages: `Job namespace/name`. */
+  /** The Job as shown in messages: `Job namespace/name`. */
   shown: string;
-  /** What has become of it: see {@link fateOf}. */
+  /** What happened to the Job. See {@link fateOf}. */
   fate: string;
   find: (signal: AbortSignal) => Promise<Pod[]>;
-  /** The API server's time, in milliseconds since the epoch: pods record by this clock when they were deleted. */
+  /** The API server's time in Unix milliseconds. Pod deletion timestamps use this clock. */
   now: () => number;
-  /** When the Job was deleted, by the same clock: counts for pods that nobody has deleted yet. */
+  /** When the Job was deleted, by the same clock. Used for pods that have no deletion timestamp yet. */
   stoppedAt: number;
-  /** Grace of the template: for pods that may not be seen. */
+  /** The pod template's grace period. Used when pods cannot be listed. */
   graceMs: number;
-  /** How long past the end of their grace pods are waited for. */
+  /** How long to wait for pods after their grace period. */
   waitMs: number;
   say: (message: string) => void;
   signal: AbortSignal;
@@ -82,11 +84,11 @@ export function graceOf(spec: unknown): number {
   return (typeof seconds === 'number' ? seconds : DEFAULT_GRACE_SECONDS) * 1000;
 }
 
-/** Waits until pods are gone or terminal, their time is over, or the signal is aborted. */
+/** Waits until all pods are gone or terminal, the wait times out, or the signal is aborted. */
 export async function awaitPods(wait: PodsWait): Promise<PodsEnd> {
   const { shown, fate, signal } = wait;
-  let said = `${shown} ${fate}; whether its pods are gone is not known yet`;
-  // The Job controller may not have seen the delete yet: a Job that was just created may still get a pod.
+  let said = `${shown} ${fate}; it is not yet known whether its pods are gone`;
+  // The Job controller may not have observed the delete yet, so a newly created Job may still get a pod.
   let isSure = false;
   while (!signal.aborted) {
     const seen = await look(wait);
@@ -117,33 +119,33 @@ async function look(wait: PodsWait): Promise<Look> {
     if (pods.some((pod) => wait.now() < endOfWait(pod, wait))) {
       return {
         kind: 'waiting',
-        said: `${told}; waits until its pods are gone: ${listed(places)}`,
+        said: `${told}; waiting for its pods to terminate: ${listed(places)}`,
       };
     }
     return {
       kind: 'unconfirmed',
       places: places.slice(0, MAX_NAMED),
-      said: `StopUnconfirmed: ${told}, but ${formatDuration(wait.waitMs)} after their grace these pods are still there: ${listed(places)}; make sure that they have stopped before anything else takes their place`,
+      said: `StopUnconfirmed: ${told}, but these pods still exist ${formatDuration(wait.waitMs)} after their grace period: ${listed(places)}; make sure that they have stopped before starting a replacement`,
     };
   } catch (error) {
     if (wait.signal.aborted || isRetryable(error)) {
       const why = error instanceof KubeError ? `: ${error.message}` : '';
-      return { kind: 'waiting', said: `${told}; its pods cannot be looked at${why}` };
+      return { kind: 'waiting', said: `${told}; its pods cannot be read${why}` };
     }
     if (!(error instanceof KubeError)) throw error;
-    // Without the right to list pods nothing more can be known than how long they may take.
-    const hidden = `its pods may not be listed (${error.message})`;
+    // Without permission to list pods, the only thing known is how long they may take to stop.
+    const hidden = `listing its pods is not permitted (${error.message})`;
     return wait.now() < wait.stoppedAt + wait.graceMs
-      ? { kind: 'waiting', said: `${told}; ${hidden}, so their grace is waited for` }
+      ? { kind: 'waiting', said: `${told}; ${hidden}, so the action waits for their grace period` }
       : {
           kind: 'unconfirmed',
           places: [shown],
-          said: `StopUnconfirmed: ${told}, but ${hidden}; make sure that they have stopped before anything else takes their place`,
+          said: `StopUnconfirmed: ${told}, but ${hidden}; make sure that they have stopped before starting a replacement`,
         };
   }
 }
 
-/** The deletion timestamp of a pod includes its grace. */
+/** A pod's deletionTimestamp already includes its grace period. */
 function endOfWait({ metadata, spec }: Pod, { stoppedAt, waitMs }: PodsWait): number {
   const deleted = Date.parse(metadata.deletionTimestamp ?? '');
   return (Number.isNaN(deleted) ? stoppedAt + graceOf(spec) : deleted) + waitMs;

@@ -2,7 +2,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { printable } from '../../../../api/core/text.js';
 
-/** A Job as far as it is read. */
+/** The Job fields that Drover reads. */
 export interface Job extends KubeObject {
   spec?: { suspend?: boolean; template?: { spec?: unknown } };
   status?: {
@@ -12,7 +12,6 @@ export interface Job extends KubeObject {
   };
 }
 
-/** Names a Job. */
 export function keyOfJob(job: Job): ObjectKey & { namespace: string } {
   const { name, namespace } = job.metadata;
   return { apiVersion: 'batch/v1', kind: 'Job', namespace: namespace ?? 'default', name };
@@ -21,7 +20,10 @@ export function keyOfJob(job: Job): ObjectKey & { namespace: string } {
 /** How a Job ended. */
 export type JobEnd = { kind: 'complete' } | { kind: 'failed'; reason: string; message: string };
 
-/** Whether a Job has ended, by `Complete` and `Failed`: the conditions that the server sets before them are no end. */
+/**
+ * Returns how a Job finished, based on the `Complete` and `Failed` conditions. The interim conditions that precede them
+ * do not count.
+ */
 export function endOf(job: Job): JobEnd | undefined {
   for (const condition of job.status?.conditions ?? []) {
     if (condition.status !== 'True') continue;
@@ -33,7 +35,7 @@ export function endOf(job: Job): JobEnd | undefined {
   return undefined;
 }
 
-/** A pod as far as it is read. */
+/** The pod fields that Drover reads. */
 export interface Pod extends KubeObject {
   spec?: { nodeName?: string; terminationGracePeriodSeconds?: number };
   status?: {
@@ -58,13 +60,14 @@ const LOG_LINES = 10;
 const LOG_BYTES = 2000;
 const LOOK_MS = 3000;
 
-/** Enough pods to say what is wrong with a Job. */
+/** Enough pods to diagnose a Job. */
 const SAMPLE = 100;
 
 /**
- * Pods that belong to a Job.
+ * Lists a Job's pods.
  *
- * @param options.limit most pods to return; all by default, as some of them cannot show whether a Job has stopped
+ * @param options.limit maximum number of pods; unlimited by default, because a subset cannot show whether the Job has
+ *   stopped
  */
 export async function podsOf(
   kube: KubeClient,
@@ -84,8 +87,8 @@ export async function podsOf(
 }
 
 /**
- * Why a Job's pods failed, in one line, with the last lines of their log: best effort, at most a few seconds, empty when
- * nothing can be learnt.
+ * Explains in one line why a Job's pods failed, including the last log lines. Best effort: takes at most a few seconds,
+ * and returns an empty string if nothing is found.
  */
 export async function explainPods(kube: KubeClient, job: Job): Promise<string> {
   const signal = AbortSignal.timeout(LOOK_MS);
@@ -104,16 +107,16 @@ export async function explainPods(kube: KubeClient, job: Job): Promise<string> {
   }
 }
 
-/** Whether a pod may still do something. One that is terminal may stay for a while after its Job. */
+/** Whether a pod may still be running. A terminal pod can remain for a while after its Job is deleted. */
 export const isLive = ({ status }: Pod): boolean =>
   status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
-/** States of waiting that containers leave by themselves. */
+/** Waiting reasons that resolve on their own. */
 const ORDINARY = new Set(['ContainerCreating', 'PodInitializing']);
 
 /**
- * What keeps the pods of a Job from running, in the scheduler's and the kubelet's own words; empty when nothing is
- * known. Best effort.
+ * Explains why a Job's pods are not running, quoting the scheduler or the kubelet. Best effort: returns an empty string
+ * if nothing is found.
  */
 export async function troubleOf(kube: KubeClient, job: Job): Promise<string> {
   try {
@@ -127,7 +130,7 @@ export async function troubleOf(kube: KubeClient, job: Job): Promise<string> {
   }
 }
 
-/** What a pod waits for that it does not go through by itself. */
+/** Describes what blocks a pod, ignoring transient startup states. */
 function waitingOf({ metadata, status }: Pod): string | undefined {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status === 'False') {
@@ -138,7 +141,7 @@ function waitingOf({ metadata, status }: Pod): string | undefined {
   for (const { name, state } of containers) {
     const { reason, message } = state?.waiting ?? {};
     if (reason === undefined || ORDINARY.has(reason)) continue;
-    return `pod ${metadata.name}, container ${name} waits: ${[reason, message].filter(Boolean).join(': ')}`;
+    return `pod ${metadata.name}, container ${name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`;
   }
   return undefined;
 }
@@ -159,7 +162,7 @@ function describePod(pod: Pod): { said: string; container?: string } {
   if (waiting?.state?.waiting !== undefined) {
     const { reason, message } = waiting.state.waiting;
     return {
-      said: `pod ${pod.metadata.name}, container ${waiting.name} waits: ${[reason, message].filter(Boolean).join(': ')}`,
+      said: `pod ${pod.metadata.name}, container ${waiting.name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`,
     };
   }
   const trouble = waitingOf(pod);

@@ -1,4 +1,4 @@
-/** Stops Jobs: after a cancel or a timeout, to settle, and to undo (S3.26). */
+/** Stops Jobs after a cancellation or timeout, when settling, and for an undo (S3.26). */
 import { errorMessage } from '../../../../api/core/errors.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -15,22 +15,23 @@ import { deleteJob, SUSPENDED } from './job-wait.js';
 import type { JobDeletion } from './job-wait.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 
-/** How long an attempt itself waits for pods: the server grants it 30 s beyond its timeout. `settle` does the rest. */
+/**
+ * How long the attempt itself waits for pods. Temporal allows it 30 s beyond its timeout. `settle` continues the wait.
+ */
 const STOP_MS = 25_000;
 
-/** Outputs that name what may still run. */
+/** Adds the pods that may still be running to the outputs. */
 export const withPlaces = (outputs: ActionOutputs, pods: PodsEnd): ActionOutputs =>
   pods.kind === 'unconfirmed' ? { ...outputs, stopUnconfirmed: pods.places } : outputs;
 
-/** How a Job came to its end, for messages while its pods are waited for. */
+/** How a Job was stopped. Used in messages while waiting for its pods. */
 export interface Ending {
   cause: StopCause;
-  /** Whether it was not there any more when it was to be deleted. */
+  /** Whether the Job was already gone when Drover tried to delete it. */
   isGone: boolean;
   signal: AbortSignal;
 }
 
-/** Waits for the pods of a Job that is not there any more. */
 export const podsAfter = (job: Job, attempt: Attempt, ending: Ending): Promise<PodsEnd> =>
   waitFor(attempt, { ...ending, job, find: (cut) => podsOf(attempt.kube, job, { signal: cut }) });
 
@@ -39,7 +40,7 @@ function waitFor(
   { job, find, cause, isGone, signal }: Ending & { job: Job; find: (signal: AbortSignal) => Promise<Pod[]> },
 ): Promise<PodsEnd> {
   const memo = attempt.remembered;
-  // In a long wait, each attempt goes on from what the one before has done and said, and from when the wait began.
+  // A long wait spans several attempts. Each resumes with the previous attempt's progress, last message and start time.
   const stoppedAt = typeof memo?.stoppedAt === 'number' ? memo.stoppedAt : attempt.kube.now();
   const deleted = deletedMark(job);
   const wasGone = isGone && memo?.[deleted] !== true;
@@ -66,10 +67,10 @@ function waitFor(
   });
 }
 
-/** What an attempt remembers of a Job that it has deleted: the next one does not find it any more. */
+/** The memo key recording that an attempt deleted a Job, which the next attempt will no longer find. */
 const deletedMark = ({ metadata }: Job): string => `deleted ${metadata.uid ?? metadata.name}`;
 
-/** Ends a Job because of a cancel or a timeout. A Job that has completed in the meantime counts as completed. */
+/** Stops a Job after a cancellation or timeout. A Job that has completed in the meantime counts as completed. */
 export async function stop(
   job: Job,
   attempt: Attempt,
@@ -88,10 +89,10 @@ export async function stop(
   const { after, pods } = await deleteAndWait(job, attempt, { cause, signal });
   const isOpen = pods === undefined || pods.kind === 'waiting';
   const outputs = pods === undefined ? outputsOf(job) : withPlaces(outputsOf(job), pods);
-  // How far it got while it is open says whoever settles it.
+  // While the stop is unfinished, `settle` reports its progress.
   const rest = timedOut && isOpen ? '' : `; ${after}`;
   const message = timedOut
-    ? `${show(job)} did not end within ${formatDuration(attempt.task.timeoutMs)}${why === '' ? '' : ` (${why})`}${rest}`
+    ? `${show(job)} did not finish within ${formatDuration(attempt.task.timeoutMs)}${why === '' ? '' : ` (${why})`}${rest}`
     : `${show(job)}: ${after}`;
   if (!timedOut || isOpen) {
     return { kind: 'interrupted', outputs, effect: 'Unknown', message, unsettled: isOpen, isFinal: true };
@@ -99,7 +100,7 @@ export async function stop(
   return { kind: 'failed', reason: 'Timeout', message, outputs, effect: 'Unknown' };
 }
 
-/** Deletes a Job and waits for its pods; without `pods` it could not be deleted. */
+/** Deletes a Job and waits for its pods. `pods` is absent if the delete failed. */
 async function deleteAndWait(
   job: Job,
   attempt: Attempt,
@@ -118,20 +119,23 @@ async function deleteAndWait(
   return { after: pods.kind === 'quiet' ? quiet : pods.said, pods };
 }
 
-const NO_ANSWER = 'it could not be deleted while the API did not answer';
+const NO_ANSWER = 'it could not be deleted because the API server did not respond';
 
-/** Deletes what the forward run created: the recorded Job, or, when none was recorded, those with the action's key. */
+/**
+ * Deletes the Jobs that the forward run created: the recorded Job or, if none was recorded, those with the action's
+ * key.
+ */
 export async function undo(attempt: Attempt): Promise<AttemptResult> {
   const recorded = attempt.task.forward?.outputs?.jobRef;
   const jobs = recorded === undefined ? [] : [fromReference(recorded)];
-  // Earlier rounds left Jobs of their own.
+  // Earlier rounds created their own Jobs.
   if (recorded === undefined || (attempt.task.forward?.round ?? 0) > 0) {
     const found = await findJobs(attempt, 'forward');
     jobs.push(...found.filter(({ metadata }) => metadata.uid !== recorded?.uid));
     jobs.push(...(await orphanedJobs(attempt, jobs, 'forward')));
   }
   if (jobs.length === 0) {
-    return { kind: 'skipped', reason: 'NothingToUndo', message: 'the action has left no Job behind' };
+    return { kind: 'skipped', reason: 'NothingToUndo', message: 'the action left no Job behind' };
   }
   const gone = new Set<Job>();
   for (const job of jobs) {
@@ -147,7 +151,8 @@ export async function undo(attempt: Attempt): Promise<AttemptResult> {
       isGone: gone.has(job),
       signal: attempt.signal,
     });
-    // How long pods take has nothing to do with the timeout of the action: `settle` goes on waiting, as it does forward.
+    // The action's timeout does not limit how long pods take to stop. `settle` continues the wait, as it does in a
+    // forward run.
     if (pods.kind === 'waiting') {
       return { kind: 'interrupted', effect: 'Unknown', message: pods.said, unsettled: true, isFinal: true };
     }
@@ -172,7 +177,7 @@ function notDeleted(
     : { kind: 'interrupted', effect: 'Unknown', message };
 }
 
-/** Goes on with an undo; like any settling it lasts as long as pods do. */
+/** Resumes an undo. Like any settle, it lasts until the pods have stopped. */
 async function settleUndo(attempt: Attempt): Promise<AttemptResult> {
   const result = await undo(attempt);
   return result.kind === 'interrupted' && result.isFinal === true && attempt.signal.reason === 'timeout'
@@ -180,10 +185,10 @@ async function settleUndo(attempt: Attempt): Promise<AttemptResult> {
     : result;
 }
 
-/** Finds what an action has begun by its marks, stops it, and waits until it has stopped. */
+/** Finds the action's Jobs by their marks, deletes them, and waits until their pods have stopped. */
 export async function settle(attempt: Attempt): Promise<AttemptResult> {
   const { direction } = attempt.task;
-  // Deleting what is to be deleted is the only end of an undo, and can be done again.
+  // An automatic undo only deletes, which is idempotent, so it is simply repeated.
   if (direction === 'undo' && attempt.custom !== true) return settleUndo(attempt);
   const jobs = await findJobs(attempt, direction);
   const newest = jobs.at(-1);
@@ -199,7 +204,7 @@ export async function settle(attempt: Attempt): Promise<AttemptResult> {
   const find = (signal: AbortSignal): Promise<Pod[]> => findPods(attempt, jobs, { direction, signal });
   const known = newest ?? (await formerJob(attempt, find));
   if (known === undefined) {
-    const message = 'no Job of the action is there, nor a pod of one';
+    const message = 'no Job or pod of the action was found';
     return { kind: 'failed', reason: 'Interrupted', message, effect: 'Unknown' };
   }
   const pods = await waitFor(attempt, {
@@ -218,13 +223,15 @@ export async function settle(attempt: Attempt): Promise<AttemptResult> {
   return { kind: 'failed', reason: 'Interrupted', message, outputs, effect: 'Unknown' };
 }
 
-/** Why the action is settled, as its workflow says. */
+/** Why the action is being settled, according to its workflow. */
 function causeOf({ task: { stop, timeoutMs } }: Attempt): StopCause {
   const kind = stop?.because ?? 'unknown';
   return kind === 'timedOut' ? { kind, timeoutMs } : { kind };
 }
 
-/** Deletes a Job that runs, or returns a result when that fails: the Job may go on, and the reader has to know. */
+/**
+ * Deletes a running Job. Returns a result if that fails, because the user must know that the Job may still be running.
+ */
 async function remove(
   job: Job,
   attempt: Attempt,
@@ -237,7 +244,7 @@ async function remove(
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     const failure = fromKubeError(error, { identity: attempt.identity, effect: 'Unknown' });
-    const message = `${show(job)} may still run, it could not be deleted; delete it by hand: ${failure.message}`;
+    const message = `${show(job)} could not be deleted and may still be running; delete it manually: ${failure.message}`;
     return { ...failure, message, outputs };
   }
 }

@@ -8,28 +8,28 @@ import { hookId } from '../../attempt/clean-up.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { withMarks } from '../../objects/marks.js';
 
-/** Namespace of Jobs that name none (S1.15). */
+/** Namespace for Jobs that do not specify one (S1.15). */
 const DEFAULT_JOB_NAMESPACE = 'default';
 /**
- * Least time a finished Job stays: its result is read first, and its own TTL set afterwards. Bounds what a run that
- * never comes back leaves behind.
+ * Minimum TTL that a Job is created with. The requested TTL is set only after the result has been read. This also
+ * limits how long Jobs of an abandoned run remain.
  */
 const TTL_WHILE_RUNNING_SECONDS = 86_400;
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
-/** The Job that an action asks for. */
+/** The Job that an action will create. */
 export interface JobPlan {
   job: KubeObject & { metadata: KubeMeta & { namespace: string } };
-  /** `ttlSecondsAfterFinished` that was asked for, set once the result is known. */
+  /** The requested `ttlSecondsAfterFinished`. It is set once the result is known. */
   ttlSeconds: number | undefined;
 }
 
 /**
- * The Job of an attempt: everything rendered, named after the key of the round (S3.25). Takes a
- * JobTemplateSpec, a whole Job, and a bare JobSpec.
+ * Renders an attempt's Job and derives its name from the round's key (S3.25). Accepts a JobTemplateSpec, a whole Job or
+ * a bare JobSpec.
  *
- * @throws RenderError for placeholders
+ * @throws RenderError for bad placeholders
  */
 export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
   const namespace = namespaceOf(block, attempt);
@@ -44,7 +44,7 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
     );
   }
   if (spec.suspend === true) {
-    return invalid('job.template has suspend: true; a suspended Job never ends, so remove it');
+    return invalid('job.template has suspend: true; a suspended Job never finishes, so remove it');
   }
   const {
     name: _name,
@@ -85,7 +85,7 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
   return { job: { ...job, metadata: { ...job.metadata, namespace } }, ttlSeconds };
 }
 
-/** Marks the pods too: they outlive a deleted Job, and are then its only trace. */
+/** Marks the pods as well, because they outlive a deleted Job and are then its only trace. */
 function withPodMarks(template: Record<string, unknown>, attempt: Attempt): unknown {
   const { metadata } = withMarks(
     {
@@ -99,7 +99,7 @@ function withPodMarks(template: Record<string, unknown>, attempt: Attempt): unkn
   return { ...template, metadata };
 }
 
-/** Metadata by which a later run of the same hook finds what this one has left. */
+/** Adds the label that lets a later run of the same hook find this run's leftovers. */
 const withHook = (metadata: Record<string, unknown>, { action, task }: Attempt): Record<string, unknown> =>
   action.hookCleanup?.beforeCreate === true
     ? {
@@ -108,7 +108,6 @@ const withHook = (metadata: Record<string, unknown>, { action, task }: Attempt):
       }
     : metadata;
 
-/** Namespace of an action's Job. */
 export function namespaceOf(block: JobAction, attempt: Attempt): string {
   return renderString(block.namespace ?? '', attempt.scope).trim() || DEFAULT_JOB_NAMESPACE;
 }

@@ -6,16 +6,15 @@ import { isExpired, listAndWatch } from '../../../../kube/list-and-watch.js';
 import { endOf, keyOfJob, troubleOf } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 
-/** Wait before the API is asked again after it failed. */
+/** Delay before retrying a failed API call. */
 const RETRY_MS = 1000;
 
-/** How the wait for a Job ended. */
 export type Waited = { kind: 'ended'; job: Job; end: JobEnd } | { kind: 'gone' } | { kind: 'aborted' };
 
 /**
- * Waits until a Job has ended, by watch. Goes on through outages of the API for as long as the attempt lasts.
+ * Watches a Job until it finishes. Keeps retrying through API server outages for as long as the attempt lasts.
  *
- * @throws KubeError that is not retryable, such as a right that is missing
+ * @throws KubeError if the error is not retryable, such as a missing permission
  */
 export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSignal): Promise<Waited> {
   const key = keyOfJob(created);
@@ -29,7 +28,7 @@ export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSi
   if (known !== undefined) return known;
   const steps = listAndWatch({
     known: created.metadata.resourceVersion ?? '0',
-    // Who may watch a Job by its name need not have the right to list Jobs.
+    // An identity may be allowed to watch a Job by name without being allowed to list Jobs.
     read: async () => {
       const job = await kube.get<Job>(key, { signal });
       return { job, version: job?.metadata.resourceVersion ?? '0' };
@@ -39,7 +38,7 @@ export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSi
         { apiVersion, kind },
         { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion: version, signal },
       ),
-    // A token is renewed while the wait goes on.
+    // Retries a 401 because the token is refreshed during the wait.
     goesOn: (error) =>
       isRetryable(error) || isExpired(error) || (error instanceof KubeError && error.code === 401),
     backoff: { minMs: RETRY_MS, maxMs: RETRY_MS },
@@ -56,7 +55,7 @@ export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSi
     }
     const { event } = step;
     if (event.type === 'BOOKMARK' || !isOurs(event.object)) continue;
-    // A Job that its TTL removes has ended before; its last state shows how.
+    // A Job deleted by its TTL had already finished, and its final state shows how.
     const found = ended(event.object);
     if (found !== undefined) return found;
     if (event.type === 'DELETED') return { kind: 'gone' };
@@ -64,12 +63,11 @@ export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSi
   return { kind: 'aborted' };
 }
 
-/** The pauses between two looks at a Job that does not run. */
 const TROUBLE_PAUSES = { minMs: 3_000, maxMs: 30_000 };
 
 /**
- * Reports, while a Job does not run, what keeps it from running. Ends when the signal is aborted. Pods are looked at
- * only while some are not ready.
+ * Periodically reports what keeps a Job from running, until the signal is aborted. Reads pods only while some are not
+ * ready.
  */
 export async function tellTrouble(
   kube: KubeClient,
@@ -82,28 +80,30 @@ export async function tellTrouble(
     if (signal.aborted) return;
     const job = await kube.get<Job>(keyOfJob(created), { signal }).catch(() => undefined);
     if (job === undefined) continue;
-    if (job.spec?.suspend === true) say(`${shown} waits: ${SUSPENDED}`);
+    if (job.spec?.suspend === true) say(`${shown} is waiting: ${SUSPENDED}`);
     else if ((job.status?.ready ?? 0) < (job.status?.active ?? 0)) {
       const trouble = await troubleOf(kube, job);
-      if (trouble !== '' && !signal.aborted) say(`${shown} waits: ${trouble}`);
+      if (trouble !== '' && !signal.aborted) say(`${shown} is waiting: ${trouble}`);
     }
   }
 }
 
-/** What is said of a Job that somebody has suspended. */
-export const SUSPENDED = 'somebody has suspended it (spec.suspend is true); it goes on once that is false';
+export const SUSPENDED = 'it is suspended (spec.suspend is true); it resumes when that is set to false';
 
-/** How a delete of a Job ended: `gone`, it was not there any more; `unanswered`, the signal was aborted before. */
+/**
+ * The result of deleting a Job. `gone`: it no longer existed. `unanswered`: the signal was aborted before the API
+ * server responded.
+ */
 export type JobDeletion = 'deleted' | 'gone' | 'unanswered';
 
 /**
- * Deletes this very Job in the background. Goes on until `signal` is aborted.
+ * Deletes the Job with this UID, using background propagation. Retries until `signal` is aborted.
  *
- * @throws KubeError when the delete is refused
+ * @throws KubeError if the delete is rejected
  */
 export async function deleteJob(kube: KubeClient, job: Job, signal: AbortSignal): Promise<JobDeletion> {
   const { uid } = job.metadata;
-  // A delete without an answer may have taken effect.
+  // A delete that got no response may still have taken effect.
   let absent: JobDeletion = 'gone';
   while (!signal.aborted) {
     try {
@@ -115,7 +115,7 @@ export async function deleteJob(kube: KubeClient, job: Job, signal: AbortSignal)
       return existed ? 'deleted' : absent;
     } catch (error) {
       if (signal.aborted) break;
-      // Another object has that name by now, so ours is gone.
+      // A different object now has this name, so ours is gone.
       if (error instanceof KubeError && error.code === 409) return absent;
       if (!isRetryable(error)) throw error;
       absent = 'deleted';
