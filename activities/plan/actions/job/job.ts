@@ -22,10 +22,10 @@ import { fromKubeError } from '../../../core/kube-errors.js';
 import { validationOf } from '../objects/object-effect.js';
 import { aboutObject } from '../objects/object-errors.js';
 
-/** Longest wait for the answer to a create. */
+/** Timeout for the create request. */
 const CREATE_MS = 15_000;
 
-/** Runs Jobs to their end. */
+/** Handles Job actions: creates a Job and waits for it to finish. */
 export const jobHandler: WritingHandler & Required<Pick<Handler, 'leftovers'>> = {
   run,
   undo,
@@ -34,7 +34,7 @@ export const jobHandler: WritingHandler & Required<Pick<Handler, 'leftovers'>> =
   writes,
 };
 
-const NO_BLOCK = { reason: 'InvalidAction', message: 'the action has no block "job"' };
+const NO_BLOCK = { reason: 'InvalidAction', message: 'the action has no "job" block' };
 
 async function writes(attempt: Attempt): Promise<Writes> {
   const { job: block } = attempt.action;
@@ -51,7 +51,7 @@ async function writes(attempt: Attempt): Promise<Writes> {
   };
 }
 
-/** If a Job's pods cannot be seen, nobody can tell whether it has stopped. */
+/** Without access to a Job's pods, Drover cannot confirm that the Job has stopped. */
 async function warnOfHiddenPods(
   namespace: string,
   { kube, identity, signal }: Attempt,
@@ -61,7 +61,7 @@ async function warnOfHiddenPods(
     return undefined;
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) return undefined;
-    return `${identity} may not list pods in namespace ${namespace}: after a timeout or a cancel nobody can see whether the Job's pods have stopped, so the action waits for their grace period and ends with StopUnconfirmed, and no message says why a pod does not run; grant it get and list on pods, and get on pods/log`;
+    return `${identity} may not list pods in namespace ${namespace}: after a timeout or cancellation Drover cannot confirm that the Job's pods have stopped, so the action waits for their grace period and ends with StopUnconfirmed, and it cannot report why a pod is not running; grant it get and list on pods, and get on pods/log`;
   }
 }
 
@@ -102,7 +102,7 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
 
 type Ended = Exclude<AttemptResult, { kind: 'skipped' }>;
 
-/** Jobs of the same hook that earlier runs, or rounds, have left; of some only pods are left. */
+/** Lists the Jobs of the same hook from earlier runs or rounds, including deleted Jobs whose pods remain. */
 async function leftovers(attempt: Attempt): Promise<Leftover[]> {
   const { job: block } = attempt.action;
   if (block === undefined) return [];
@@ -134,7 +134,7 @@ async function createOrAdopt(
   const { kube, signal } = attempt;
   const shown = show(wanted);
   if (attempt.remembered !== undefined) {
-    // Created by an earlier attempt of this round: to create it again would run it twice.
+    // An earlier attempt of this round created the Job. Creating it again would run it twice.
     const known = await kube.get<Job>(keyOfJob(wanted), { signal });
     const { jobUid, completed } = attempt.remembered;
     if (known !== undefined && known.metadata.uid === jobUid) return { job: known };
@@ -145,7 +145,7 @@ async function createOrAdopt(
   }
   attempt.beforeEffect();
   try {
-    // Not cut short by a cancel: a Job that may or may not have been created could not be stopped.
+    // Cancellation does not abort this request, because a Job that may or may not exist could not be stopped.
     const fieldValidation = validationOf({}, attempt.task.direction);
     return { job: await kube.create<Job>(wanted, { timeoutMs: CREATE_MS, fieldValidation }) };
   } catch (error) {
@@ -159,7 +159,7 @@ async function createOrAdopt(
     return {
       kind: 'retry',
       reason: 'Conflict',
-      message: `${shown} was there and is gone again`,
+      message: `${shown} existed but has just been deleted`,
       round: 'Unclear',
     };
   }
@@ -167,12 +167,12 @@ async function createOrAdopt(
   return {
     kind: 'failed',
     reason: 'NotOurs',
-    message: `${shown} exists already and was not made by this action; delete or rename it`,
+    message: `${shown} already exists and was not created by this action; delete or rename it`,
     effect: 'None',
   };
 }
 
-/** The Job is gone, but its work ends only with its pods. */
+/** The Job is gone, but its work continues until its pods have stopped. */
 async function disappeared(job: Job, attempt: Attempt, ttlSeconds: number | undefined): Promise<Ended> {
   const pods = await podsAfter(job, attempt, {
     cause: { kind: 'disappeared' },
@@ -187,7 +187,7 @@ async function disappeared(job: Job, attempt: Attempt, ttlSeconds: number | unde
   return {
     kind: 'failed',
     reason: 'JobDisappeared',
-    message: `${show(job)} was deleted before it had ended, by somebody else or by a time limit; how far it got is not known${after}`,
+    message: `${show(job)} was deleted before it finished, by another client or by its TTL; its progress is unknown${after}`,
     outputs: withPlaces(outputsOf(job), pods),
     effect: 'Unknown',
   };

@@ -12,17 +12,16 @@ import { meetsNoTls } from '../../../core/http-faults.js';
 import type { Message } from './notify-message.js';
 import { cutText, printable } from '../../../../api/core/text.js';
 
-/** An SMTP server, and how to talk to it. */
+/** Connection settings for an SMTP server. */
 export interface MailServer {
   host: string;
   port: number;
   security: 'TLS' | 'StartTLS' | 'None';
-  /** Whether its certificate goes unchecked. */
+  /** Skips verification of the server's certificate. */
   insecure: boolean;
   credentials?: { user: string; pass: string };
 }
 
-/** An e-mail to send. */
 export interface Mail {
   server: MailServer;
   message: Message;
@@ -31,13 +30,13 @@ export interface Mail {
   redact: Redactor;
 }
 
-/** Longest silence of a server, in milliseconds; the attempt's own timeout ends it sooner. */
+/** Idle timeout for the SMTP connection. The attempt's own timeout may end it sooner. */
 const SILENCE_MS = 30_000;
 const DETAIL_CHARACTERS = 300;
 
 /**
- * Sends an e-mail over a connection that the egress policy made. Its Message-ID is made from the idempotency key, so that
- * a mail system can drop a repetition.
+ * Sends an email over a connection opened by the egress policy. The Message-ID is derived from the idempotency key, so
+ * that mail systems can drop duplicates.
  */
 export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolicy): Promise<AttemptResult> {
   const { server, message } = mail;
@@ -59,7 +58,7 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       ...(server.credentials !== undefined && { auth: server.credentials }),
       greetingTimeout: SILENCE_MS,
       socketTimeout: SILENCE_MS,
-      // A template is text, never a file or an address to fetch.
+      // Content is always literal text, never a file or URL to fetch.
       disableFileAccess: true,
       disableUrlAccess: true,
     });
@@ -82,7 +81,7 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       const count = mail.to.length - refused;
       return {
         kind: 'succeeded',
-        message: `${shown} was taken for ${count} ${count === 1 ? 'receiver' : 'receivers'}${refused === 0 ? '' : `, refused for ${refused}`}`,
+message: `${shown} was accepted for ${count} ${count === 1 ? 'recipient' : 'recipients'}${refused === 0 ? '' : `, refused for ${refused}`}`,
       };
     } finally {
       attempt.signal.removeEventListener('abort', close);
@@ -93,7 +92,7 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       return {
         kind: 'interrupted',
         effect: socket === undefined ? 'None' : 'Unknown',
-        message: `${shown} was not sent to its end`,
+        message: `${shown} was interrupted while being sent`,
       };
     }
     return explain(error, shown, mail.redact);
@@ -102,9 +101,9 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
   }
 }
 
-const showServer = ({ host, port }: MailServer): string => `the e-mail by ${host}:${port}`;
+const showServer = ({ host, port }: MailServer): string => `the email via ${host}:${port}`;
 
-/** Why an e-mail may not be sent, as far as that is known before the name of the server is resolved. */
+/** Returns a failure if the email is not allowed, as far as that is known before DNS resolution. */
 export function mailRefusal(
   server: MailServer,
   policy: Policy,
@@ -125,7 +124,7 @@ export function mailRefusal(
 
 const CERTIFICATE = /certificate|self-signed|SSL routines/i;
 
-/** SMTP's 4yz answers may change by themselves, 5yz do not (RFC 5321, 4.2.1). */
+/** SMTP 4yz replies are transient and 5yz replies are permanent (RFC 5321, 4.2.1). */
 function explain(error: unknown, shown: string, redact: Redactor): AttemptResult {
   const chain = causesOf(error);
   const codes = new Set(chain.map(codeOf));
@@ -149,7 +148,7 @@ function explain(error: unknown, shown: string, redact: Redactor): AttemptResult
       effect: 'None',
     };
   }
-  // The library puts its own code over that of a certificate that was not accepted.
+  // The library replaces the code of a certificate error with its own.
   if (meetsNoTls(error)) {
     return {
       kind: 'failed',
@@ -177,13 +176,13 @@ function explain(error: unknown, shown: string, redact: Redactor): AttemptResult
   return {
     kind: 'retry',
     reason: responseCode === undefined ? 'Unreachable' : 'MailRefused',
-    message: `${shown} was not taken: ${detail}`,
-    // The server may have taken the mail before the connection broke; its Message-ID stays the same.
+    message: `${shown} was not accepted: ${detail}`,
+    // The server may have accepted the email before the connection was lost. A retry uses the same Message-ID.
     round: responseCode === undefined ? 'Unclear' : 'Refused',
   };
 }
 
-/** The three digits that the server answered. */
+/** The three-digit SMTP reply code. */
 function answerOf(error: unknown): number | undefined {
   const code = (error as { responseCode?: unknown } | null | undefined)?.responseCode;
   return typeof code === 'number' ? code : undefined;

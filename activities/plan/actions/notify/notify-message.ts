@@ -5,11 +5,11 @@ import type { RunIdentity } from '../../../../workflows/plan/contract.js';
 import { cutText } from '../../../../api/core/text.js';
 import { signLark } from '../../../core/lark.js';
 
-/** What is sent, and about what. */
+/** A notification and the run that it is about. */
 export interface Message {
   subject: string;
   text: string;
-  /** Idempotency key: the same for every attempt of a round, so that a receiver can drop a repetition. */
+  /** The idempotency key. It is the same for every attempt of a round, so that receivers can drop duplicates. */
   key: string;
   time: Date;
   run: RunIdentity;
@@ -17,16 +17,16 @@ export interface Message {
   action: string;
 }
 
-/** Chats take no more than about 30 KB. */
+/** Chat services accept at most about 30 KB. */
 export const TEXT_CHARACTERS = 8000;
 const SUBJECT_CHARACTERS = 200;
 const DEFAULT_SUBJECT = '{{ .operation }} of {{ .planName }}: {{ .executionName }}';
 
 /**
- * Fills subject and text in. Values that go to a chat cannot format, link or mention anybody there: only the template
- * can.
+ * Renders the subject and text. Values sent to a chat are escaped, so only the template itself can add formatting,
+ * links or mentions.
  *
- * @throws RenderError for placeholders
+ * @throws RenderError for bad placeholders
  */
 export function renderMessage(
   notify: NotifyAction,
@@ -43,11 +43,11 @@ export function renderMessage(
   };
 }
 
-/** How a value is written so that the chat takes it as text. */
+/** Escapes a value so that the chat service treats it as plain text. */
 const plain = {
   Slack: (text: string): string =>
     text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
-  // Lark has no escape: `<at …>` must not begin.
+  // Lark has no escape syntax, so angle brackets are replaced to prevent `<at …>` tags.
   Lark: (text: string): string => text.replaceAll('<', '‹').replaceAll('>', '›'),
 };
 
@@ -65,7 +65,7 @@ function withValues(scope: RenderScope, change: (text: string) => string): Rende
   };
 }
 
-/** The data in every message for machines. */
+/** The fields included in every machine-readable message. */
 const dataOf = ({ subject, text, run, action }: Message): Record<string, unknown> => ({
   subject,
   text,
@@ -78,7 +78,7 @@ const dataOf = ({ subject, text, run, action }: Message): Record<string, unknown
   ...(run.mode !== undefined && { mode: run.mode }),
 });
 
-/** The body of a message that goes over HTTP, and its media type. */
+/** Builds the HTTP body of a notification, and its media type. */
 export function bodyFor(
   type: Exclude<NotifyAction['type'], 'Email'>,
   message: Message,

@@ -22,7 +22,6 @@ import type { SecretKey } from '../../../core/secrets.js';
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 type Secrets = ReturnType<typeof secretsOf>;
 
-/** Sends messages under one egress policy. */
 export function createNotifyHandler(
   egress: EgressPolicy,
   traceRequest: TraceRequest = untraced,
@@ -34,13 +33,13 @@ export function createNotifyHandler(
       Promise.resolve({
         kind: 'skipped',
         reason: 'NothingToUndo',
-        message: 'a message cannot be taken back',
+        message: 'a sent message cannot be undone',
       }),
     settle: () =>
       Promise.resolve({
         kind: 'failed',
         reason: 'Interrupted',
-        message: 'whether the message arrived is not known',
+        message: 'it is unknown whether the message was delivered',
         effect: 'Unknown',
       }),
   };
@@ -53,12 +52,12 @@ async function run(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult>
     prepared.kind === 'mail'
       ? await sendMail(prepared.mail, attempt, outgoing.egress)
       : await post(prepared, attempt, outgoing);
-  // An answer belongs to the receiver; what is reported of it is in the message.
+  // The receiver's response is not exposed as outputs. The message reports what matters from it.
   if ('outputs' in result) delete result.outputs;
   return result;
 }
 
-/** Why the message of an action cannot be sent, as far as that is known before the name of a host is resolved. */
+/** Returns a failure if the action's message cannot be sent, as far as that is known before DNS resolution. */
 async function refusalOfMessage(attempt: Attempt, egress: EgressPolicy): Promise<Failed | undefined> {
   const prepared = await prepare(attempt);
   switch (prepared.kind) {
@@ -73,7 +72,7 @@ async function refusalOfMessage(attempt: Attempt, egress: EgressPolicy): Promise
 
 async function look(attempt: Attempt, egress: EgressPolicy, listsUnknown: boolean): Promise<Finding> {
   const refused = await refusalOfMessage(attempt, egress);
-  return refused === undefined ? untried('the message is not sent') : notLetOut(refused, listsUnknown);
+  return refused === undefined ? untried('the message is not sent during preflight') : notLetOut(refused, listsUnknown);
 }
 
 type Prepared =
@@ -81,11 +80,11 @@ type Prepared =
   | { kind: 'post'; type: Posted['type']; sending: Sending }
   | Failed;
 
-/** What is sent, and where to. */
+/** Renders the message and resolves its destination. */
 async function prepare(attempt: Attempt): Promise<Prepared> {
   const { action, scope, task, key } = attempt;
   const { notify } = action;
-  if (notify === undefined) return invalid('InvalidAction', 'the action has no block "notify"');
+  if (notify === undefined) return invalid('InvalidAction', 'the action has no "notify" block');
   const message: Message = {
     ...renderMessage(notify, scope, task.run),
     key,
@@ -111,7 +110,7 @@ async function preparePost(
   if (!(url instanceof URL)) return url;
   const own = await readHeaders(notify.headersFrom ?? [], url, attempt, secrets);
   if ('kind' in own) return own;
-  const secret = await readOptional(notify.signingSecretRef, 'which signs the message', secrets, attempt);
+  const secret = await readOptional(notify.signingSecretRef, 'used to sign the message', secrets, attempt);
   if (typeof secret === 'object') return secret;
   const { contentType, body } = bodyFor(notify.type, message, secret);
   const headers = new Map([
@@ -145,7 +144,7 @@ function readLark(result: AttemptResult): AttemptResult {
   if (result.kind !== 'succeeded') return result;
   const code = larkCode(result.outputs?.httpResponse?.body ?? '');
   if (code === 0) return result;
-  const message = `${result.message ?? ''}; code 0 would mean that the message was taken`;
+  const message = `${result.message ?? ''}; Lark returns code 0 when it accepts a message`;
   return code === LARK_TOO_MANY
     ? { kind: 'retry', reason: 'LarkRefused', message, round: 'Refused' }
     : { kind: 'failed', reason: 'LarkRefused', message, effect: 'None' };
@@ -160,22 +159,22 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
   }
   if (urlFrom === undefined)
     return invalid('InvalidAction', 'the action has neither notify.url nor notify.urlFrom');
-  const read = await readSecretKey(urlFrom.secretKeyRef, 'which notify.urlFrom names', readerOf(attempt));
+  const read = await readSecretKey(urlFrom.secretKeyRef, 'referenced by notify.urlFrom', readerOf(attempt));
   if ('kind' in read) return read;
   const where = `key "${urlFrom.secretKeyRef.key}" of Secret ${attempt.task.run.plan.namespace}/${urlFrom.secretKeyRef.name}`;
   let url: URL;
   try {
     url = new URL(read.text.trim());
   } catch {
-    return invalid('InvalidURL', `${where} is no URL`);
+    return invalid('InvalidURL', `${where} is not a URL`);
   }
   if (url.protocol !== 'https:' && url.protocol !== 'http:') {
-    return invalid('InvalidURL', `${where} is no http or https URL`);
+    return invalid('InvalidURL', `${where} is not an http or https URL`);
   }
   if (url.username !== '' || url.password !== '') {
     return invalid(
       'InvalidURL',
-      `${where} carries a user name or a password; write them as a header in notify.headersFrom`,
+      `${where} contains a user name or password; pass them as a header in notify.headersFrom`,
     );
   }
   secrets.add(read.text.trim());
@@ -183,7 +182,7 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
   return url;
 }
 
-/** The right to post is in path and query; the host may be shown. */
+/** A webhook's credentials are in its path and query. The host may be shown. */
 function hide(url: URL, secrets: Secrets): void {
   url.hash = '';
   secrets.add(url.pathname + url.search);
@@ -199,12 +198,12 @@ async function prepareMail(
   attempt: Attempt,
 ): Promise<Prepared> {
   const { email } = notify;
-  if (email === undefined) return invalid('InvalidAction', 'the action has no block "notify.email"');
+  if (email === undefined) return invalid('InvalidAction', 'the action has no "notify.email" block');
   const { scope } = attempt;
   const addresses = [email.from, ...email.to].map((address) => renderString(address, scope));
   const bad = addresses.find((address) => /[\r\n]/.test(address) || !address.includes('@'));
   if (bad !== undefined) {
-    return invalid('InvalidAddress', `${JSON.stringify(bad.slice(0, 100))} is no e-mail address`);
+    return invalid('InvalidAddress', `${JSON.stringify(bad.slice(0, 100))} is not an email address`);
   }
   const server: MailServer = {
     host: renderString(email.host, scope),
@@ -214,7 +213,7 @@ async function prepareMail(
   };
   const ref = email.credentialsSecretRef;
   if (ref !== undefined) {
-    const what = 'which notify.email.credentialsSecretRef names';
+    const what = 'referenced by notify.email.credentialsSecretRef';
     const user = await readOptional({ ...ref, key: 'username' }, what, secrets, attempt, server.host);
     const pass = await readOptional({ ...ref, key: 'password' }, what, secrets, attempt, server.host);
     if (typeof user === 'object') return user;

@@ -10,23 +10,23 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
 
-/** Most objects of one action: as many as its outputs may list. */
+/** Maximum number of objects per action, which is as many as its outputs can list. */
 export const MAX_OBJECTS = 256;
 
-/** Objects of a manifest, or what is wrong with it. */
+/** The objects of a manifest, or a validation error. */
 export type ManifestObjects = { ok: true; objects: KubeObject[] } | ({ ok: false } & Refusal);
 
 /**
- * The objects of a manifest, in order; a `List` stands for its items.
+ * Parses a manifest into objects, in order. A `List` is expanded into its items.
  *
- * @throws RenderError for YAML that cannot be read and for placeholders without a value
+ * @throws RenderError for invalid YAML and for placeholders without a value
  */
 export function readManifest(manifest: string, scope: RenderScope): ManifestObjects {
   const documents = objectsIn(renderDocuments(manifest, scope));
-  if (documents.length === 0) return invalid('the manifest holds no object; write at least one');
+  if (documents.length === 0) return invalid('the manifest contains no objects; add at least one');
   if (documents.length > MAX_OBJECTS) {
     return invalid(
-      `the manifest holds ${documents.length} objects; at most ${MAX_OBJECTS} are allowed: split it over several actions`,
+      `the manifest contains ${documents.length} objects; at most ${MAX_OBJECTS} are allowed: split it into several actions`,
     );
   }
   const objects: KubeObject[] = [];
@@ -41,10 +41,10 @@ export function readManifest(manifest: string, scope: RenderScope): ManifestObje
 }
 
 /**
- * Gives objects their namespace: the default where a namespaced kind names none, none for cluster-wide kinds. All kinds
- * are looked up before anything is done; only one that the manifest itself defines may still be missing.
+ * Sets each object's namespace: the default for a namespaced object without one, and none for a cluster-scoped object.
+ * All kinds are resolved before anything is written. A kind may be missing only if the manifest itself defines it.
  *
- * @param options.defined further definitions, which exist by the time the manifest's turn comes
+ * @param options.defined additional CRDs that will exist by the time the manifest is applied
  */
 export async function locate(
   kube: KubeClient,
@@ -66,7 +66,7 @@ export async function locate(
   for (const { apiVersion = '', kind = '', metadata } of located) {
     const id = JSON.stringify([apiVersion.split('/').slice(0, -1), kind, metadata.namespace, metadata.name]);
     if (seen.has(id)) {
-      return invalid(`${describeKey({ kind, ...metadata })} stands twice in the manifest; write it once`);
+      return invalid(`${describeKey({ kind, ...metadata })} appears twice in the manifest; remove the duplicate`);
     }
     seen.add(id);
   }
@@ -95,7 +95,7 @@ async function scopeOf(
   }
 }
 
-/** A kind that was not served a moment ago may have been defined since, by an action of this very run. */
+/** Cached discovery may be stale, because an action of this same run may have just installed the CRD. */
 async function resolveNow(kube: KubeClient, apiVersion: string, kind: string): Promise<ResourceType> {
   try {
     return await kube.resolve(apiVersion, kind);
@@ -105,15 +105,14 @@ async function resolveNow(kube: KubeClient, apiVersion: string, kind: string): P
   }
 }
 
-/** Whether an error says that the cluster does not serve the kind. */
+/** Whether an error means that the cluster does not serve the kind. */
 export const isKindNotFound = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'KindNotFound';
 
-/** Whether an object defines a kind. */
 export const isDefinition = ({ apiVersion = '', kind }: KubeObject): boolean =>
   kind === 'CustomResourceDefinition' && apiVersion.startsWith('apiextensions.k8s.io/');
 
-/** Spec of the CustomResourceDefinition, among objects, that defines the kind of one of them. */
+/** Finds the spec of the CRD in `all` that defines the object's kind. */
 export function definitionOf(
   object: KubeObject,
   all: readonly KubeObject[],
@@ -130,8 +129,8 @@ export function definitionOf(
 }
 
 /**
- * The order in which objects are written: definitions and namespaces first, as others need them; when objects are
- * deleted, last. Otherwise in the order of the manifest.
+ * Sorts objects for writing. CRDs and namespaces come first because other objects need them, or last for a delete.
+ * Otherwise the manifest order is kept.
  */
 export function inOrder(operation: ObjectOperation, objects: readonly KubeObject[]): KubeObject[] {
   const isNeeded = (object: KubeObject): boolean =>
@@ -142,21 +141,21 @@ export function inOrder(operation: ObjectOperation, objects: readonly KubeObject
 }
 
 function problemOf(document: unknown): string | undefined {
-  if (!isObject(document)) return 'it is not an object; write apiVersion, kind and metadata.name';
+  if (!isObject(document)) return 'it is not an object; specify apiVersion, kind and metadata.name';
   for (const field of ['apiVersion', 'kind']) {
-    if (typeof document[field] !== 'string' || document[field] === '') return `${field} is missing; write it`;
+    if (typeof document[field] !== 'string' || document[field] === '') return `${field} is missing; specify it`;
   }
   const { metadata } = document;
-  if (!isObject(metadata)) return 'metadata is missing; write at least metadata.name';
+  if (!isObject(metadata)) return 'metadata is missing; specify at least metadata.name';
   if (typeof metadata.name !== 'string' || metadata.name === '') {
-    return 'metadata.name is missing or not a text; generateName is not enough, since a repeated attempt must find its object again';
+    return 'metadata.name is missing or not a string; generateName is not enough, because a retry must be able to find the object';
   }
   if (metadata.namespace !== undefined && typeof metadata.namespace !== 'string') {
-    return 'metadata.namespace is not a text; write the name of a namespace in quotes';
+    return 'metadata.namespace is not a string; put the namespace name in quotes';
   }
   for (const field of ['labels', 'annotations']) {
     if (metadata[field] !== undefined && metadata[field] !== null && !isObject(metadata[field])) {
-      return `metadata.${field} is not a map; write names with texts`;
+      return `metadata.${field} is not a map; use keys with string values`;
     }
   }
   return undefined;

@@ -1,6 +1,6 @@
 /**
- * One write as the API server would take it, by server-side dry run: nothing is stored, and the cluster's admission is
- * asked as for a real write. Reports what the action itself would report.
+ * Tests one write with a server-side dry run. Nothing is stored, but admission runs as it would for a real write. The
+ * findings match what the action itself would report.
  */
 import { lostItems } from '../../../../api/core/named-lists.js';
 import { keyOf } from '../../../../kube/client.js';
@@ -17,18 +17,17 @@ import type { Finding } from '../../../core/finding.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { describeConflicts, ownershipConflicts, withOthers } from './ownership.js';
 
-/** Who tries. */
 export interface DryRunOptions {
   kube: KubeClient;
   identity: string;
-  /** Field manager of the action. */
+  /** The action's field manager. */
   manager: string;
   signal: AbortSignal;
-  /** Whether Replace deletes and creates (Subscription), rather than sends a PUT. */
+  /** Whether Replace deletes and recreates the object, as for a Subscription, instead of sending a PUT. */
   replaceDeletes: boolean;
 }
 
-/** Tries one write. The object carries its marks. */
+/** Dry-runs one write. The object must already have its marks. */
 export async function dryRun(task: ObjectTask, options: DryRunOptions): Promise<[Finding, ...Finding[]]> {
   const key = keyOf(task.object);
   const shown = describeKey(key);
@@ -72,7 +71,7 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
     case 'Apply':
       return tryApply(task, options);
     case 'Patch': {
-      // Read first, as the action records the state before it changes it.
+      // Read first, because the action also reads the object to record its prior state.
       const current = await kube.get(key, { signal });
       if (current === undefined) return missing('patched');
       const { patchType = 'merge' } = task;
@@ -92,7 +91,7 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
     }
     case 'Delete': {
       const current = await kube.get(key, { signal });
-      if (current === undefined) return accepted(`${shown} is not there, so nothing would be deleted`);
+      if (current === undefined) return accepted(`${shown} does not exist, so nothing would be deleted`);
       const { uid } = current.metadata;
       try {
         await kube.delete(key, { dryRun: true, signal, ...(uid !== undefined && { uid }) });
@@ -128,13 +127,13 @@ async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Found
     }
     stored = await apply(true);
     if (others.length > 0) {
-      const message = `${what}, and taken over from others: ${shownConflicts}`;
+      const message = `${what}, taking ownership from other managers: ${shownConflicts}`;
       warnings.push({ level: 'warning', reason: 'TakesOver', message });
     }
   }
   const taken = takenAway(current, stored, manager);
   if (taken.length > 0) {
-    const message = `${what}, which ${takenMessage('takes away', describeTaken(taken))}`;
+    const message = `${what}, which ${takenMessage('removes', describeTaken(taken))}`;
     warnings.push({ level: 'warning', reason: 'TakesAway', message });
   }
   const [first, ...more] = warnings;

@@ -16,8 +16,8 @@ import { operationOf } from './operations.js';
 import { awaitServed } from './served.js';
 
 /**
- * KubernetesResource actions: one or several objects of any kind (in the original: KubernetesResourceAction;
- * docs/dev/contracts/plans.md#kubernetesresource).
+ * Handles KubernetesResource actions, which write one or more objects of any kind (KubernetesResourceAction in
+ * bcs-drplan-controller; docs/dev/contracts/plans.md#kubernetesresource).
  */
 export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOptions> = {}): ObjectHandler {
   const bounds = { finalizerWaitMs: options.finalizerWaitMs ?? FINALIZER_WAIT_MS };
@@ -42,7 +42,7 @@ export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOp
 }
 
 interface Plan extends ObjectPlan {
-  /** The objects as they stand in the manifest; they are written in an order of their own. */
+  /** The objects in manifest order, which may differ from the order they are written in. */
   written: KubeObject[];
 }
 
@@ -52,7 +52,7 @@ async function render({ action, scope, kube, task, defined }: Attempt): Promise<
     return {
       ok: false,
       reason: 'InvalidSpec',
-      message: `action "${action.name}" has no block "resource"; write what it shall create or change`,
+      message: `action "${action.name}" has no "resource" block; specify the objects to create or change`,
     };
   }
   const named = operationOf('KubernetesResource', resource.operation, scope);
@@ -77,13 +77,13 @@ async function render({ action, scope, kube, task, defined }: Attempt): Promise<
   };
 }
 
-/** Of several objects none is created while another one is in the way: nothing is left half done. */
+/** Checks all objects for name collisions before creating any, so that the action is not left half done. */
 async function findObstacle(tasks: ObjectTask[], attempt: Attempt): Promise<AttemptResult | undefined> {
   if (tasks.length === 1) return undefined;
   for (const { operation, object } of tasks) {
     if (operation !== 'Create') continue;
     const key = keyOf(object);
-    // A kind that the manifest itself defines is not served before it is applied.
+    // A kind defined by the manifest itself is not served until its CRD is applied.
     const found = await lookUp(attempt.kube, key, attempt.signal);
     const effect = found === undefined ? undefined : collision(found, key, attempt);
     if (effect?.kind === 'failed') return effect;
@@ -92,13 +92,13 @@ async function findObstacle(tasks: ObjectTask[], attempt: Attempt): Promise<Atte
   return undefined;
 }
 
-/** A definition that was served a moment ago may not be so by every API server of the cluster. */
+/** A newly established CRD may not be served by every API server replica yet. */
 function definedJustNow(error: unknown, task: ObjectTask, written: KubeObject[]): ObjectEffect | undefined {
   if (!isKindNotFound(error) || definitionOf(task.object, written) === undefined) return undefined;
   return { kind: 'retry', reason: 'KindNotFound', message: `${error.message} (not yet)`, effect: 'None' };
 }
 
-/** References stand in the order of the manifest, whatever was written first. */
+/** References are listed in manifest order, regardless of the write order. */
 function outputsFor(written: KubeObject[]): OutputsOf {
   const keys = written.map(keyOf);
   const place = (reference: ObjectReference): number => {

@@ -1,4 +1,4 @@
-/** What a server-side apply owns and takes away, by the field managers of an object. */
+/** Uses managedFields to determine which fields a server-side apply owns and which it removes. */
 import { isDeepStrictEqual } from 'node:util';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
@@ -7,13 +7,13 @@ import { listed } from './ownership.js';
 import { fieldPath, joinMasks } from './restore.js';
 import type { Mask } from './restore.js';
 
-/** Whether an entry is what the server-side apply of a manager owns. */
+/** Whether an entry belongs to this manager's server-side apply. */
 export const isAppliedBy =
   (manager: string) =>
   (entry: ManagedFields): boolean =>
     entry.manager === manager && entry.operation === 'Apply' && entry.subresource === undefined;
 
-/** Whether a manager has written the mark of an action on an object, by anything but an apply. */
+/** Whether this manager wrote the action's key annotation with an operation other than apply. */
 export function isMarkWrittenBy(object: KubeObject, manager: string): boolean {
   const key = ['f:metadata', 'f:annotations', `f:${ANNOTATIONS.key}`];
   return (object.metadata.managedFields ?? []).some(
@@ -26,8 +26,9 @@ export function isMarkWrittenBy(object: KubeObject, manager: string): boolean {
 }
 
 /**
- * The fields that were owned by server-side apply when an object was recorded: a further apply that left them out has
- * removed them. Undefined when there are none. A record keeps only entries of whoever was about to apply.
+ * The fields that were owned through server-side apply when the object was recorded, or undefined if there are none. A
+ * later apply that omitted them has removed them. A record keeps only the entries of the manager that was about to
+ * apply.
  */
 export function recordedFields(object: KubeObject): Mask | undefined {
   const masks = (object.metadata.managedFields ?? []).flatMap(({ operation, fieldsV1 }) =>
@@ -36,7 +37,7 @@ export function recordedFields(object: KubeObject): Mask | undefined {
   return masks.length === 0 ? undefined : masks.reduce(joinMasks);
 }
 
-/** Lists are one field, whatever of their elements is owned. */
+/** A list counts as one field, whichever of its elements are owned. */
 function maskOfFields(fields: Record<string, unknown>): Mask {
   const inner: { [key: string]: Mask } = {};
   for (const [key, value] of Object.entries(fields)) {
@@ -47,7 +48,7 @@ function maskOfFields(fields: Record<string, unknown>): Mask {
   return Object.keys(inner).length === 0 ? true : inner;
 }
 
-/** A field that an apply has taken away. */
+/** A field that an apply removed. */
 export interface TakenField {
   /** As a person writes it: `spec.replicas`, `spec.template.spec.containers[name="web"].env`. */
   path: string;
@@ -56,8 +57,8 @@ export interface TakenField {
 }
 
 /**
- * What a server-side apply has taken away: fields that its manager owned before and no longer names. A field that
- * somebody else owns too has stayed as it was, and is not listed.
+ * Finds the fields that a server-side apply removed: those that its manager owned before and no longer specifies. A
+ * field that another manager also owns is unchanged and is not listed.
  */
 export function takenAway(before: KubeObject | undefined, stored: KubeObject, manager: string): TakenField[] {
   const owned = (object: KubeObject | undefined): Record<string, unknown> | undefined =>
@@ -69,7 +70,7 @@ export function takenAway(before: KubeObject | undefined, stored: KubeObject, ma
   return taken;
 }
 
-/** One place: the fields owned before and now, and the value before and now. */
+/** The owned fields and the value at one path, before and after the apply. */
 interface Place {
   had: Record<string, unknown>;
   has: unknown;
@@ -92,7 +93,7 @@ function compare({ had, has, before, now }: Place, path: string, taken: TakenFie
   }
 }
 
-/** What an element of a field set names in a value: `f:name`, `k:{"name":"web"}`, `v:"text"`, `i:0`. */
+/** Resolves a field set element (`f:name`, `k:{"name":"web"}`, `v:"text"` or `i:0`) within a value. */
 function valueAt(value: unknown, element: string): unknown {
   const rest = element.slice(2);
   if (element.startsWith('f:'))
@@ -123,7 +124,7 @@ function elementPath(path: string, element: string): string {
 
 const NAMED_FIELDS = 8;
 
-/** Fields for a message. What they hold now is shown where it cannot be a secret. */
+/** Formats fields for a message. The current value is shown only if it cannot be a secret. */
 export function describeTaken(taken: readonly TakenField[]): string {
   const names = taken.map(({ path, now }) =>
     typeof now === 'number' || typeof now === 'boolean' ? `${path} (now ${now})` : path,

@@ -1,4 +1,4 @@
-/** What the steps in the life of an action on Kubernetes objects share: its effect, undo and settle. */
+/** Helpers shared by the run, undo and settle steps of actions on Kubernetes objects. */
 import type { Refusal } from '../../../../api/core/refusal.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -7,44 +7,45 @@ import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import type { PriorOwner } from '../../objects/prior-secret.js';
 import type { EffectBounds } from './object-effect.js';
 
-/** What handlers of objects are made with. */
 export type ObjectHandlerOptions = EffectBounds;
 
-/** Longest wait for finalizers, unless the installation sets another (S5.55). */
+/** Default timeout when waiting for finalizers (S5.55). */
 export const FINALIZER_WAIT_MS = 300_000;
 
-/** How outputs are laid out. */
+/** Builds an action's outputs from its object references. */
 export type OutputsOf = (references: ObjectReference[], created: ObjectReference[]) => ActionOutputs;
 
-/** A result for bad input. */
+/** The result for invalid input. */
 export const refused = (refusal: Refusal): Extract<AttemptResult, { kind: 'failed' }> => ({
   kind: 'failed',
   ...refusal,
   effect: 'None',
 });
 
-/** In a run that a release without seals has begun, what is recorded is known by the digest that the run has. */
+/**
+ * Whether the run was started by a release without seals. Its records are verified by the digest that the run holds.
+ */
 export const isUnsealed = ({ task }: Attempt): boolean => task.run.seal === undefined;
 
-/** A settle of an automatic undo: it can be repeated, so nothing has to be found out. */
+/** The result of settling an automatic undo. The undo is idempotent, so there is nothing to find out. */
 export const settleUndo = (): AttemptResult => ({
   kind: 'failed',
   reason: 'Interrupted',
-  message: 'the undo was cut short; revert again to finish it, what is undone already is left alone',
+  message: 'the undo was interrupted; revert again to finish it (objects that are already undone are skipped)',
   effect: 'Unknown',
 });
 
-/** Whether an attempt undoes by the automatic inverse, rather than by a custom rollback. */
+/** Whether an attempt is an automatic undo rather than a custom rollback. */
 export const isAutomaticUndo = ({ task, custom }: Attempt): boolean =>
   task.direction === 'undo' && custom !== true;
 
-/** Whose prior state a run that goes forward records. */
+/** The owner of the prior state that a forward run records. */
 export function forwardOwner({ task }: Attempt): PriorOwner {
   const { namespace, name, uid } = task.run;
   return { namespace, execution: { name, uid }, at: task.at };
 }
 
-/** Whose prior state an undo reads. */
+/** The owner of the prior state that an undo reads. */
 export function undoneOwner({ task }: Attempt): PriorOwner {
   const { namespace, name, target } = task.run;
   return {

@@ -1,23 +1,24 @@
-/** The bodies of writes. Pure. */
+/** Pure functions that build request bodies for writes. */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
-/** What a merge patch says: everything but what the object is found by. */
+/** The body of a merge patch: the object without its identifying fields. */
 export function patchBody(object: KubeObject): Record<string, unknown> {
   const { apiVersion: _v, kind: _k, metadata, ...rest } = object;
   const { name: _n, namespace: _s, ...meta } = metadata;
   return { ...rest, ...(Object.keys(meta).length > 0 && { metadata: meta }) };
 }
 
-/** The object without field managers, which an apply may not name. */
+/** Removes managedFields, which an apply must not include. */
 export function withoutManagedFields(object: KubeObject): KubeObject {
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata };
 }
 
 /**
- * The body of a PUT. Finalizers and owners stay unless they are written, and so does what the server or a controller
- * has assigned once and for all; a PUT without it would be refused or cut the object off from what it stands for.
+ * Builds the body of a PUT. Finalizers and owner references are kept unless the manifest sets them. So are immutable
+ * fields assigned by the server or a controller. Without them, the PUT would be rejected or would detach the object
+ * from its backing resource.
  */
 export function replacement(object: KubeObject, current: KubeObject): KubeObject {
   const { finalizers, ownerReferences, uid, resourceVersion } = current.metadata;
@@ -47,7 +48,7 @@ const ASSIGNED: Record<string, readonly string[]> = {
   'v1/PersistentVolumeClaim': ['volumeName', 'storageClassName', 'volumeMode'],
 };
 
-/** A body that holds for one state of its object only. */
+/** Adds a resourceVersion precondition to a body. */
 export function withPin<T extends { metadata?: unknown }>(body: T, pin: string | undefined): T {
   if (pin === undefined) return body;
   return { ...body, metadata: { ...(isObject(body.metadata) ? body.metadata : {}), resourceVersion: pin } };

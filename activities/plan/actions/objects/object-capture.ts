@@ -1,4 +1,4 @@
-/** What is kept of objects before an action. */
+/** Captures the state of objects before an action. */
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt } from '../../attempt/handler.js';
@@ -7,7 +7,7 @@ import type { ObjectTask } from '../../objects/object-task.js';
 import { lookUp } from '../../objects/objects.js';
 import type { PriorDocument } from '../../objects/prior.js';
 
-/** What would be recorded of the objects of tasks, as they are now. */
+/** Reads the current state of the tasks' objects, in the form in which it is recorded. */
 export async function readPrior(
   tasks: readonly ObjectTask[],
   { kube, manager, signal }: Pick<Attempt, 'kube' | 'manager' | 'signal'>,
@@ -28,7 +28,10 @@ export async function readPrior(
   return documents;
 }
 
-/** The object as it is kept: of its field managers only what whoever is about to apply owns matters later. */
+/**
+ * Prepares an object for recording. Of its managedFields, only the entry of the manager that is about to apply is
+ * needed later.
+ */
 export function recordable(object: KubeObject, manager: string): KubeObject {
   const { managedFields, ...metadata } = object.metadata;
   const own = managedFields?.filter(isAppliedBy(manager)) ?? [];

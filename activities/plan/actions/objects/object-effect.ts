@@ -1,6 +1,6 @@
 /**
- * The five operations on one object: Create, Apply, Patch, Replace, Delete. Each can be repeated after an answer was
- * lost, and says what it made, so that an undo removes no more than that (S3.9, S3.11).
+ * The five operations on one object: Create, Apply, Patch, Replace and Delete. Each is safe to retry after a lost
+ * response, and reports what it created so that an undo removes only that (S3.9, S3.11).
  */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { describeLosses, KEEP_THE_REST, lostItems } from '../../../../api/core/named-lists.js';
@@ -20,33 +20,31 @@ import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
 import { referenceTo } from '../../objects/objects.js';
 import { describeConflicts, ownershipConflicts, withOthers } from './ownership.js';
 
-/** How it ended. `KubeError`s are thrown. */
+/** The result of one operation. `KubeError`s are thrown instead. */
 export type ObjectEffect =
   | {
       kind: 'done';
       reference: ObjectReference;
       /** Whether the object did not exist before. */
       created: boolean;
-      /** As the server stored it; null when it was deleted. */
+      /** The object as stored by the server, or null if it was deleted. */
       stored: KubeObject | null;
-      /** Nobody else has written between the record of the state before and this. */
+      /** Set if no other write happened between recording the prior state and this write. */
       exact?: true;
-      /** What a person should know besides. */
+      /** Additional information for the user. */
       note?: string;
     }
   | { kind: 'failed'; reason: string; message: string; effect: 'Done' | 'None' }
   | { kind: 'retry'; reason: string; message: string; effect: 'Done' | 'None' };
 
-/** Bounds of an effect. */
 export interface EffectBounds {
-  /** Longest wait for finalizers of a deleted object, in milliseconds. */
+  /** Timeout when waiting for a deleted object's finalizers. */
   finalizerWaitMs: number;
 }
 
-/** Tries of a read-modify-write before it is left to the next attempt. */
+/** Number of read-modify-write tries within one attempt. */
 const WRITE_TRIES = 5;
 
-/** Carries out one operation. */
 export async function carryOut(
   task: ObjectTask,
   attempt: Attempt,
@@ -61,7 +59,7 @@ export async function carryOut(
     return {
       kind: 'failed',
       reason: 'Conflict',
-      message: `${describeKey(keyOf(task.object))}: ${error.message}. The manifest gives metadata.uid or metadata.resourceVersion, which hold for one state of one object only; remove them, unless that is what is meant`,
+      message: `${describeKey(keyOf(task.object))}: ${error.message}. The manifest sets metadata.uid or metadata.resourceVersion, which match only one version of one object; remove them unless that is intended`,
       effect: 'None',
     };
   }
@@ -83,7 +81,8 @@ function operate(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Prom
 }
 
 /**
- * Why an existing object prevents a Create; undefined when it does not. This action's own object is adopted.
+ * Returns why an existing object blocks a Create, or undefined if it does not. An object created by this action is
+ * adopted.
  */
 export function collision(found: KubeObject, key: ObjectKey, attempt: Attempt): ObjectEffect | undefined {
   if (found.metadata.deletionTimestamp !== undefined) {
@@ -98,12 +97,15 @@ export function collision(found: KubeObject, key: ObjectKey, attempt: Attempt): 
   return {
     kind: 'failed',
     reason: 'AlreadyExists',
-    message: `${describeKey(key)} exists already and is not this action's (${originOf(found)}); it was left as it is. Remove or rename it, or use operation Apply to take it over`,
+    message: `${describeKey(key)} already exists and does not belong to this action (${originOf(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
     effect: 'None',
   };
 }
 
-/** How the fields of a write are checked: an undo is never refused for what was there before. */
+/**
+ * The field validation mode for a write. An undo is not validated, so restoring the prior state is never rejected for
+ * its fields.
+ */
 export const validationOf = (
   { fieldValidation = 'Strict' }: Pick<ObjectTask, 'fieldValidation'>,
   direction: 'forward' | 'undo',
@@ -131,11 +133,11 @@ async function create(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect>
     return {
       kind: 'retry',
       reason: 'Conflict',
-      message: `${describeKey(key)} existed when it was to be created and was gone a moment later`,
+      message: `${describeKey(key)} already existed when the action tried to create it, but was deleted immediately afterward`,
       effect: 'None',
     };
   }
-  const note = 'found as an earlier attempt had made it';
+  const note = 'already created by an earlier attempt';
   return collision(found, key, attempt) ?? done(key, found, { created: true, notes: [note] });
 }
 
@@ -161,28 +163,28 @@ async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
       return {
         kind: 'failed',
         reason: 'Conflict',
-        message: `${describeKey(key)} was not applied: ${describeConflicts(others)}, and force is false. Leave these fields out, let their manager give them up, or set force to true`,
+        message: `${describeKey(key)} was not applied: ${describeConflicts(others)}, and force is false. Omit these fields, have their manager release them, or set force to true`,
         effect: 'None',
       };
     }
     written = await send(true);
-    if (others.length > 0) note = `took over from others: ${describeConflicts(others)}`;
+    if (others.length > 0) note = `took ownership from other managers: ${describeConflicts(others)}`;
   }
   const taken = takenAway(before.object, written.stored, manager);
   return done(key, written.stored, {
     created: !before.existed,
     exact: written.exact,
-    notes: [note, taken.length === 0 ? undefined : takenMessage('took away', describeTaken(taken))],
+    notes: [note, taken.length === 0 ? undefined : takenMessage('removed', describeTaken(taken))],
   });
 }
 
-/** What is said of fields that an apply takes away. */
+/** The message for fields that an apply removes. */
 export const takenMessage = (verb: string, fields: string): string =>
-  `${verb} what this action had set before and no longer names: ${fields}`;
+  `${verb} fields that this action set earlier and no longer specifies: ${fields}`;
 
-/** What is said of items of lists that a merge patch takes away. */
+/** The message for list items that a merge patch removes. */
 export const lossMessage = (losses: readonly LostItems[]): string =>
-  `a merge patch replaces whole lists, and what is not written is gone: ${describeLosses(losses)}; ${KEEP_THE_REST}`;
+  `a merge patch replaces whole lists, so omitted items are removed: ${describeLosses(losses)}; ${KEEP_THE_REST}`;
 
 async function patch(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
   const { object, patchType = 'merge', prior } = task;
@@ -225,7 +227,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   const prior = task.prior?.object;
   if (prior === null) {
     const now = await attempt.kube.get(key, { signal: attempt.signal });
-    const note = now === undefined ? `${describeKey(key)} was not there` : replacedMessage(key, now);
+    const note = now === undefined ? `${describeKey(key)} did not exist` : replacedMessage(key, now);
     return { kind: 'done', reference: referenceTo(key), created: false, stored: null, note };
   }
   const result = await deleteObject(
@@ -249,7 +251,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
       return gone;
     case 'absent':
       if (result.replacedBy !== undefined) return { ...gone, note: replacedMessage(key, result.replacedBy) };
-      return prior === undefined ? { ...gone, note: `${describeKey(key)} was not there` } : gone;
+      return prior === undefined ? { ...gone, note: `${describeKey(key)} did not exist` } : gone;
     case 'terminating':
       return {
         kind: result.final ? 'failed' : 'retry',
@@ -260,7 +262,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   }
 }
 
-/** The object before this action, and whether it was there, as far as it can be known after a lost attempt. */
+/** The object before this action and whether it existed, as far as that can be determined after a lost attempt. */
 async function stateBefore(
   task: ObjectTask,
   key: ObjectKey,
@@ -269,32 +271,32 @@ async function stateBefore(
   const recorded = task.prior?.object;
   if (recorded !== undefined && recorded !== null) return { object: recorded, existed: true };
   const object = await attempt.kube.get(key, { signal: attempt.signal });
-  // Recorded as absent: what carries our mark was made by an earlier attempt; anything else came in between.
+  // If it was recorded as absent, an object with our mark came from an earlier attempt. Any other was created by
+  // another client in the meantime.
   const existed = object !== undefined && (task.prior === undefined || !isMarkedBy(object, attempt.key));
   return { object, existed };
 }
 
-/** What a write has left behind. */
 interface Written {
   stored: KubeObject;
   exact: boolean;
 }
 
 /**
- * Sends a write on the condition that nobody has written since the state before was recorded: then whatever is different
- * afterwards comes of this write, and its undo can give back the last field. Where somebody has, it is sent without the
- * condition, and the undo keeps to what the action itself names.
+ * Sends a write with the recorded resourceVersion as a precondition. If it succeeds, every difference comes from this
+ * write, and the undo can restore every field. If another client has written since, the write is resent without the
+ * precondition, and the undo restores only the fields that the action specifies.
  */
 async function pinned(
   { prior, object }: ObjectTask,
   send: (pin: string | undefined) => Promise<KubeObject>,
 ): Promise<Written> {
   const { uid, resourceVersion: pin } = prior?.object?.metadata ?? {};
-  // A `resourceVersion` in the manifest is the author's own condition.
+  // A `resourceVersion` in the manifest is the author's own precondition.
   if (pin !== undefined && object.metadata.resourceVersion === undefined) {
     try {
       const stored = await send(pin);
-      // An apply creates an object anew that has been deleted since.
+      // An apply recreates an object that has been deleted since.
       return { stored, exact: stored.metadata.uid === uid };
     } catch (error) {
       const isMoved = (isConflict(error) && ownershipConflicts(error) === undefined) || isNotFound(error);
@@ -332,7 +334,7 @@ function notThere(key: ObjectKey, verb: string, instead: string): ObjectEffect {
 function originOf(found: KubeObject): string {
   const execution = found.metadata.labels?.[LABELS.execution];
   if (execution !== undefined) {
-    return `made by execution ${execution}, key ${found.metadata.annotations?.[ANNOTATIONS.key] ?? 'unknown'}`;
+    return `created by execution ${execution}, key ${found.metadata.annotations?.[ANNOTATIONS.key] ?? 'unknown'}`;
   }
   const manager = found.metadata.managedFields?.[0]?.manager;
   return `created ${found.metadata.creationTimestamp ?? 'at an unknown time'}${manager === undefined ? '' : ` by "${manager}"`}`;

@@ -1,4 +1,4 @@
-/** What errors mean in the middle of what is done with several objects. */
+/** Interprets errors that occur partway through an action on several objects. */
 import { nonTexts } from '../../../../api/plan/validate/text-maps.js';
 import { keyOf } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -9,7 +9,10 @@ import { StaleAttempt } from '../../../core/abort.js';
 import { fromKubeError, isSchemaFault } from '../../../core/kube-errors.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 
-/** What an exception in the middle means. Without a trace of an effect it is left to the frame. */
+/**
+ * Converts an error thrown partway through an action into a result. Errors that reveal nothing about the effect are
+ * rethrown to the attempt runner.
+ */
 export function afterError(
   error: unknown,
   task: ObjectTask | undefined,
@@ -19,7 +22,7 @@ export function afterError(
   if (error instanceof StaleAttempt) throw error;
   if (attempt.signal.aborted) return { kind: 'interrupted', effect: soFar };
   if (!(error instanceof KubeError)) throw error;
-  // A refused write had no effect; a refused look after an accepted delete says nothing about the delete.
+  // A rejected write had no effect. But a rejected read after an accepted delete reveals nothing about the delete.
   const deletes = task?.operation === 'Delete' || task?.operation === 'Replace';
   const isRefused = isSchemaFault(error) || (!deletes && !isUnanswered(error));
   const isCertain = soFar === 'Unknown' && isRefused;
@@ -30,17 +33,18 @@ export function afterError(
 
 const isUnanswered = (error: KubeError): boolean => error.code === 0 || error.code >= 500;
 
-/** Most fields that are named. */
+/** Maximum number of fields listed in a message. */
 const NAMED_FIELDS = 5;
 
 /**
- * Adds the object to an error that does not name it, and fields that should be text, which the API server names badly.
+ * Adds the object's name to an error that lacks it. Also lists the fields that should be strings, which the API server
+ * identifies poorly.
  */
 export function aboutObject(error: KubeError, object: KubeObject): KubeError {
   const { code, reason, retryAfterMs, details } = error;
   const shown = error.message.includes(object.metadata.name) ? [] : [`${describeKey(keyOf(object))}: `];
   const fields = isSchemaFault(error) ? nonTexts(object).map(({ path }) => path) : [];
-  const named = fields.length === 0 ? [] : [` (no text: ${fields.slice(0, NAMED_FIELDS).join(', ')})`];
+  const named = fields.length === 0 ? [] : [` (not a string: ${fields.slice(0, NAMED_FIELDS).join(', ')})`];
   if (shown.length + named.length === 0) return error;
   return new KubeError([...shown, error.message, ...named].join(''), {
     code,

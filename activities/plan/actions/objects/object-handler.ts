@@ -1,4 +1,4 @@
-/** The life of an action on Kubernetes objects: what differs from type to type is passed in. */
+/** The generic handler for actions on Kubernetes objects. Each action type supplies its own rules. */
 import type { Refusal } from '../../../../api/core/refusal.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
@@ -15,42 +15,45 @@ import { carryOut } from './object-effect.js';
 import type { EffectBounds, ObjectEffect } from './object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 
-/** What an action is to do, rendered; or what is wrong with it. */
+/** A rendered plan, or a validation error. */
 export type Rendered<Plan extends ObjectPlan> = Plan | ({ ok: false } & Refusal);
 
-/** What an action is to do. */
+/** The writes that an action will perform. */
 export interface ObjectPlan {
   ok: true;
   tasks: ObjectTask[];
-  /** What a person should know before it is done. */
+  /** A warning to show before the action runs. */
   warning?: string;
 }
 
-/** What a type of action has of its own. */
+/** The behavior specific to one action type. */
 export interface ObjectRules<Plan extends ObjectPlan> {
-  /** `find` looks only for what was done, so that what has changed around it since does not matter. */
+  /**
+   * With purpose `find`, only identifies the objects that were written, and skips checks that depend on the current
+   * cluster state.
+   */
   render: (attempt: Attempt, purpose: 'act' | 'find') => Promise<Rendered<Plan>>;
   outputsOf: (plan: Plan) => OutputsOf;
-  /** Why nothing is begun. */
+  /** Returns a result if the action must not start. */
   obstacle?: (plan: Plan, attempt: Attempt) => Promise<AttemptResult | undefined>;
-  /** Carries out one task; default: as the operation says. */
+  /** Executes one task. Defaults to the task's standard operation. */
   perform?: (task: ObjectTask, attempt: Attempt, plan: Plan) => Promise<ObjectEffect>;
-  /** Ends an action whose tasks are all carried out; default: it has succeeded. */
+  /** Builds the result once all tasks have run. Defaults to success. */
   conclude?: (plan: Plan, performed: Performed, attempt: Attempt) => Promise<AttemptResult>;
   /** Called with an object that an undo is about to delete. */
   beforeDelete?: (object: KubeObject, attempt: Attempt) => Promise<string | undefined>;
 }
 
-/** What such a handler always can. */
+/** A handler that always supports capture, leftovers and writes. */
 export type ObjectHandler = Handler & Required<Pick<Handler, 'capture' | 'leftovers' | 'writes'>>;
 
-/** A handler that performs, captures, undoes and settles by the rules of a type. */
+/** Creates a handler that runs, captures, undoes and settles an action using its type's rules. */
 export function createObjectHandler<Plan extends ObjectPlan>(
   rules: ObjectRules<Plan>,
   bounds: EffectBounds,
 ): ObjectHandler {
   const { perform, beforeDelete } = rules;
-  /** Everything is looked at before anything is written. */
+  /** Validates all objects before any is written. */
   const render = async (attempt: Attempt): Promise<Rendered<Plan>> => {
     const plan = await rules.render(attempt, 'act');
     if (!plan.ok) return plan;
@@ -112,7 +115,7 @@ export function createObjectHandler<Plan extends ObjectPlan>(
   };
 }
 
-/** A success with what a person should know besides. */
+/** A success result with additional notes for the user. */
 export function succeeded(performed: Performed, notes: readonly (string | undefined)[]): AttemptResult {
   const message = joined(notes);
   return { kind: 'succeeded', outputs: performed.outputs, ...(message !== undefined && { message }) };
@@ -124,7 +127,7 @@ export function joined(parts: readonly (string | undefined)[]): string | undefin
   return present.length === 0 ? undefined : present.join('; ');
 }
 
-/** Outputs of a type that writes one object. */
+/** Builds the outputs for an action type that writes one object. */
 export const oneReference =
   (field: 'localizationRef' | 'globalizationRef' | 'helmChartRef' | 'subscriptionRef'): OutputsOf =>
   (references: ObjectReference[], created: ObjectReference[]): ActionOutputs => ({
@@ -132,7 +135,6 @@ export const oneReference =
     ...(created.length > 0 && { created }),
   });
 
-/** A refusal of what is written. */
 export const invalid = (message: string): { ok: false } & Refusal => ({
   ok: false,
   reason: 'InvalidSpec',
