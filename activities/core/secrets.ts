@@ -31,7 +31,7 @@ export interface SecretReader {
  * can restrict where its values are sent with the annotation `…/allowed-hosts`, a comma-separated list of names and
  * `*.domain`.
  *
- * @param what a relative clause for messages that describes the value's purpose, such as "which header x comes from"
+ * @param what a phrase for messages that describes the value's purpose, such as "referenced by header x"
  * @returns the value, or the failure `SecretNotFound` or `SecretHostRefused`
  * @throws KubeError if the Secret cannot be read
  */
