@@ -1,27 +1,33 @@
-/** What the plans of a namespace may do: the policies for it, put together. */
+/** Combines the DRPolicies for a namespace into the rules that its plans must follow. */
 import { findEscalation } from './escalation.js';
 import { isObject } from '../core/json.js';
 import type { DRPolicySpec, Escalation, KindRule } from './schema/policy.js';
 
-/** The policies for one namespace. Each method returns why something is refused, or undefined. */
+/**
+ * The combined policies for one namespace. Each method returns the reason for a rejection, or undefined if the request
+ * is allowed.
+ */
 export interface Policy {
-  /** Whether an action may write an object; `operation` absent: some step of what was allowed, such as an undo. */
+  /**
+   * Checks a write to an object. Omit `operation` for a step that follows from an allowed operation, such as an undo.
+   */
   refuseObject(object: Record<string, unknown>, operation?: string): string | undefined;
-  /** Whether HTTP and Notify may reach a host. */
+  /** Checks a host that an HTTP or Notify action connects to. */
   refuseHost(host: string, port: number): string | undefined;
-  /** Whether a target may be an API server. */
+  /** Checks the API server of an action's `target`. */
   refuseCluster(host: string, port: number): string | undefined;
-  /** Whether a plan may act as an account; undefined = the controller. */
+  /** Checks the ServiceAccount that a plan acts as. Undefined means the controller's own identity. */
   refuseAccount(name: string | undefined): string | undefined;
 }
 
 const ASK = 'an administrator can allow it in a DRPolicy for the namespace';
 
 /**
- * Puts the policies for a namespace together. A list limits as soon as one policy has it, and what several allow adds
- * up, as with a NetworkPolicy. Without any policy, everything that the account may do is allowed, except escalations.
+ * Combines the policies for a namespace. As with NetworkPolicy, a list is enforced as soon as any policy sets it, and
+ * the lists of several policies are additive. With no policy, everything that the ServiceAccount may do is allowed,
+ * except escalations.
  *
- * @param isOpen whether a value is not known yet, so that nothing is said about it
+ * @param isUnknown returns true for a value that is not known yet; such a value is never rejected
  */
 export function policyFor(
   namespace: string,
@@ -44,7 +50,7 @@ export function policyFor(
     (host: string, port: number): string | undefined =>
       list === undefined || isOpen(host) || list.some((entry) => matchesHost(entry, host, port))
         ? undefined
-        : `${host}:${port} is none of the ${field} that a DRPolicy allows for plans of namespace ${namespace} (${shown(list)}); ${ASK}`;
+        : `${host}:${port} is not among the ${field} that a DRPolicy allows for plans in namespace ${namespace} (${shown(list)}); ${ASK}`;
 
   return {
     refuseObject(object, operation) {
@@ -61,13 +67,13 @@ export function policyFor(
       if (kinds.some((rule) => allowsObject(rule, object, operation, namespace))) return undefined;
       const verb = operation === undefined ? 'write' : operation.toLowerCase();
       const where = typeof metadata.namespace === 'string' ? ` in namespace ${metadata.namespace}` : '';
-      return `plans of namespace ${namespace} may not ${verb} ${String(apiVersion)} ${what}${where}; ${ASK} (kinds)`;
+      return `plans in namespace ${namespace} may not ${verb} ${String(apiVersion)} ${what}${where}; ${ASK} (kinds)`;
     },
     refuseHost: refuseAddress(hosts, 'hosts'),
     refuseCluster: refuseAddress(clusters, 'clusters'),
     refuseAccount(name) {
       if (accounts === undefined || (name !== undefined && accounts.includes(name))) return undefined;
-      return `plans of namespace ${namespace} may act as ${shown(accounts)}, and not as ${name ?? 'the controller'}; ${ASK} (serviceAccounts)`;
+      return `plans in namespace ${namespace} may act as ${shown(accounts)}, but not as ${name ?? 'the controller'}; ${ASK} (serviceAccounts)`;
     },
   };
 }
@@ -86,12 +92,12 @@ function allowsObject(
     return false;
   }
   const namespace = isObject(metadata) ? metadata.namespace : undefined;
-  // Kinds outside namespaces are named one by one.
+  // For a cluster-scoped kind, being listed in the rule is enough.
   if (typeof namespace !== 'string') return true;
   return covers(rule.namespaces ?? [planNamespace], namespace);
 }
 
-/** Whether one of the names, `prefix*` or `*`, is a namespace. */
+/** Whether a namespace matches one of the patterns: an exact name, `prefix*` or `*`. */
 function covers(patterns: readonly string[], namespace: string): boolean {
   return patterns.some((pattern) =>
     pattern.endsWith('*') ? namespace.startsWith(pattern.slice(0, -1)) : pattern === namespace,
@@ -107,7 +113,7 @@ function matchesHost(entry: string, host: string, port: number): boolean {
     : asked === normal(name);
 }
 
-/** `host`, `host:port`, `[address]:port`, or an IPv6 address as it is. */
+/** Parses `host`, `host:port`, `[address]:port` or a bare IPv6 address. */
 function splitHost(entry: string): { name: string; port?: number } {
   const bracketed = /^\[([^\]]*)\](?::([0-9]+))?$/.exec(entry);
   const simple = bracketed ?? /^([^:]*)(?::([0-9]+))?$/.exec(entry);

@@ -9,7 +9,7 @@ import type {
   WorkflowExecutionStatus,
 } from './types.js';
 
-/** The status of a stage that has not begun. Absent lists are left out, so that idle stages stay small. */
+/** The status of a stage that has not started. Empty fields are omitted to keep idle stages small. */
 export function pendingStage(stage: StageInput): StageStatus {
   return {
     name: stage.name,
@@ -34,7 +34,7 @@ function pendingWorkflow(workflow: WorkflowInput): WorkflowExecutionStatus {
   };
 }
 
-/** A stage as it was before it began: what names and orders it stays. */
+/** Resets a stage's status to Pending, keeping only the fields that name and order its items. */
 export function pendingAgain(stage: StageStatus): StageStatus {
   const { name, parallel, dependsOn, workflowExecutions } = stage;
   return {
@@ -60,7 +60,10 @@ export function pendingAgain(stage: StageStatus): StageStatus {
   };
 }
 
-/** `2/5 actions completed`: actions that have ended, however they ended (in the original: WorkflowExecutionStatus). */
+/**
+ * Formats progress as `2/5 actions completed`, counting every finished action regardless of its result
+ * (bcs-drplan-controller: WorkflowExecutionStatus).
+ */
 export function progressOf(actions: readonly ActionStatus[], total = actions.length): string {
   return `${actions.filter((action) => isTerminalItem(action.phase)).length}/${total} actions completed`;
 }
@@ -117,19 +120,19 @@ function bucket(phase: string): 'completed' | 'running' | 'failed' | 'skipped' |
   }
 }
 
-/** Why unfinished items are closed, and how. */
+/** The time, reasons and messages with which unfinished items are closed. */
 export interface Closing {
   /** RFC 3339 */
   at: string;
-  /** Reason and message of an item that was running: it becomes Failed. */
+  /** Reason and message for a running item, which becomes Failed. */
   running: { reason: string; message: string };
-  /** Reason and message of an item that had not begun: it becomes Skipped. */
+  /** Reason and message for an item that has not started, which becomes Skipped. */
   pending: { reason: string; message: string };
 }
 
 /**
- * Brings every item of a stage into a terminal phase with a completion time, leaving what has ended as it is. Used where
- * a run ends without the stage's own last word.
+ * Moves every unfinished item of a stage to a terminal phase and sets completion times. Used when a run ends before the
+ * stage has reported its final status.
  */
 export function closeStage(stage: StageStatus, closing: Closing): StageStatus {
   return close(
@@ -164,7 +167,7 @@ function close<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionS
   item: T,
   closing: Closing,
 ): T {
-  // An item that a revert leaves alone is Skipped from the start, when there is no time to set yet.
+  // An item that a revert does not touch starts out as Skipped, so it has no completion time yet.
   if (isTerminalItem(item.phase)) {
     return item.completionTime === undefined ? { ...item, completionTime: closing.at } : item;
   }
@@ -182,6 +185,6 @@ function close<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionS
   };
 }
 
-/** Time between two moments, as people read it. */
+/** Formats the time between two timestamps as a human-readable duration. */
 export const between = (start: string, end: string): string =>
   formatDuration(Date.parse(end) - Date.parse(start));

@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { PRESERVE } from '../../core/schema.js';
 
-/** Begins a placeholder: what a text holds that has one is not known before the run. */
+/** Matches the start of a placeholder. The value of a string that contains one is unknown until the run. */
 const PLACEHOLDER = String.raw`\{\{|\$\(`;
 
 /**
- * Lets the API server refuse what is none of some values and holds no placeholder. An `enum` alone would refuse
- * placeholders; empty means the default.
+ * Schema that makes the API server reject a string unless it is one of `values` or contains a placeholder. A plain
+ * `enum` would reject placeholders. An empty string selects the default.
  */
 export const oneOfOrPlaceholder = (values: readonly string[], options: { anyCase?: boolean } = {}) => ({
   anyOf: [
@@ -18,7 +18,7 @@ export const oneOfOrPlaceholder = (values: readonly string[], options: { anyCase
   ],
 });
 
-/** The `operation` of what an action writes: one of these, the first where it is absent, or a placeholder. */
+/** Schema of an action's `operation`: one of `operations` or a placeholder. The first operation is the default. */
 export const operationField = (operations: readonly string[]) => {
   const [first = '', ...others] = operations;
   const last = others.pop() ?? '';
@@ -30,15 +30,14 @@ export const operationField = (operations: readonly string[]) => {
     .describe(`${[`${first} (default)`, ...others].join(', ')} or ${last}. May be a placeholder.`);
 };
 
-/** A pattern for a word in upper and lower case, as every dialect of regular expressions knows it. */
+/** A case-insensitive pattern for a word that needs no flags, so it works in every regular expression dialect. */
 const inAnyCase = (word: string): string =>
   [...word].map((letter) => `[${letter.toUpperCase()}${letter.toLowerCase()}]`).join('');
 
-/** A value of a parameter: written as a string in the original; numbers and booleans are taken too. */
+/** A parameter value. bcs-drplan-controller allows only strings; numbers and booleans are also accepted here. */
 export const scalar = z
-  .union([z.string(), z.number(), z.boolean()], 'must be text, a number, true or false')
+  .union([z.string(), z.number(), z.boolean()], 'must be a string, a number or a boolean')
   .meta(PRESERVE);
-/** A value of a parameter. */
 export type Scalar = z.infer<typeof scalar>;
 
 export const parameterSchema = z
@@ -51,15 +50,15 @@ export const parameterSchema = z
     type: z
       .enum(['string', 'number', 'boolean'])
       .optional()
-      .describe('Type the value must have: string (default), number or boolean.'),
+      .describe('Type of the value: string (default), number or boolean.'),
     required: z
       .boolean()
       .optional()
-      .describe('Whether a non-empty value must be there when the run starts (default false).'),
-    default: scalar.optional().describe('Value used where no higher level gives one.'),
+      .describe('Whether a non-empty value is required when the run starts (default false).'),
+    default: scalar.optional().describe('Value used if no higher level sets one.'),
     value: scalar
       .optional()
-      .describe('Value given at this level; wins over default. An entry with neither overrides nothing.'),
+      .describe('Value set at this level; overrides default. An entry with neither overrides nothing.'),
     valueFrom: z
       .object({
         manifestRef: z
@@ -70,38 +69,38 @@ export const parameterSchema = z
               .string()
               .max(1024)
               .optional()
-              .describe("Namespace of the object (default: the plan's). Placeholders are filled in."),
+              .describe('Namespace of the object (default: the plan\'s). May contain placeholders.'),
             name: z
               .string()
               .max(1024)
               .optional()
-              .describe('Name of the object; excludes labelSelector. Placeholders are filled in.'),
+              .describe('Name of the object; not with labelSelector. May contain placeholders.'),
             labelSelector: z
               .string()
               .max(4096)
               .optional()
-              .describe('Label selector such as app=shop,tier=db. Placeholders are filled in.'),
+              .describe('Label selector such as app=shop,tier=db. May contain placeholders.'),
             jsonPath: z
               .string()
               .min(1)
               .max(1024)
-              .describe('Path of the value as kubectl knows it, such as {.spec.replicas}.'),
+              .describe('kubectl JSONPath of the value, such as {.spec.replicas}.'),
             select: z
               .enum(['Last', 'First', 'Single', 'Any'])
               .optional()
-              .describe('Which of several: Last created (default), First, Single (more are an error), Any.'),
+              .describe('Which match to use: Last created (default), First, Single (fails on several), Any.'),
           })
           .optional()
           .describe('A field of an object.'),
       })
       .optional()
       .describe(
-        'Takes the value from an object of the cluster, once, before the run starts, as the identity of its actions. In a plan, a stage reference or an execution; excludes value.',
+        'Reads the value from a cluster object, once before the run starts, as the actions\' identity. Allowed in a plan, a stage reference or an execution; not with value.',
       ),
     description: z.string().max(4096).optional().describe('What the parameter is for.'),
   })
   .describe(
     'A parameter: a declaration in a workflow, a value in a plan, a stage reference or an execution.',
   );
-/** A parameter declaration or value (in the original: Parameter; `value` is of its later releases). */
+/** A parameter declaration or value (bcs-drplan-controller: Parameter; `value` is from its later releases). */
 export type Parameter = z.infer<typeof parameterSchema>;

@@ -18,17 +18,17 @@ export const executionSpecSchema = z
       .array(parameterSchema)
       .max(1000)
       .optional()
-      .describe('Parameters of this run; win over all others.'),
+      .describe('Parameters of this run; they override all others.'),
     mode: z
       .enum(MODES)
       .optional()
       .describe(
-        'What the run is for: Install, Upgrade, Delete (takes apart what the plan writes) or Rollback. Read by conditions and placeholders as mode, and decides which hooks run. Absent: comparisons on mode are true. A Revert has Rollback.',
+        'Install, Upgrade, Delete (removes what the plan writes) or Rollback. Selects which hooks run, and is available to conditions and placeholders as mode. If unset, comparisons on mode are true. A Revert uses Rollback.',
       ),
     runMode: z
       .enum(['Planned', 'Emergency', 'Drill'])
       .optional()
-      .describe('What kind of run this is (default Planned); read in conditions as runMode.'),
+      .describe('Kind of run (default Planned). Available in conditions as runMode.'),
     rerun: z
       .enum(['Allowed'])
       .optional()
@@ -38,26 +38,26 @@ export const executionSpecSchema = z
       .min(1)
       .optional()
       .describe(
-        'Seconds after creation in which the run must start (default 900); later it never starts. Admission refuses a new execution with more than 604800 (7 days).',
+        'The run must start within this many seconds of creation (default 900), or it never starts. Admission rejects a new execution with more than 604800 (7 days).',
       ),
     requestedAt: z
       .string()
       .max(64)
       .optional()
       .describe(
-        'When this run was asked for, RFC 3339: it starts only within startDeadlineSeconds of it, and not when it lies more than five minutes ahead. Must be given where a GitOps tool keeps the execution, so that a hub which is rebuilt from Git starts no failover of before.',
+        'When the run was requested (RFC 3339). It starts only within startDeadlineSeconds of this time, and not if the time is over five minutes in the future. Required for executions managed by GitOps, so that a hub rebuilt from Git does not repeat an old failover.',
       ),
     ttlSecondsAfterFinished: z
       .int()
       .min(0)
       .optional()
       .describe(
-        "Seconds after its end at which this execution is removed, unless it is still needed (default: the plan's).",
+        'Seconds after finishing until this execution is deleted, unless it is still needed (default: the plan\'s).',
       ),
     force: z
       .boolean()
       .optional()
-      .describe('Revert: undo this execution although it is not the newest unreverted one.'),
+      .describe('Revert: undo the execution even if it is not the newest unreverted one.'),
   })
   .meta(
     cel(
@@ -77,13 +77,16 @@ const priorRefSchema = z
   .object({
     name: z
       .string()
-      .describe('Name of the Secret. Empty in a status that had to be made smaller: it is derived.'),
+      .describe('Name of the Secret. Empty in a shrunk status, where it is derived.'),
     key: z.string().describe('Key in the Secret.'),
     digest: z.string().describe('SHA-256 of the content.'),
   })
-  .describe('Where the state before the action is kept.');
+  .describe('Where the state before the action is stored.');
 
-/** What only actions of one type put out: objects first, what steps put out last, as definitions have always had it. */
+/**
+ * Collects the type-specific outputs. Callers keep the established CRD order: object references first, outputs of step
+ * types last.
+ */
 const ownOutputs = (is: (descriptor: ActionDescriptor) => boolean): OwnOutputs =>
   Object.assign({}, ...typesWhere(is).map((type) => descriptorOf(type).outputs)) as OwnOutputs;
 type OutputsOf<D> = D extends { outputs: infer Outputs } ? Outputs : never;
@@ -108,15 +111,15 @@ export const actionOutputsSchema = z
       .max(256)
       .optional()
       .describe(
-        'Member clusters, as namespace/name, and pods, as `pod namespace/name on node`, in which what was removed may still run.',
+        'Member clusters (namespace/name) and pods (`pod namespace/name on node`) where deleted workloads may still be running.',
       ),
     ...ownOutputs(isStep),
     priorRef: priorRefSchema.optional(),
   })
-  .describe('What an action put out.');
+  .describe('Outputs of an action.');
 /**
- * Outputs of an action (in the original: ActionOutputs; `resourceRefs`, `created`, `stopUnconfirmed`, `priorRef`
- * added).
+ * Outputs of an action (bcs-drplan-controller: ActionOutputs, plus `resourceRefs`, `created`, `stopUnconfirmed` and
+ * `priorRef`).
  */
 export type ActionOutputs = z.infer<typeof actionOutputsSchema>;
 
@@ -130,7 +133,7 @@ const attemptState = {
   ...itemTimes,
   retryCount: z.int().optional().describe('Retries so far.'),
   reason: z.string().optional().describe('Stable CamelCase reason of a failure or a skip.'),
-  message: z.string().optional().describe('What happened, for a person.'),
+  message: z.string().optional().describe('Human-readable details.'),
   round: z.int().optional().describe('Round of the idempotency key that the outcome belongs to.'),
 };
 
@@ -144,20 +147,22 @@ export const clusterActionStatusSchema = z
     priorRef: priorRefSchema.optional(),
   })
   .describe('State of an action in one cluster.');
-/** State of an action in one cluster (the original's ClusterActionStatus; all but the first six fields added). */
+/**
+ * State of an action in one cluster (bcs-drplan-controller: ClusterActionStatus, which has only the first six fields).
+ */
 export type ClusterActionStatus = z.infer<typeof clusterActionStatusSchema>;
 
 export const actionStatusSchema = z
   .object({
     name: z.string().describe('Name of the action.'),
     type: z.string().optional().describe('Type of the action.'),
-    hookType: z.string().optional().describe('Which hook the action is.'),
+    hookType: z.string().optional().describe('Hook type of the action.'),
     ...attemptState,
     effect: z
       .enum(['Done', 'None', 'Unknown'])
       .optional()
-      .describe('Whether the action had its effect. None is never undone, Unknown is.'),
-    order: z.int().optional().describe('Rank of the action in the order of completion within its stage.'),
+      .describe('Whether the action took effect. A revert undoes Unknown, never None.'),
+    order: z.int().optional().describe('Completion order of the action within its stage.'),
     outputs: actionOutputsSchema.optional(),
     clusterStatuses: z
       .array(clusterActionStatusSchema)
@@ -166,7 +171,7 @@ export const actionStatusSchema = z
       .describe('PerCluster: state of the action in each cluster.'),
   })
   .describe('State of an action.');
-/** State of an action (in the original: ActionStatus). */
+/** State of an action (bcs-drplan-controller: ActionStatus). */
 export type ActionStatus = z.infer<typeof actionStatusSchema>;
 
 export const workflowExecutionStatusSchema = z
@@ -183,30 +188,30 @@ export const workflowExecutionStatusSchema = z
     progress: z.string().optional().describe('Progress, such as "2/5 actions completed".'),
     currentAction: z.string().optional().describe('The running action.'),
     reason: z.string().optional().describe('Stable CamelCase reason of a failure or a skip.'),
-    message: z.string().optional().describe('What happened, for a person.'),
+    message: z.string().optional().describe('Human-readable details.'),
     actionStatuses: z.array(actionStatusSchema).max(2000).optional().describe('State of each action.'),
   })
   .describe('State of one use of a workflow.');
-/** State of a workflow (in the original: WorkflowExecutionStatus). */
+/** State of a workflow (bcs-drplan-controller: WorkflowExecutionStatus). */
 export type WorkflowExecutionStatus = z.infer<typeof workflowExecutionStatusSchema>;
 
 export const stageStatusSchema = z
   .object({
     name: z.string().describe('Name of the stage.'),
     phase: z.string().describe('Pending, Running, Succeeded, Failed or Skipped.'),
-    parallel: z.boolean().optional().describe('Whether the workflows run at once.'),
-    dependsOn: z.array(z.string()).max(200).optional().describe('Stages that had to end first.'),
+    parallel: z.boolean().optional().describe('Whether the workflows run in parallel.'),
+    dependsOn: z.array(z.string()).max(200).optional().describe('Stages that must finish first.'),
     ...itemTimes,
     duration: z.string().optional().describe('Time from start to end.'),
     reason: z.string().optional().describe('Stable CamelCase reason of a failure or a skip.'),
-    message: z.string().optional().describe('What happened, for a person.'),
+    message: z.string().optional().describe('Human-readable details.'),
     order: z
       .int()
       .optional()
       .describe(
-        'Rank of the stage in the order of completion; a revert goes from the highest to the lowest.',
+        'Completion order of the stage. A revert undoes the highest first.',
       ),
-    sequence: z.int().optional().describe('Number of the last update; an older one is dropped.'),
+    sequence: z.int().optional().describe('Sequence number; older updates are dropped.'),
     workflowExecutions: z
       .array(workflowExecutionStatusSchema)
       .max(2000)
@@ -214,29 +219,29 @@ export const stageStatusSchema = z
       .describe('State of each workflow.'),
   })
   .describe('State of a stage.');
-/** State of a stage (in the original: StageStatus). */
+/** State of a stage (bcs-drplan-controller: StageStatus). */
 export type StageStatus = z.infer<typeof stageStatusSchema>;
 
 const counter = (text: string) => z.int().min(0).describe(text);
 
 export const executionSummarySchema = z
   .object({
-    totalStages: counter('Stages in all.'),
+    totalStages: counter('Total stages.'),
     completedStages: counter('Stages that succeeded.'),
-    runningStages: counter('Stages that run.'),
-    pendingStages: counter('Stages that wait.'),
+    runningStages: counter('Running stages.'),
+    pendingStages: counter('Pending stages.'),
     failedStages: counter('Stages that failed.'),
     skippedStages: counter('Stages that were skipped.'),
-    totalWorkflows: counter('Workflows in all.'),
+    totalWorkflows: counter('Total workflows.'),
     completedWorkflows: counter('Workflows that succeeded.'),
-    runningWorkflows: counter('Workflows that run.'),
-    pendingWorkflows: counter('Workflows that wait.'),
+    runningWorkflows: counter('Running workflows.'),
+    pendingWorkflows: counter('Pending workflows.'),
     failedWorkflows: counter('Workflows that failed.'),
     skippedWorkflows: counter('Workflows that were skipped.'),
-    progress: z.string().optional().describe('Ended actions of all actions, such as "3/7".'),
+    progress: z.string().optional().describe('Finished and total actions, such as "3/7".'),
   })
   .describe('Counters. Total is the sum of the others.');
-/** Counters of an execution (in the original: ExecutionSummary; `skipped…`, `progress` added). */
+/** Counters of an execution (bcs-drplan-controller: ExecutionSummary, plus `skipped…` and `progress`). */
 export type ExecutionSummary = z.infer<typeof executionSummarySchema>;
 
 export const executionStatusSchema = z
@@ -247,33 +252,33 @@ export const executionStatusSchema = z
     duration: z.string().optional().describe('Time from start to end.'),
     stageStatuses: z.array(stageStatusSchema).max(200).optional().describe('State of each stage.'),
     summary: executionSummarySchema.optional(),
-    reason: z.string().optional().describe('Stable CamelCase reason of the end.'),
-    message: z.string().optional().describe('What happened, for a person.'),
+    reason: z.string().optional().describe('Stable CamelCase reason for the result.'),
+    message: z.string().optional().describe('Human-readable details.'),
     conditions: conditionsSchema.optional(),
     observedGeneration: z.int().optional().describe('Generation of the spec that was read.'),
-    sequence: z.int().optional().describe('Number of the last update of the whole; an older one is dropped.'),
+    sequence: z.int().optional().describe('Sequence number of the whole status; older updates are dropped.'),
     temporal: z
       .object({
-        workflowId: z.string().describe('Id of the Temporal workflow.'),
-        runId: z.string().optional().describe('Run id of the Temporal workflow.'),
-        sealKey: z.string().optional().describe('Id of the key that the run is sealed under.'),
-        clusterId: z.string().optional().describe('Id of the Temporal cluster that the run is in.'),
-        namespaceId: z.string().optional().describe('Id of the Temporal namespace that the run is in.'),
+        workflowId: z.string().describe('Temporal workflow ID.'),
+        runId: z.string().optional().describe('Temporal run ID.'),
+        sealKey: z.string().optional().describe('ID of the key that seals the run.'),
+        clusterId: z.string().optional().describe('ID of the run\'s Temporal cluster.'),
+        namespaceId: z.string().optional().describe('ID of the run\'s Temporal namespace.'),
         namespace: z.string().optional().describe('Name of the Temporal namespace.'),
       })
       .optional()
-      .describe('Where the run is found in Temporal.'),
+      .describe('Location of the run in Temporal.'),
     snapshotRef: z
       .object({
         name: z.string().describe('Name of the ControllerRevision.'),
         digest: z.string().describe('SHA-256 of the snapshot.'),
       })
       .optional()
-      .describe('What was run: plan, workflows and parameters as they were at the start.'),
+      .describe('Snapshot of the plan, workflows and parameters taken at the start.'),
     omitted: z
       .string()
       .optional()
-      .describe('What was left out of stageStatuses so that the object fits, and where it is.'),
+      .describe('What was omitted from stageStatuses to fit the size limit, and where to find it.'),
     revertedBy: objectReferenceSchema.optional().describe('The execution that reverted this one.'),
     undone: z
       .array(z.string())
@@ -284,21 +289,21 @@ export const executionStatusSchema = z
       .array(z.string())
       .max(256)
       .optional()
-      .describe('Revert: what was not undone, as stage/workflow/action.'),
+      .describe('Revert: actions not undone, as stage/workflow/action.'),
     cancelRequest: z
       .object({
         requestedBy: z
           .string()
           .optional()
-          .describe('Who asked, as said by the one who asked (not verified).'),
-        reason: z.string().optional().describe('Why.'),
+          .describe('Who requested it (self-reported, not verified).'),
+        reason: z.string().optional().describe('The reason given.'),
         via: z.string().optional().describe('Annotation, Signal, CancelRequest or Delete.'),
-        time: time('When.'),
+        time: time('Time of the request.'),
       })
       .optional()
       .describe('The request that cancelled the run.'),
   })
-  .describe('State of the run. A projection: it may be late, never wrong.');
+  .describe('State of the run, mirrored from Temporal. It may lag but is never wrong.');
 /** Status of a DRPlanExecution. */
 export type DRPlanExecutionStatus = z.infer<typeof executionStatusSchema>;
 

@@ -19,10 +19,10 @@ export const workflowReferenceSchema = z
       .array(parameterSchema)
       .max(1000)
       .optional()
-      .describe('Parameters for this use; win over globalParams.'),
+      .describe('Parameters for this use; they override globalParams.'),
   })
-  .describe('One use of a workflow. The same workflow may stand several times in a stage.');
-/** A use of a workflow in a stage (in the original: WorkflowReference). */
+  .describe('One use of a workflow. A stage may list the same workflow several times.');
+/** A use of a workflow in a stage (bcs-drplan-controller: WorkflowReference). */
 export type WorkflowReference = z.infer<typeof workflowReferenceSchema>;
 
 export const stageSchema = z
@@ -33,27 +33,27 @@ export const stageSchema = z
       .array(z.string().min(1))
       .max(200)
       .optional()
-      .describe('Stages that must end first. Without any dependsOn in the plan, stages run in list order.'),
+      .describe('Stages that must finish first. If no stage sets it, stages run in list order.'),
     parallel: z
       .boolean()
       .optional()
-      .describe('Whether the workflows run all at once (default false: in order).'),
+      .describe('Whether the workflows run in parallel (default false: in order).'),
     maxConcurrency: z
       .int()
       .min(1)
       .optional()
-      .describe('With parallel: how many workflows run at once (default all).'),
+      .describe('With parallel: maximum concurrent workflows (default all).'),
     when: z.string().max(4096).optional().describe('CEL condition; the stage is Skipped when it is false.'),
     workflows: z.array(workflowReferenceSchema).min(1).max(2000).describe('Workflows of the stage.'),
     failurePolicy: z
       .enum(['Stop', 'Continue', 'FailFast'])
       .optional()
       .describe(
-        "Stop: start nothing more, let running workflows finish. FailFast: also cancel them. Continue: run all, and the plan goes on. Default: the plan's.",
+        'Stop: start no more workflows, let running ones finish. FailFast: also cancel them. Continue: run all and continue the plan. Default: the plan\'s.',
       ),
   })
-  .describe('A step of the plan: one or several workflows.');
-/** A stage (in the original: Stage). */
+  .describe('A step of the plan: one or more workflows.');
+/** A stage (bcs-drplan-controller: Stage). */
 export type Stage = z.infer<typeof stageSchema>;
 
 export const planSpecSchema = z
@@ -64,14 +64,14 @@ export const planSpecSchema = z
     failurePolicy: z
       .enum(['Stop', 'Continue'])
       .optional()
-      // Not inside lists: tools that compare with Git take a default in an item of a list for a change.
+      // Defaults are set only outside lists, because GitOps tools report a defaulted field in a list item as drift.
       .meta({ default: 'Stop' })
       .describe('Stop (default): no further stage starts after a failed one. Continue: later stages run.'),
     onFailure: z
       .enum(['Stop', 'Pause', 'Rollback'])
       .optional()
-      .describe('What happens when the plan would stop: Stop (default), Pause for a person, or Rollback.'),
-    maxConcurrentStages: z.int().min(1).optional().describe('How many ready stages run at once (default 1).'),
+      .describe('What to do when a failure stops the plan: Stop (default), Pause for a user, or Rollback.'),
+    maxConcurrentStages: z.int().min(1).optional().describe('Maximum concurrent stages (default 1).'),
     serviceAccountName: z
       .string()
       .max(253)
@@ -82,14 +82,14 @@ export const planSpecSchema = z
       .min(0)
       .optional()
       .describe(
-        'How many ended executions of the plan are kept; older ones are removed, but never one that is still needed (default: the setting of the bridge, which keeps all).',
+        'Number of finished executions to keep. Older ones are deleted unless still needed (default: the bridge\'s setting, which keeps all).',
       ),
     ttlSecondsAfterFinished: z
       .int()
       .min(0)
       .optional()
       .describe(
-        'Seconds after which an ended execution of the plan is removed, unless it is still needed; an execution may say otherwise (default: the setting of the bridge, which keeps all).',
+        'Seconds until a finished execution is deleted, unless it is still needed. An execution can override this (default: the bridge\'s setting, which keeps all).',
       ),
   })
   .describe('A disaster-recovery plan.');
@@ -100,26 +100,26 @@ export const executionRecordSchema = z
   .object({
     name: z.string().describe('Name of the execution.'),
     namespace: z.string().optional().describe('Namespace of the execution.'),
-    uid: z.string().optional().describe('Uid of the execution: one row per uid.'),
+    uid: z.string().optional().describe('UID of the execution; one entry per UID.'),
     operationType: z.string().describe('Execute or Revert.'),
-    mode: z.string().optional().describe('Execute: its mode, where it has one.'),
+    mode: z.string().optional().describe('Execute: its mode, if set.'),
     phase: z.string().describe('Pending, Running, Succeeded, Failed or Cancelled.'),
     startTime: time('When it started.'),
     completionTime: time('When it ended.'),
     temporal: z
       .object({
-        clusterId: z.string().optional().describe('Id of the Temporal cluster.'),
-        namespaceId: z.string().optional().describe('Id of the Temporal namespace.'),
+        clusterId: z.string().optional().describe('ID of the Temporal cluster.'),
+        namespaceId: z.string().optional().describe('ID of the Temporal namespace.'),
       })
       .optional()
-      .describe('In which Temporal it was started; outlives the execution.'),
-    revertOf: z.string().optional().describe('Revert: uid of the execution that it undoes.'),
+      .describe('Where it was started in Temporal; outlives the execution.'),
+    revertOf: z.string().optional().describe('Revert: UID of the execution that it undoes.'),
   })
   .describe('One execution of the plan.');
-/** A row of a plan's history (in the original: ExecutionRecord; `uid`, `mode`, `revertOf` added). */
+/** An entry in a plan's history (bcs-drplan-controller: ExecutionRecord, plus `uid`, `mode` and `revertOf`). */
 export type ExecutionRecord = z.infer<typeof executionRecordSchema>;
 
-/** Rows kept in a plan's history (S5.23). */
+/** Maximum number of entries in a plan's history (S5.23). */
 export const MAX_HISTORY = 10;
 
 export const planStatusSchema = z
@@ -133,14 +133,14 @@ export const planStatusSchema = z
       .describe('Name of the execution of the last successful operation.'),
     executedBy: objectReferenceSchema
       .optional()
-      .describe('The newest Execute that succeeded: its Revert makes the plan Ready again.'),
-    currentExecution: objectReferenceSchema.optional().describe('The running execution: holds the plan.'),
+      .describe('The latest successful Execute. Reverting it makes the plan Ready again.'),
+    currentExecution: objectReferenceSchema.optional().describe('The running execution, which locks the plan.'),
     lastProcessedTrigger: z.string().optional().describe('Deprecated, never written.'),
     executionHistory: z
       .array(executionRecordSchema)
       .max(MAX_HISTORY)
       .optional()
-      .describe('The last executions, newest first. Rows survive the executions.'),
+      .describe('Recent executions, newest first. Entries outlive the executions.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that was checked.'),
   })
   .describe('State of the plan.');

@@ -1,9 +1,11 @@
 import { z } from 'zod';
 import type { KubernetesObject } from '../../core/schema.js';
 
-/** Classes of objects with which an account could get more than it was given; refused unless a policy allows them. */
+/**
+ * Classes of objects that would let a ServiceAccount escalate its privileges. They are rejected unless a policy allows
+ * them.
+ */
 export const ESCALATIONS = ['RBAC', 'Admission', 'APIExtensions', 'Credentials', 'PrivilegedPods'] as const;
-/** One of them. */
 export type Escalation = (typeof ESCALATIONS)[number];
 
 const PATTERN = /^([a-z0-9]([-a-z0-9]*[a-z0-9])?|[a-z0-9]([-a-z0-9]*)\*|\*)$/;
@@ -11,7 +13,7 @@ const namespacePattern = z
   .string()
   .min(1)
   .max(64)
-  .regex(PATTERN, 'must be the name of a namespace, such as shop, or its beginning and *, such as shop-*');
+  .regex(PATTERN, 'must be a namespace name, such as shop, or a prefix followed by *, such as shop-*');
 const HOST = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?(:[0-9]{1,5})?$|^\[?[0-9a-f:.]+\]?(:[0-9]{1,5})?$/;
 const host = z
   .string()
@@ -28,14 +30,14 @@ export const kindRuleSchema = z
       .min(1)
       .max(5)
       .optional()
-      .describe('What may be done with them (default: all). A Job is a Create.'),
+      .describe('Allowed operations (default: all). A Job counts as Create.'),
     namespaces: z
       .array(namespacePattern)
       .min(1)
       .max(1000)
       .optional()
       .describe(
-        'Namespaces in which: names, "prefix*", or "*". Default: that of the plan, and kinds without one.',
+        'Allowed namespaces: names, "prefix*" or "*". Default: the plan\'s, plus cluster-scoped kinds.',
       ),
   })
   .describe('Kinds that actions may write.');
@@ -48,42 +50,42 @@ export const policySpecSchema = z
       .array(namespacePattern)
       .max(1000)
       .optional()
-      .describe('Namespaces of the plans that this is about: names, "prefix*", or "*". Default: all.'),
+      .describe('Namespaces whose plans this applies to: names, "prefix*" or "*". Default: all.'),
     serviceAccounts: z
       .array(z.string().min(1).max(253))
       .max(1000)
       .optional()
-      .describe('Accounts that plans may act as. Absent: any that their author and requester may use.'),
+      .describe('ServiceAccounts that plans may act as. Default: any that the author and requester may use.'),
     kinds: z
       .array(kindRuleSchema)
       .max(500)
       .optional()
-      .describe('What actions may write. Absent: what the account may, but for escalations.'),
+      .describe('What actions may write. Default: whatever RBAC allows, except escalations.'),
     hosts: z
       .array(host)
       .max(1000)
       .optional()
       .describe(
-        'Hosts that HTTP and Notify may reach: names, "*.domain", addresses, each with or without ":port". Absent: what the egress policy of the worker allows.',
+        'Hosts that HTTP and Notify may reach: names, "*.domain" or IP addresses, each with an optional ":port". Default: whatever the worker\'s egress policy allows.',
       ),
     clusters: z
       .array(host)
       .max(1000)
       .optional()
-      .describe('API servers that a target may be, written as hosts are. Absent: any that is reachable.'),
+      .describe('API servers allowed as a target, in the format of hosts. Default: any reachable one.'),
     allow: z
       .array(z.enum(ESCALATIONS))
       .max(ESCALATIONS.length)
       .optional()
       .describe(
-        'Escalations that are refused otherwise. RBAC: roles and bindings. Admission: webhooks, admission policies, DRPolicies. APIExtensions: definitions and APIServices. Credentials: tokens and certificates. PrivilegedPods: pods with rights on their node.',
+        'Escalations to allow; others are rejected. RBAC: roles and bindings. Admission: webhooks, admission policies, DRPolicies. APIExtensions: CRDs and APIServices. Credentials: tokens and certificates. PrivilegedPods: pods with privileges on their node.',
       ),
   })
   .describe(
-    'What plans may do. A list limits as soon as one policy for the namespace has it; lists of several policies add up.',
+    'What plans may do. A list is enforced once any policy for the namespace sets it; lists from several policies are additive.',
   );
 /** Spec of a DRPolicy. */
 export type DRPolicySpec = z.infer<typeof policySpecSchema>;
 
-/** A DRPolicy object; it has no namespace. */
+/** A DRPolicy object (cluster-scoped). */
 export type DRPolicy = KubernetesObject<DRPolicySpec, Record<string, never>>;

@@ -11,7 +11,7 @@ export const executorSchema = z
       .optional()
       .meta({ enum: ['Native', 'Argo', ''], default: 'Native' })
       .describe('Native (default). Argo warns and runs natively.'),
-    argoOptions: z.looseObject({}).optional().meta(PRESERVE).describe('Reserved, without effect.'),
+    argoOptions: z.looseObject({}).optional().meta(PRESERVE).describe('Reserved; has no effect.'),
   })
   .describe('Reserved: the engine that runs the workflow.');
 
@@ -23,7 +23,7 @@ export const workflowSpecSchema = z
     failurePolicy: z
       .enum(['FailFast', 'Continue'])
       .optional()
-      // Not inside lists, see the plan's.
+      // Defaults are set only outside lists; see the plan's `failurePolicy`.
       .meta({ default: 'FailFast' })
       .describe(
         'FailFast (default): the first failed action ends the workflow. Continue: the others still run.',
@@ -39,7 +39,7 @@ export const workflowStatusSchema = z
     conditions: conditionsSchema.optional(),
     observedGeneration: z.int().optional().describe('Generation of the spec that was checked.'),
   })
-  .describe('What was found when the workflow was checked.');
+  .describe('Result of validating the workflow.');
 /** Status of a DRWorkflow. */
 export type DRWorkflowStatus = z.infer<typeof workflowStatusSchema>;
 

@@ -1,6 +1,6 @@
 /**
- * Turns a snapshot into what workflow code runs: parameters merged, every default filled in, every placeholder known to
- * have a value. What can fail here fails before any action runs (S2.10).
+ * Compiles a snapshot into the input of workflow code: merges parameters, applies all defaults and checks that every
+ * placeholder has a value. Anything that fails here fails before any action runs (S2.10).
  */
 import {
   blockOf,
@@ -35,10 +35,10 @@ import { bodyOf, parametersAt, stageParameters, workflowAt, workflowKey } from '
 import type { Snapshot } from './snapshot.js';
 import type { Action, ActionType, Scalar, Stage } from '../types.js';
 
-/** Most stages of a run (S6.9). */
+/** Maximum number of stages in a run (S6.9). */
 export const MAX_STAGES = 200;
 
-/** A compiled plan, or what keeps it from running. */
+/** A compiled plan, or the problems that prevent it from running. */
 export type CompileResult =
   | {
       ok: true;
@@ -50,11 +50,10 @@ export type CompileResult =
     }
   | { ok: false; problems: Problem[] };
 
-/** What {@link compileRun} needs. */
 export interface CompileRequest {
-  /** Of a plan and workflows that were validated. */
+  /** A snapshot of a validated plan and its validated workflows. */
   snapshot: Snapshot;
-  /** Largest sum of the bodies that travel inside the run (default {@link MAX_INLINE_BYTES}). */
+  /** Maximum total size of the action bodies inlined in the run's input (default {@link MAX_INLINE_BYTES}). */
   maxInlineBytes?: number;
 }
 
@@ -144,7 +143,7 @@ function compileUse(
   const mentions = actions.map((action, index) => mentionsOf(action, `${where}[${index}]`));
   const declared = new Set(parameters.map((parameter) => parameter.name));
   const skips = actions.map((action) => skipOf(action, snapshot, found.skipped ?? []));
-  // Of what mode Delete leaves out, nothing has to be there.
+  // Actions that Delete mode skips do not need their parameters or outputs to exist.
   const isLeftOut = (index: number): boolean => skips[index]?.reason === 'NoDelete';
   const needed = mentions.map((places, index) => (isLeftOut(index) ? [] : places));
   problems.push(...merged.problems, ...checkOutputs(actions, needed));
@@ -180,7 +179,7 @@ function compileUse(
   ];
 }
 
-/** Why an action is not carried out in the mode of the run; undefined when it is. */
+/** Returns the reason why an action is skipped in the run's mode, or undefined if it runs. */
 function skipOf(action: Action, { mode }: Snapshot, leftOut: readonly string[]): ActionInput['skip'] {
   const hook = hookOf(action);
   if (hook !== undefined && !runsIn(hook, mode)) {
@@ -206,8 +205,8 @@ function undefinedParams(
       path: mention.path,
       reason: 'UndefinedParameter',
       message: declared.has(name)
-        ? `uses parameter "${name}", which has no value; give it one in the plan, in the stage or in spec.params of the execution, or give it a default`
-        : `uses parameter "${name}", which is neither declared nor given by the plan or the execution; check the spelling, or declare it`,
+        ? `uses parameter "${name}", which has no value; set it in the plan, the stage or spec.params of the execution, or give it a default`
+        : `uses parameter "${name}", which is neither declared nor set by the plan or the execution; check the spelling, or declare it`,
     }));
 }
 
@@ -220,7 +219,9 @@ function unknownType(action: Action, path: string): Problem {
   };
 }
 
-/** A templated operation whose parameters are known now must be one that the type has, and Patch needs a rollback. */
+/**
+ * Validates a templated operation once its parameters are known: the type must support it, and Patch needs a rollback.
+ */
 function checkOperation(
   action: Action,
   type: ActionType,
@@ -235,7 +236,7 @@ function checkOperation(
   if (operation === undefined) return [];
   const where = `${path}.${field}.operation`;
   if (!allowed.includes(operation)) {
-    const message = `becomes "${operation}" with these parameters; allowed are ${allowed.join(', ')}`;
+    const message = `becomes "${operation}" with these parameters; must be one of ${allowed.join(', ')}`;
     return [{ severity: 'error', path: where, reason: 'InvalidField', message }];
   }
   if (operation !== 'Patch' || action.rollback !== undefined) return [];
@@ -243,7 +244,7 @@ function checkOperation(
   return [{ severity: 'error', path: where, reason: 'MissingRollback', message }];
 }
 
-/** What a type says of the values that parameters have given it. */
+/** Runs the type's own validation of the block with the run's parameter values. */
 function checkFilledIn(
   action: Action,
   type: ActionType,
@@ -256,7 +257,7 @@ function checkFilledIn(
   return descriptor.checkFilledIn?.(block, values, `${path}.${descriptor.field}`) ?? [];
 }
 
-/** Undefined while it depends on outputs, or on a parameter whose absence is reported elsewhere. */
+/** Returns undefined if the operation depends on outputs, or on a missing parameter (which is reported elsewhere). */
 function renderOperation(
   operation: string,
   snapshot: Snapshot,
@@ -339,7 +340,7 @@ function compileCleanup({ hookCleanup = {} }: Action, type: ActionType): Pick<Ac
   return descriptorOf(type).creates === true && Object.keys(cleanup).length > 0 ? { cleanup } : {};
 }
 
-/** How an action, or a custom rollback, is carried out other than by one activity whose failure counts. */
+/** Compiles the ways in which an action or custom rollback differs from a single required activity. */
 function compileStep(
   action: Action,
   type: ActionType,
@@ -369,7 +370,7 @@ function checkSize(stages: number, actions: number): Problem[] {
       severity: 'error',
       path: 'spec.stages',
       reason: 'PlanTooLarge',
-      message: `the plan has ${count} ${what}; a run may have ${allowed}: split the plan`,
+      message: `the plan has ${count} ${what}, but the limit for a run is ${allowed}: split the plan`,
     });
   };
   tooMany(stages, 'stages', MAX_STAGES);

@@ -1,13 +1,13 @@
-/** Which bodies travel inside a run: an activity reads the others from the snapshot. */
+/** Decides which action bodies are inlined in a run's input. Activities read the others from the snapshot. */
 import type { ActionInput, StageInput } from './run.js';
 import { carriesSecret } from './secrecy.js';
 
-/** Bodies travel inside the run up to this size in sum; above it, activities read the snapshot. */
+/** Maximum total size of inlined bodies. Above it, activities read the snapshot. */
 export const MAX_INLINE_BYTES = 256 * 1024;
 
 /**
- * Drops what may not travel inside the run: secret bodies, all bodies when they are too large in sum, and what conditions of
- * stages use when that alone is too large. Activities find it in the snapshot.
+ * Removes what must not be inlined in the run's input: bodies with secrets, all bodies if their total is too large, and
+ * the parameters of stage conditions if those alone are too large. Activities read the removed data from the snapshot.
  */
 export function limitBodies(stages: StageInput[], limit: number): StageInput[] {
   const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));

@@ -3,7 +3,7 @@ import type { ActionAddress, OutputViews } from './run.js';
 import { workflowAt, workflowKey } from './snapshot.js';
 import type { Snapshot } from './snapshot.js';
 
-/** What a task shows of other actions, as it is carried. */
+/** The fields of a task that describe other actions, as they are sent. */
 interface Carried {
   at: ActionAddress;
   outputs: OutputViews;
@@ -12,10 +12,10 @@ interface Carried {
 }
 
 /**
- * A task with the phases of all other actions by name, where it carries them by position: a condition goes through them.
- * The outputs of each show its phase too.
+ * Expands a task's packed, positional phases into the phases of all other actions by name, for a condition that
+ * iterates over them. Each action's outputs also include its phase.
  *
- * @throws Error when the snapshot is not that of the task's run
+ * @throws Error if the snapshot does not belong to the task's run
  */
 export function withNamedPhases<T extends Carried>(task: T, snapshot: Snapshot): T {
   const { at, packedPhases } = task;

@@ -1,6 +1,6 @@
 /**
- * The phases of many actions or stages in few characters. A condition over all of them, such as "nothing has failed so
- * far", stands in each of 2,000 actions: sent by name, their phases would fill a history with the square of that.
+ * A compact encoding of the phases of many actions or stages. A condition over all of them, such as "nothing has failed
+ * so far", can appear in each of 2,000 actions. Sending the phases by name would make the history grow quadratically.
  */
 
 const LETTERS: ReadonlyMap<string, string> = new Map([
@@ -13,16 +13,16 @@ const LETTERS: ReadonlyMap<string, string> = new Map([
 const PHASES = new Map([...LETTERS].map(([phase, letter]) => [letter, phase]));
 const RUN = /([A-Z]|"(?:[^"\\]|\\.)*")(\d*)/y;
 
-/** Names and phases that take no more than this, in characters, are sent as they are: then nobody has to look names up. */
+/** Up to this many characters, names and phases are sent unpacked, which saves looking up the names. */
 const PLAIN_CHARACTERS = 1024;
-/** What a name costs beside its own length: its phase, quotes, a comma. */
+/** Characters per entry in addition to the name: the phase, quotes and a comma. */
 const PLAIN_EACH = 16;
 
-/** Whether phases of these names are sent by position rather than by name. */
+/** Whether the phases for these names are sent by position instead of by name. */
 export const arePacked = (names: readonly string[]): boolean =>
   names.reduce((sum, name) => sum + name.length + PLAIN_EACH, 0) > PLAIN_CHARACTERS;
 
-/** Phases by position, as runs of equal ones: `S1200R1P799`. */
+/** Run-length encodes phases by position: `S1200R1P799`. */
 export function packPhases(phases: readonly string[]): string {
   let text = '';
   for (let at = 0; at < phases.length;) {
@@ -37,15 +37,15 @@ export function packPhases(phases: readonly string[]): string {
 }
 
 /**
- * Phases by name.
+ * Decodes packed phases into a map by name.
  *
- * @param names in the order of the positions
- * @throws Error when the text is none of {@link packPhases}, or is of another number of phases
+ * @param names the names in position order
+ * @throws Error if the text is not output of {@link packPhases} or has a different number of phases
  */
 export function unpackPhases(packed: string, names: readonly string[]): Record<string, string> {
   const phases: [string, string][] = [];
   const wrong = (): Error =>
-    new Error(`packed phases ${JSON.stringify(packed.slice(0, 80))} do not fit ${names.length} names`);
+    new Error(`packed phases ${JSON.stringify(packed.slice(0, 80))} do not match ${names.length} names`);
   RUN.lastIndex = 0;
   while (RUN.lastIndex < packed.length) {
     const [, letter = '', count = ''] = RUN.exec(packed) ?? [];

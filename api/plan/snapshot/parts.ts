@@ -1,15 +1,15 @@
-/** How many things a run does: an action that is carried out in each of its clusters counts once for each. */
+/** Counts the actions of a run. A per-cluster action counts once for each cluster. */
 import type { StageInput } from './run.js';
 import type { StageStatus } from '../types.js';
 
-/** Most actions of a run (S6.9). */
+/** Maximum number of actions in a run (S6.9). */
 export const MAX_ACTIONS = 2000;
 
-/** Actions as they are written, whatever clusters they are carried out in. */
+/** The number of actions as written, before per-cluster expansion. */
 export const countActions = (stages: readonly Pick<StageInput, 'workflows'>[]): number =>
   stages.flatMap(({ workflows }) => workflows).flatMap(({ actions }) => actions).length;
 
-/** What the clusters that were found out so far add to the number of actions. */
+/** The number of extra actions that the clusters discovered so far add to the count. */
 export function addedByClusters(stages: readonly StageStatus[]): number {
   let added = 0;
   for (const stage of stages) {

@@ -1,32 +1,32 @@
 /**
- * What a run is made of once a plan, its workflows and all parameters have been put together. Types only: workflow
- * code, the bridge and activities read them.
+ * The compiled form of a run: a plan combined with its workflows and all parameters. Types only, because workflow code,
+ * the bridge and activities all import them.
  */
 import type { StepInput } from '../actions/step-input.js';
 import type { HookPosition } from '../order/hooks.js';
 import type { Action, ActionOutputs, ActionStatus, ActionType, Scalar, StageStatus } from '../types.js';
 
-/** What `outputs.<action>` shows: the outputs and the phase. */
+/** The value of `outputs.<action>` for each action: its outputs and its phase. */
 export type OutputViews = Record<string, ActionOutputs & { phase: string }>;
 
-/** Position of an action in a run; everything is keyed by it, never by name (S4.14). */
+/** Position of an action in a run. Everything is keyed by position, never by name (S4.14). */
 export interface ActionAddress {
   stage: number;
   workflow: number;
   action: number;
-  /** The part of an action per cluster that belongs to one cluster, by `namespace/name` of its ManagedCluster. */
+  /** Selects one cluster's part of a per-cluster action, by the `namespace/name` of its ManagedCluster. */
   cluster?: string;
 }
 
-/** How an action is carried out separately in each of its clusters. */
+/** Options for running an action separately in each of its clusters. */
 export interface PerCluster {
-  /** Clusters at once; absent: as many as there are, within bounds. */
+  /** Maximum number of concurrent clusters. If absent, all of them, up to the built-in limit. */
   limit?: number;
-  /** Every cluster goes on whatever happens in another one, also with FailFast (hooks). */
+  /** Each cluster continues regardless of failures in other clusters, even with FailFast. Set for hooks. */
   independent?: true;
 }
 
-/** Retry policy with every default filled in. */
+/** Retry policy with all defaults applied. */
 export interface Retry {
   /** Retries after the first attempt. */
   limit: number;
@@ -34,28 +34,28 @@ export interface Retry {
   backoffMultiplier: number;
   maxIntervalMs: number;
   /**
-   * Job only: a Job that used up its own backoff is run again, in a new round, while the limit allows. Absent: such a
-   * failure is final and the limit covers errors of the API only (S3.5).
+   * Job only: a Job that has exhausted its own backoff is rerun in a new round, up to `limit`. If absent, that failure
+   * is final and `limit` applies only to API errors (S3.5).
    */
   rerunJob?: boolean;
 }
 
-/** What an action needs to be executed. */
+/** An action's definition and the parameters needed to run it. */
 export interface ActionBody {
   action: Action;
-  /** Merged parameters, only those that the action uses. */
+  /** The merged parameters that the action uses. */
   params: Record<string, Scalar>;
   /**
-   * What the field manager of the action ends in; absent where it writes no objects, and in runs of earlier releases.
-   * See `managerDigest`.
+   * The suffix of the action's field manager; see `managerDigest`. Absent if the action writes no objects, and in runs
+   * started by earlier releases.
    */
   manager?: string;
 }
 
-/** A custom rollback as workflow code sees it. */
+/** The fields of a custom rollback that workflow code needs. */
 export interface RollbackInput {
   type: ActionType;
-  /** Absent: that of its action. */
+  /** Defaults to the action's site. */
   site?: Site;
   timeoutMs: number;
   totalTimeoutMs?: number;
@@ -65,27 +65,27 @@ export interface RollbackInput {
   perCluster?: PerCluster;
 }
 
-/** What an action reads of the others of its workflow; what is read of no action is absent. */
+/** What an action reads from the other actions of its workflow. Unused fields are absent. */
 export interface Reads {
   /**
-   * Paths into what `outputs.<action>` shows, such as `httpResponse.statusCode`, by name of the action; `''` is all of it.
-   * None: its phase alone, which is always there.
+   * By action name, the paths read under `outputs.<action>`, such as `httpResponse.statusCode`. `''` means everything.
+   * An empty list means only the phase, which is always included.
    */
   outputs?: Record<string, string[]>;
-  /** Actions whose phase a condition asks for. */
+  /** Actions whose phase a condition reads. */
   phases?: string[];
-  /** A condition goes through all actions: it has their phases, and these paths of each. */
+  /** Set if a condition iterates over all actions. It receives their phases and these paths from each. */
   every?: string[];
 }
 
-/** The workers that carry an action out (S3.60). */
+/** The site whose workers run an action (S3.60). */
 export interface Site {
   name: string;
-  /** Absent: it waits for them without end. */
+  /** How long to wait for a site worker before using a regular one. If absent, the action waits indefinitely. */
   fallbackMs?: number;
 }
 
-/** An action as workflow code sees it: what decides order, time and retries. */
+/** The fields of an action that workflow code needs for ordering, timeouts and retries. */
 export interface ActionInput {
   name: string;
   type: ActionType;
@@ -98,35 +98,40 @@ export interface ActionInput {
   interruptible: boolean;
   site?: Site;
   /**
-   * Other actions of the same workflow that are read, by the action, its `when` or its custom rollback. Runs begun by
-   * earlier releases carry all outputs of these; others use `reads` and `undoReads`, and leave this out where it would
+   * The other actions in the workflow that the action, its `when` or its custom rollback reads. Runs started by earlier
+   * releases pass all outputs of these actions. Newer runs use `reads` and `undoReads`, and omit this list if it would
    * be too long.
    */
   uses?: string[];
-  /** What is read when the action is carried out. */
+  /** What the action reads when it runs. */
   reads?: Reads;
-  /** What is read when it is undone: by the custom rollback, which may read the action itself, or else by the action. */
+  /**
+   * What is read when the action is undone: by the custom rollback, which may read the action's own outputs, or else by
+   * the action.
+   */
   undoReads?: Reads;
-  /** Absent when the run is too large to carry bodies; then the activity reads the snapshot. */
+  /** Absent if the run is too large to inline bodies. The activity then reads the snapshot. */
   body?: ActionBody;
-  /** The bridge's seal of the body, for the direction that it is carried out in. */
+  /** The bridge's seal over the body, for the direction (forward or undo) in which it runs. */
   bodySeal?: string;
-  /** The custom rollback, when there is one: what decides its time and retries. */
+  /** The timeouts and retry policy of the custom rollback, if there is one. */
   rollback?: RollbackInput;
-  /** Absent: an activity carries it out. */
+  /** If absent, an activity runs the action. */
   step?: StepInput;
-  /** Absent: it is carried out once, for all clusters. */
+  /** If absent, the action runs once for all clusters. */
   perCluster?: PerCluster;
-  /** Its failure is reported and passed over: Skipped, `NotDelivered` (a Notify that is not required). */
+  /**
+   * A failure is reported as Skipped with reason `NotDelivered`, and the run continues (a Notify that is not required).
+   */
   optional?: true;
-  /** Where the action stands as a hook. */
+  /** Whether the hook runs before or after the regular actions. */
   hook?: HookPosition;
   hookType?: string;
   /** When the objects of a hook are deleted. */
   cleanup?: { beforeCreate?: true; onSuccess?: true; onFailure?: true };
-  /** Not carried out in this run: a hook of another mode, or what mode Delete leaves alone. It is Skipped. */
+  /** Set if the action is Skipped in this run: a hook for another mode, or an action that Delete mode omits. */
   skip?: { reason: string; message: string };
-  /** Changes nothing (an HTTP read, a wait, a message), so that there is nothing to undo. */
+  /** The action changes nothing (an HTTP read, a wait, a notification), so there is nothing to undo. */
   harmless?: true;
 }
 
@@ -137,7 +142,6 @@ export interface WorkflowInput {
   actions: ActionInput[];
 }
 
-/** A stage. */
 export interface StageInput {
   index: number;
   name: string;
@@ -146,11 +150,14 @@ export interface StageInput {
   dependsOn: string[];
   /** CEL condition over global parameters, modes and the phases of other stages. */
   when?: string;
-  /** Merged global parameters that `when` uses; absent where they are too large to travel: then they are in the snapshot. */
+  /**
+   * The merged global parameters that `when` uses. Absent if they are too large to inline; they are then read from the
+   * snapshot.
+   */
   whenParams?: Record<string, Scalar>;
-  /** Stages whose phases `when` asks for; absent in runs begun by earlier releases, which carry all. */
+  /** The stages whose phases `when` reads. Absent in runs started by earlier releases, which pass all phases. */
   whenReads?: Pick<Reads, 'phases' | 'every'>;
-  /** Own value, else the plan's. */
+  /** The stage's own policy, or else the plan's. */
   failurePolicy: 'Stop' | 'Continue' | 'FailFast';
   workflows: WorkflowInput[];
 }
@@ -161,18 +168,18 @@ export interface UndoStep {
   input: ActionInput;
   /** What the forward run recorded. */
   forward: ActionStatus;
-  /** What the rollback reads of the recorded outputs of actions of the same workflow. */
+  /** The recorded outputs, from actions of the same workflow, that the rollback reads. */
   outputs: OutputViews;
-  /** More of it, by action name: places in the `views` of the stage. */
+  /** Additional outputs by action name, as indexes into the stage's `views`. */
   shared?: Record<string, number>;
-  /** A rollback hook: the action is carried out, not undone. */
+  /** A rollback hook: the action is run, not undone. */
   hook?: true;
-  /** Of a hook: recorded phases that its `when` asks for, as a task has them. */
+  /** For a hook: the recorded phases that its `when` reads, in the same form as in a task. */
   phases?: Record<string, string>;
   packedPhases?: string;
-  /** Of a revert: the bridge's seal of what is undone, and by what. */
+  /** For a revert: the bridge's seal over what is undone and how. */
   seal?: string;
-  /** The same for the part in each cluster, by `namespace/name` of its ManagedCluster. */
+  /** The same seal for each cluster's part, by the `namespace/name` of its ManagedCluster. */
   partSeals?: Record<string, string>;
 }
 
@@ -184,6 +191,6 @@ export interface UndoStageInput {
   status: StageStatus;
   /** Steps, newest effect first. */
   steps: UndoStep[];
-  /** What several steps read, where it would be too long to repeat in each of them. */
+  /** Outputs that several steps read and that are too large to repeat in each step. */
   views?: OutputViews[string][];
 }

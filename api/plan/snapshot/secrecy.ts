@@ -1,6 +1,7 @@
 /**
- * Which bodies stay out of Temporal's history because they carry secrets (S6.14): an activity reads those
- * from the snapshot. A guess by names, on the safe side; it decides where a body travels, never what is done.
+ * Decides which action bodies contain secrets and must stay out of Temporal's history (S6.14). Activities read those
+ * from the snapshot. The check is a conservative heuristic based on names. It affects only how a body is delivered,
+ * never what the action does.
  */
 import type { ActionDescriptor } from '../actions/descriptor.js';
 import { ACTIONS } from '../actions/table.js';
@@ -8,7 +9,7 @@ import { SECRET_NAME } from '../template/secret-names.js';
 import type { ActionBody } from './run.js';
 import type { Action, RollbackAction } from '../types.js';
 
-/** Whether an action, or a parameter that it uses, looks like it carries a secret. */
+/** Whether an action, or a parameter that it uses, appears to contain a secret. */
 export function carriesSecret(body: ActionBody): boolean {
   return (
     Object.keys(body.params).some((name) => SECRET_NAME.test(name)) ||
@@ -17,7 +18,10 @@ export function carriesSecret(body: ActionBody): boolean {
   );
 }
 
-/** The block of another type is not carried out, but it travels. */
+/**
+ * Checks the blocks of all types, because a block that does not match the action's type is still sent even though it
+ * never runs.
+ */
 const actionCarriesSecret = (action: Action | RollbackAction): boolean =>
   Object.values<ActionDescriptor>(ACTIONS).some((descriptor) => {
     const block = (action as Record<string, unknown>)[descriptor.field];

@@ -8,7 +8,7 @@ import { stepFields } from './step-fields.js';
 
 const descriptors = Object.entries<ActionDescriptor>(ACTIONS);
 
-/** An action has a field for the block of each type, in the order of the table. */
+/** An action has one optional field for each type's block, in table order. */
 type Blocks = {
   [T in ActionType as (typeof ACTIONS)[T]['field']]: z.ZodOptional<(typeof ACTIONS)[T]['schema']>;
 };
@@ -27,7 +27,7 @@ const actionFields = {
   ...stepFields,
 };
 
-/** A custom rollback as it may be written: `name` and `type` may be left out (S5.47). */
+/** A custom rollback as the user writes it: `name` and `type` are optional (S5.47). */
 export const rollbackSchema = z.object({
   ...actionFields,
   name: actionFields.name.optional(),
@@ -41,12 +41,12 @@ const blockRules = descriptors.map(([type, { field }]): CelRule => ({
   message: `an action of type ${type} needs the field ${field}`,
 }));
 
-/** Seed: Validation Rules, DRWorkflow, 6. */
+/** Operation Patch requires a custom rollback. */
 const patchRules = descriptors
   .filter(([, { operations }]) => operations?.includes('Patch'))
   .map(([, { field }]): CelRule => ({
     rule: `!has(self.${field}) || !has(self.${field}.operation) || self.${field}.operation != 'Patch' || has(self.rollback)`,
-    message: `${field}.operation Patch needs a rollback in the action: say how the patch is undone`,
+    message: `${field}.operation Patch needs a rollback in the action: add one that undoes the patch`,
   }));
 
 export const actionSchema = z
@@ -56,9 +56,12 @@ export const actionSchema = z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe('An action that undoes this one. Without a type it has the type of the action it undoes.'),
+      .describe('An action that undoes this one. Its type defaults to this action\'s type.'),
   })
   .meta(cel(...blockRules, ...patchRules))
   .describe('One step of a workflow.');
-/** An action (in the original: Action). `rollback` is stored unchecked and read with {@link rollbackSchema}. */
+/**
+ * An action (bcs-drplan-controller: Action). `rollback` is stored without schema validation and parsed with
+ * {@link rollbackSchema}.
+ */
 export type Action = z.infer<typeof actionSchema>;

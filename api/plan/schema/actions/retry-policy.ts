@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { duration, PRESERVE } from '../../../core/schema.js';
 
-/** A number of attempts is kept in 32 bits. */
+/** The number of attempts must fit in a signed 32-bit integer. */
 const MAX_RETRIES = 2 ** 31 - 2;
 
 export const retryPolicySchema = z
@@ -12,13 +12,13 @@ export const retryPolicySchema = z
       .max(MAX_RETRIES)
       .optional()
       .describe('Retries after the first attempt (default 3). 0 means one attempt.'),
-    interval: duration('Wait before the first retry (default 5s).').optional(),
+    interval: duration('Delay before the first retry (default 5s).').optional(),
     backoffMultiplier: z
       .union([z.number(), z.string()])
       .optional()
       .meta(PRESERVE)
-      .describe('Factor between waits, a number or a string (default 2.0). A wait is never longer than 5m.'),
+      .describe('Backoff factor, as a number or a string (default 2.0). Delays are capped at 5m.'),
   })
   .describe('How an action is retried.');
-/** Retry policy of an action (in the original: RetryPolicy). */
+/** Retry policy of an action (bcs-drplan-controller: RetryPolicy). */
 export type RetryPolicy = z.infer<typeof retryPolicySchema>;

@@ -8,11 +8,10 @@ export const secretKeySchema = z
   })
   .describe('Where the value comes from.');
 
-/** A request header kept in a Secret. */
 export const headerFromSchema = z
   .object({
     name: z.string().min(1).max(256).describe('Name of the header.'),
-    prefix: z.string().max(256).optional().describe('Text put before the value, for example "Bearer ".'),
+    prefix: z.string().max(256).optional().describe('Prefix for the value, for example "Bearer ".'),
     secretKeyRef: secretKeySchema,
   })
-  .describe('A request header whose value is kept in a Secret.');
+  .describe('A request header whose value comes from a Secret.');

@@ -16,7 +16,7 @@ export const targetSchema = z
       ),
   })
   .describe(
-    'Another cluster to act on (Job, KubernetesResource, Wait for an object). Read as the identity of the action; that cluster is acted on as the user of its kubeconfig. A rollback without a target has the one of its action.',
+    'Remote cluster to act on (Job, KubernetesResource, Wait for an object). The Secret is read as the action\'s identity; the cluster is accessed as the kubeconfig\'s user. A rollback defaults to its action\'s target.',
   );
-/** The other cluster of an action (added). */
+/** The remote cluster of an action (not in bcs-drplan-controller). */
 export type ActionTarget = z.infer<typeof targetSchema>;
