@@ -1,4 +1,4 @@
-/** Activities of placements (P16). While an API server is away they are tried again without end. */
+/** Retry policy of placement activities (P16). They retry indefinitely while an API server is unavailable. */
 import {
   ActivityCancellationType,
   ActivityFailure,
@@ -18,7 +18,7 @@ import type {
 
 const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 
-/** One of them, for one call. */
+/** Returns a proxy for one call of a placement activity. */
 export function placementActivity<Name extends keyof PlacementActivities>(
   { cluster }: { cluster: string },
   name: Name,
@@ -27,7 +27,8 @@ export function placementActivity<Name extends keyof PlacementActivities>(
 ): PlacementActivities[Name] {
   const activities = proxyActivities<PlacementActivities>({
     taskQueue: taskQueues(cluster).worker,
-    // A dead worker is noticed by its heartbeats. A hub that is slow because everything fails over must not be asked twice.
+    // Heartbeats detect a dead worker. The long timeout avoids duplicate requests to a hub that is slow during a mass
+    // failover.
     startToCloseTimeout: '1m',
     heartbeatTimeout: '5s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
@@ -38,10 +39,10 @@ export function placementActivity<Name extends keyof PlacementActivities>(
 }
 
 /**
- * Looks at the hub. A look that waits for no cluster takes milliseconds and may be repeated, so it is tried as a local activity
- * first, which needs no task queue. Whatever keeps that from ending is left to the activity proper.
+ * Reads the hub. A read that waits for no managed cluster takes milliseconds and is safe to repeat, so it first runs as
+ * a local activity, which needs no task queue. If that fails for any reason, it runs as a regular activity.
  *
- * @param options.onSlow called before a look that may take long
+ * @param options.onSlow called before a read that may take a long time
  */
 export async function observeHub(
   task: ObserveTask,
@@ -56,8 +57,8 @@ export async function observeHub(
 }
 
 /**
- * Writes on the hub. History has an activity before its effect, and a local one only after it. So only a namespace, which does no
- * harm where the plan then takes another course, is tried as a local activity.
+ * Writes to the hub. History records a regular activity before its effect, but a local activity only afterwards. So
+ * only a namespace write, which is harmless if the plan then takes a different path, first runs as a local activity.
  *
  * @param options.onSlow called when the first attempt has failed
  */
@@ -73,7 +74,7 @@ export function writeOnHub(
   return once(task).catch(async (): Promise<WriteResult> => {
     onSlow();
     const result = await placementActivity(entity, 'placement.write', summary)(task);
-    // A hub that was away may have been put back. Its answer proves nothing, so that a look follows.
+    // A hub that was unavailable may have been restored from a backup. Drop its response to force a new read.
     return result.kind === 'Written' ? { kind: 'Written' } : result;
   });
 }
@@ -86,7 +87,7 @@ const onceHere = (summary: string): PlacementActivities =>
     summary: cutSummary(summary),
   });
 
-/** Whether the bridge has said what a person is said to have said. */
+/** The local activity that verifies the bridge's seal on a manual request. */
 export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchResolve'> =>
   proxyLocalActivities<PlacementActivities>({
     startToCloseTimeout: '10s',
@@ -94,7 +95,7 @@ export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchRes
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
   });
 
-/** What the hub has said, where an activity failed because it may not read there. */
+/** Returns the hub's error message if an activity failed because it lacks permission to read. */
 export const forbiddenBy = (error: unknown): string | undefined =>
   error instanceof ActivityFailure &&
   error.cause instanceof ApplicationFailure &&

@@ -1,4 +1,4 @@
-/** Taking a placement over (P13.3). */
+/** Adopts the existing state of a placement (P13.3). */
 import { parsePlan } from '../../api/placement/recorded-plan.js';
 import { formatToken } from '../../api/placement/token.js';
 import type { RecordedPlan } from './contract.js';
@@ -26,16 +26,16 @@ import { settleAt, takeOverIdle, takeOverRunning } from './resuming.js';
 import type { PlacementState, RunningPlan } from './state.js';
 import { pollAfter } from './waits.js';
 
-/** Takes everything over; gives back whether that is done, else waits a moment. */
+/** Adopts the placement and returns true. If it cannot be adopted yet, waits and returns false. */
 export async function adoptNow(life: Life): Promise<boolean> {
   const { effects, state } = life;
   const obs = await effects.observe(
     { clusters: 'both', fresh: 'both', awaited: {}, pace: 'fast', ...judging(life) },
-    'look at both clusters',
+    'observe both clusters',
   );
   learn(life, obs);
   if (await yieldsToOriginal(life, obs)) return false;
-  // Without a policy, the recorded clusters count as far as the hub bears them out.
+  // Without a DRPolicy, use the recorded clusters if the hub knows them.
   const said = parsePlan(obs.hub.drpc?.plan)?.clusters;
   if (said?.every((cluster) => cluster in obs.hub.clusters) === true) state.clusters ??= said;
   const { clusters } = state;
@@ -59,7 +59,7 @@ export async function adoptNow(life: Life): Promise<boolean> {
   };
   const adoption = adopt(context);
   if (adoption.kind === 'store') {
-    life.store = await effects.store('ask the stores');
+    life.store = await effects.store('query the S3 stores');
     return adoptNow(life);
   }
   delete life.store;
@@ -78,7 +78,7 @@ export async function adoptNow(life: Life): Promise<boolean> {
   return true;
 }
 
-/** Own history, unless something newer is recorded: it was given up meanwhile. */
+/** Returns the workflow's own plan, unless the recorded plan is newer, which means that the own plan was abandoned. */
 const newest = (
   own: RecordedPlan | undefined,
   recorded: RecordedPlan | undefined,
@@ -90,7 +90,7 @@ const newest = (
 const judging = ({ state }: Life) =>
   state.plan === 0 ? { judge: { deployed: state.home !== undefined } } : {};
 
-/** Above everything that was ever written. */
+/** Raises the fence above every fence that was ever written. */
 function raise(state: PlacementState, highest: number): void {
   if (state.fence > 0 && highest <= state.fence && state.paused !== undefined) return;
   state.fence = Math.max(state.fence, highest) + 1;
@@ -98,9 +98,10 @@ function raise(state: PlacementState, highest: number): void {
 }
 
 /**
- * Waits while the original runs (P1.4). @returns whether it has waited
+ * Waits while Ramen's hub operator is running (P1.4).
  *
- * @throws EpochOver once the original has run since the adoption: what this workflow remembers may be wrong by now
+ * @returns whether it waited
+ * @throws EpochOver if Ramen has run since the adoption, because this workflow's state may be out of date
  */
 export async function yieldsToOriginal(life: Life, { hub }: Observation): Promise<boolean> {
   const { effects, state } = life;
@@ -110,12 +111,12 @@ export async function yieldsToOriginal(life: Life, { hub }: Observation): Promis
     return true;
   }
   if (state.fence > 0 && hub.leaseRenewedAt !== undefined && hub.leaseRenewedAt !== state.leaseRenewedAt)
-    throw new EpochOver('OriginalControllerRan', `Ramen's hub operator has run until ${hub.leaseRenewedAt}`);
+    throw new EpochOver('OriginalControllerRan', `Ramen's hub operator was running until ${hub.leaseRenewedAt}`);
   state.leaseRenewedAt = hub.leaseRenewedAt;
   return false;
 }
 
-/** The plan that the object tells of, if it can be believed (P4.1). */
+/** Returns the plan recorded on the object, if it can be trusted (P4.1). */
 function recordedPlan(life: Life, context: AdoptionContext): RecordedPlan | undefined {
   const { plan: text, generation = 0 } = context.obs.hub.drpc ?? {};
   if (text === undefined) return inheritedPlan(context);
@@ -127,17 +128,18 @@ function recordedPlan(life: Life, context: AdoptionContext): RecordedPlan | unde
       life,
       'Warning',
       'PlanIgnored',
-      `annotation ${ANNOTATIONS.plan} is no plan of this placement; what the clusters show counts instead`,
+      `annotation ${ANNOTATIONS.plan} is not a valid plan for this placement; using the state of the clusters instead`,
     );
   return undefined;
 }
 
 /**
- * The hub was put back: generations count anew, which takes a new epoch. That gets the plan as a restored hub would, or none
- * where a cluster has fallen behind it; never the old one that the hub shows (P13.3).
+ * Ends the epoch after the hub was rolled back, because generations are reused from then on. The next epoch gets the
+ * plan as it would on a restored hub, or no plan if a cluster has fallen behind it. It never gets the stale plan that
+ * the hub shows (P13.3).
  */
 async function handOver(life: Life, plan: RecordedPlan | undefined): Promise<never> {
-  const message = 'the hub shows an older state than it has shown before';
+  const message = 'the hub was rolled back to an earlier state';
   tell(life, 'Warning', 'HubPutBack', message);
   life.state.observed = 0;
   const copy = plan && { ...plan, uid: '', fence: life.state.fence, plan: life.state.plan };
@@ -145,7 +147,10 @@ async function handOver(life: Life, plan: RecordedPlan | undefined): Promise<nev
   throw new EpochOver('HubPutBack', message);
 }
 
-/** Its DRPolicy is awaited (P2.2), or what the clusters hold is not ours to take (P2.8, P2.9). */
+/**
+ * Reports that the DRPolicy is not ready (P2.2), or that the clusters hold resources that must not be adopted (P2.8,
+ * P2.9).
+ */
 async function refuseAdoption(life: Life): Promise<boolean> {
   const { effects, state, obs } = life;
   if (effects.retiring() !== undefined) {
@@ -171,16 +176,16 @@ async function refuseAdoption(life: Life): Promise<boolean> {
   return false;
 }
 
-/** A VRG without a ManifestWork of ours is deleted by its agent after an hour (P13.3). */
+/** Adopts VRGs that lack one of our ManifestWorks, because the agent would delete them after an hour (P13.3). */
 async function adoptOrphans(life: Life, context: AdoptionContext): Promise<void> {
   for (const cluster of orphansOf(context)) {
-    const result = await write(life, { kind: 'adopt', cluster }, `adopt the copy on ${cluster}`);
+    const result = await write(life, { kind: 'adopt', cluster }, `adopt the VRG on ${cluster}`);
     const vrg = found(context.obs, cluster)?.vrg;
     if (result.kind === 'done' && vrg !== undefined) life.state.written[cluster] = wantedBy(life.state, vrg);
   }
 }
 
-/** What a manifest and a VRG say alike. */
+/** The fields that a manifest and a VRG have in common. */
 type Said = Pick<
   VrgFacts,
   'replicationState' | 'action' | 'dryRun' | 'prepareForFinalSync' | 'runFinalSync' | 'test'
@@ -209,7 +214,7 @@ const said = ({
   ...((test === 'true' || test === 'false') && { test }),
 });
 
-/** What stands in the ManifestWorks and decisions counts as written by us. */
+/** Treats the current ManifestWorks and decisions as if this workflow had written them. */
 function trustHub(life: Life): void {
   const { state, obs } = life;
   if (obs === undefined) return;
@@ -251,7 +256,7 @@ async function takeOver(
         life,
         'Normal',
         'DRPCAdopted',
-        `plan ${adoption.plan.plan} is known; it ${adoption.isOver ? 'is over' : 'goes on'}`,
+        `found plan ${adoption.plan.plan}, which ${adoption.isOver ? 'has ended' : 'now resumes'}`,
       );
       if (isOwn) {
         if (state.running !== undefined) again(life, state.running);
@@ -269,7 +274,7 @@ async function takeOver(
           life,
           'Normal',
           'DRPCAdopted',
-          `nothing is recorded; what is there agrees with the spec (${adoption.row})`,
+          `no plan is recorded; the state of the clusters matches the spec (${adoption.row})`,
         );
       state.plan = Math.max(state.plan, recorded?.plan ?? 0);
       if (adoption.home !== undefined) await settleAt(life, adoption.home);
@@ -288,13 +293,13 @@ async function takeOver(
         word: state.paused?.word ?? false,
         since: state.paused?.since ?? effects.now(),
       };
-      if (!wasPaused) tell(life, 'Warning', 'DRPCAdopted', `it waits: ${message}`);
+      if (!wasPaused) tell(life, 'Warning', 'DRPCAdopted', `paused: ${message}`);
       showPaused(life);
     }
   }
 }
 
-/** What own history knew does not count any more. */
+/** Discards the workflow's own plans and takes the state from the hub. */
 function forget(life: Life): void {
   const { state } = life;
   if (state.running !== undefined) keep(life, state.running, 'Abandoned');
@@ -303,18 +308,18 @@ function forget(life: Life): void {
   trustHub(life);
 }
 
-/** All that own history has written is written again, above whatever an old hub says. */
+/** Rewrites everything that this workflow has written, with tokens higher than any on a rolled-back hub. */
 async function rewriteAll(life: Life): Promise<void> {
   const { state } = life;
   for (const [cluster, { token: _, ...want }] of Object.entries(state.written)) {
-    await write(life, { kind: 'vrg', cluster, want }, `write ${cluster} again`);
+    await write(life, { kind: 'vrg', cluster, want }, `rewrite the VRG of ${cluster}`);
   }
   if (state.decision === undefined) return;
   const { current, retained } = state.decision;
-  await write(life, { kind: 'decision', current, retained }, 'write the decisions again');
+  await write(life, { kind: 'decision', current, retained }, 'rewrite the decisions');
 }
 
-/** The running plan's step begins anew, and finds its own work. */
+/** Restarts the current step of the running plan. The step detects work that is already done. */
 function again(life: Life, running: RunningPlan): void {
   const { state, effects } = life;
   const record = { ...running.record, fence: state.fence };

@@ -1,4 +1,4 @@
-/** How a placement is taken over: first in every epoch, and when the hub was put back (P13.3). Pure. */
+/** Decides how to adopt a placement, at the start of every epoch and after the hub was rolled back (P13.3). Pure. */
 import type { Desired } from '../core/contract-entity.js';
 import type { PlacementDesired, RecordedPlan, Token } from './contract.js';
 import { lastVrgOf } from './contract-activities.js';
@@ -10,36 +10,35 @@ import { SEQUENCES } from './steps.js';
 import type { StepName } from './steps.js';
 import type { SequenceName } from './terms.js';
 
-/** What adoption looks at. */
 export interface AdoptionContext {
   uid: string;
   desired: Desired<PlacementDesired>;
-  /** Both asked anew. */
+  /** Includes a fresh read of both clusters. */
   obs: Observation;
   clusters: readonly [string, string];
-  /** Own history, or else `D/plan`. */
+  /** The workflow's own plan, or else the one in `D/plan`. */
   plan?: RecordedPlan;
-  /** Tokens that own history has written last, by cluster: a VRG behind them was put back. */
+  /** The last token that this workflow wrote to each cluster. A VRG with a lower token was rolled back. */
   written?: Record<string, Token>;
-  /** Absent: not asked yet. */
+  /** Undefined until the S3 stores have been queried. */
   store?: StoreAnswer;
 }
 
-/** What becomes of it. */
+/** The outcome of an adoption. */
 export type Adoption =
-  /** The stores are asked first. */
+  /** The S3 stores must be queried first. */
   | { kind: 'store' }
-  /** A known plan goes on, or is over. */
+  /** A known plan resumes or has ended. */
   | { kind: 'plan'; plan: RecordedPlan; isOver: boolean; home: string | undefined }
   | { kind: 'Continue'; row: AdoptionRow; home: string | undefined }
   | { kind: 'AllowFailover' | 'Stop'; row: AdoptionRow; message: string; reason?: Paused['reason'] };
 
-/** The highest fence that anything shows (P13.3). */
+/** The highest fence in the plan, on the hub or on any cluster (P13.3). */
 export function highestFence({ obs, clusters, plan }: AdoptionContext): number {
   return Math.max(plan?.fence ?? 0, ...tokensOf(obs, clusters).map((token) => parseToken(token)?.fence ?? 0));
 }
 
-/** All tokens that hub and clusters show. */
+/** All tokens found on the hub and the clusters. */
 export function tokensOf(obs: Observation, clusters: readonly string[]): Token[] {
   const all = clusters.flatMap((cluster) => {
     const answer = answerOf(obs, cluster);
@@ -49,7 +48,7 @@ export function tokensOf(obs: Observation, clusters: readonly string[]): Token[]
   return [...all, obs.hub.decision.token].filter((token) => token !== undefined);
 }
 
-/** Clusters whose VRG would be deleted by its agent, because it has no ManifestWork of ours (P13.3). */
+/** Clusters whose agent would delete the VRG because it lacks one of our ManifestWorks (P13.3). */
 export const orphansOf = ({
   obs,
   clusters,
@@ -61,7 +60,7 @@ export const orphansOf = ({
     return vrg.drpcUid !== uid || workOf(obs, cluster) === undefined;
   });
 
-/** The action in the middle of which the original was stopped, by what phase and spec say (P13.3). */
+/** Infers from the phase and spec which action was in progress when Ramen was stopped (P13.3). */
 export function inheritedPlan({ uid, desired, obs, clusters }: AdoptionContext): RecordedPlan | undefined {
   const { phase = '', progression, plan, lastCluster, lastAction } = obs.hub.drpc ?? {};
   const { action, dryRun = false } = desired.spec;
@@ -99,33 +98,32 @@ export function inheritedPlan({ uid, desired, obs, clusters }: AdoptionContext):
   };
 }
 
-/** Decides how to go on. */
 export function adopt(context: AdoptionContext): Adoption {
   const known = knownPlan(context);
   if (known !== undefined) return known;
   return byTable(context);
 }
 
-/** The recorded plan, where it may be believed. */
+/** Adopts by the recorded plan, if that plan can be trusted. */
 function knownPlan(context: AdoptionContext): Adoption | undefined {
   const { plan, obs, clusters, store, written } = context;
   if (plan === undefined || !plan.clusters.every((cluster) => clusters.includes(cluster))) return undefined;
   const edge: Token = formatToken({ fence: plan.fence, plan: plan.plan, write: MAX_NUMBER });
   if (tokensOf(obs, clusters).some((token) => compareTokens(token, edge) > 0)) return undefined;
-  // What own history has written is nowhere older, unless somebody has put the hub back.
+  // A VRG is older than this workflow's last write only if the hub was rolled back.
   const hasFallen = Object.entries(written ?? {}).some(([cluster, token]) => {
     const vrg = found(obs, cluster)?.vrg;
     return vrg !== undefined && compareTokens(vrg.token, token) < 0;
   });
   if (hasFallen) return undefined;
-  // Whoever creates an object can write a plan into it.
+  // Any user who creates the object can put a plan in it, so a plan alone proves nothing.
   if (
     clusters.every(
       (cluster) => answerOf(obs, cluster).kind === 'Absent' && workOf(obs, cluster) === undefined,
     )
   )
     return undefined;
-  // Nobody can tell how far it had come on its target.
+  // The plan's progress on its target is unknown.
   if (
     plan.done === undefined &&
     answerOf(obs, plan.target).kind === 'Unknown' &&
@@ -142,7 +140,7 @@ function knownPlan(context: AdoptionContext): Adoption | undefined {
   if (plan.done === undefined) return { kind: 'plan', plan, isOver: false, home: homeOfRunning(plan, obs) };
   const [home] = places;
   const answer = home === undefined ? undefined : answerOf(obs, home);
-  // A primary that is not where it ended is nothing that the plan explains.
+  // The plan cannot explain a primary on a cluster other than the one where it ended.
   if (answer?.kind !== 'Unknown' && (answer === undefined || !isPrimary(answer))) return undefined;
   const isOtherPrimary = clusters.some(
     (cluster) => cluster !== home && found(obs, cluster)?.vrg.replicationState === 'primary',
@@ -150,7 +148,7 @@ function knownPlan(context: AdoptionContext): Adoption | undefined {
   return isOtherPrimary && plan.done === 'Completed' ? undefined : { kind: 'plan', plan, isOver: true, home };
 }
 
-/** Where the application may be after a plan, or while it runs. */
+/** The clusters where the application may be during or after a plan. */
 function placesOf({ done, home, target, sequence }: RecordedPlan): string[] {
   if (done === undefined) return [home, target];
   if (done === 'Dropped' || sequence === 'revert') return [home];
@@ -165,8 +163,8 @@ const homeOfRunning = (plan: RecordedPlan, obs: Observation): string | undefined
 };
 
 /**
- * The step at which a recorded plan goes on: the last one that everything before it is known of by what clusters and manifests
- * say. Steps that were done already find their own work.
+ * Returns the step at which a recorded plan resumes: the last step whose predecessors are all confirmed by the clusters
+ * and manifests. A repeated step detects work that is already done.
  */
 export function resumeAt(plan: RecordedPlan, obs: Observation): StepName {
   const { home, target, sequence } = plan;
@@ -203,7 +201,8 @@ export function resumeAt(plan: RecordedPlan, obs: Observation): StepName {
 const firstOf = (sequence: SequenceName): StepName => SEQUENCES[sequence][0];
 
 /**
- * The decisions that a plan had passed, where they are lost: written again first. Undefined where there is nothing to mend.
+ * Returns the decisions that a plan had already written, if they were lost and must be rewritten first. Returns
+ * undefined if there is nothing to repair.
  */
 export function lostDecision(
   plan: RecordedPlan,
@@ -221,7 +220,7 @@ export function lostDecision(
       const old = otherOf(plan.clusters, plan.target);
       const isLetGo = found(obs, old)?.vrg.replicationState === 'secondary';
       if (isLetGo) return undefined;
-      // A target that is restored may have its workload already, and would lose its volumes with it (P4.4a).
+      // A restored target may already run the workload, and removing the workload would delete its volumes (P4.4a).
       const target = found(obs, plan.target)?.vrg;
       const isRestored = target?.replicationState === 'primary' && holds(target, 'ClusterDataReady');
       return { current: null, retained: [...new Set([...all, ...(isRestored ? [plan.target] : [])])] };
@@ -236,7 +235,7 @@ export function lostDecision(
     case 'R5':
       return { current: null, retained: [] };
     case 'R2': {
-      // With the flag on it is as if the decision had been taken on purpose: the way back is through Secondary.
+      // With the flag set, treat the decision as removed on purpose: the way back leads through Secondary.
       const vrg = found(obs, plan.home)?.vrg;
       return vrg !== undefined && !vrg.prepareForFinalSync && isPrimary(answerOf(obs, plan.home))
         ? { current, retained }
@@ -247,7 +246,7 @@ export function lostDecision(
   }
 }
 
-/** The rows of P13.3, by answers and VRGs. */
+/** The rows of P13.3: clusters that respond / VRGs found. */
 export type AdoptionRow = '0' | '2/0' | '1/0' | '1/1' | '2/≥1';
 
 interface Facts extends AdoptionContext {
@@ -261,15 +260,15 @@ interface Facts extends AdoptionContext {
 
 type Outcome = Adoption;
 
-/** What each row does: a table, so that docs and tests walk it. */
+/** The rule of each row. It is a table so that docs and tests can iterate over it. */
 export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts) => Outcome }> = {
   '0': {
-    words: 'nobody answers: Stop',
+    words: 'neither cluster responds: Stop',
     judge: () => stop('0', 'neither cluster answers', 'ClusterUnreachable'),
   },
   '2/0': {
     words:
-      '`action` empty and `R/last-app-deployment-cluster` absent or the destination: Continue (deploy). Else AllowFailover',
+      '`action` is empty and `R/last-app-deployment-cluster` is absent or names the destination: Continue (deploy). Otherwise AllowFailover',
     judge: ({ desired, obs, dst }) => {
       const { lastCluster } = obs.hub.drpc ?? {};
       const isNew = desired.spec.action === undefined && (lastCluster === undefined || lastCluster === dst);
@@ -278,7 +277,7 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
   },
   '1/0': {
     words:
-      'stores Unknown, or none although it was deployed: Stop. None: the silent cluster is the destination Stop, else Continue. Found: another action AllowFailover; destination = the primary known and it answers: Continue; else AllowFailover',
+      'Stores are Unknown, or empty although the application was deployed: Stop. Stores are empty: Stop if the unreachable cluster is the destination, otherwise Continue. Stores have a primary: Continue if the action is unchanged and that primary is the destination and responds, otherwise AllowFailover',
     judge: (facts) => {
       const { store, dst, silent, wasDeployed, isSameAction } = facts;
       if (store === undefined) return { kind: 'store' };
@@ -301,7 +300,7 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
   },
   '1/1': {
     words:
-      'primary on the destination: same action and the stores know no newer primary elsewhere Continue, else Stop. Otherwise AllowFailover',
+      'The primary is on the destination: Continue if the action is unchanged and the stores have no newer primary elsewhere, otherwise Stop. In all other cases AllowFailover',
     judge: (facts) => {
       const { store, dst, primaries, isSameAction, obs } = facts;
       if (dst === undefined || !primaries.includes(dst))
@@ -318,7 +317,7 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
   },
   '2/≥1': {
     words:
-      'two secondary Stop; two primary without dryRun Stop `TwoPrimaries`; a test copy AllowFailover; primary on the destination and same action Continue; else AllowFailover',
+      'Two secondaries: Stop. Two primaries without dryRun: Stop with `TwoPrimaries`. A test copy: AllowFailover. The primary is on the destination and the action is unchanged: Continue. Otherwise AllowFailover',
     judge: ({ primaries, secondaries, dst, isSameAction, obs, clusters }) => {
       if (secondaries.length === 2) return stop('2/≥1', 'both clusters say secondary');
       if (primaries.length === 2) return stop('2/≥1', 'both clusters say primary', 'TwoPrimaries');
@@ -346,7 +345,7 @@ const stop = (row: AdoptionRow, message: string, reason?: Paused['reason']): Out
   ...(reason !== undefined && { reason }),
 });
 
-/** Where the spec wants the application. */
+/** The cluster on which the spec places the application. */
 export const destinationOf = ({
   action,
   failoverCluster,
@@ -358,7 +357,7 @@ function byTable(context: AdoptionContext): Adoption {
   const answers = clusters.filter((cluster) => answerOf(obs, cluster).kind !== 'Unknown');
   const vrgs = answers.filter((cluster) => found(obs, cluster) !== undefined);
   const { lastAction, lastCluster } = obs.hub.drpc ?? {};
-  // Older releases of the original do not record the last action.
+  // Older Ramen releases do not record the last action.
   const [actionOfPrimary] = vrgs
     .filter((cluster) => isPrimary(answerOf(obs, cluster)))
     .map((cluster) => found(obs, cluster)?.vrg.action);
@@ -374,7 +373,7 @@ function byTable(context: AdoptionContext): Adoption {
   return ADOPTION[rowFor(answers.length, vrgs.length)].judge(facts);
 }
 
-/** The row for so many answers and VRGs. */
+/** Selects the row by the number of clusters that respond and the number of VRGs found. */
 export function rowFor(answers: number, vrgs: number): AdoptionRow {
   if (answers === 0) return '0';
   if (answers === 1) return vrgs === 0 ? '1/0' : '1/1';

@@ -1,11 +1,11 @@
-/** Updates of status that the bridge has not been told yet (P10.1). Pure. */
+/** Status updates that have not been sent to the bridge yet (P10.1). Pure. */
 import type { PlacementUpdate } from './contract.js';
 
-/** What `kubectl get -w` and `kubectl wait` see of an update. */
+/** The parts of an update that `kubectl get -w` and `kubectl wait` see. */
 export const lineOf = (update: PlacementUpdate): string =>
   `${columnsOf(update)}${update.conditions.Progressing?.status ?? ''}`;
 
-/** The same, but for whether something is under way: that is of no interest once it has changed. */
+/** The same without the Progressing status, whose earlier values do not matter once it has changed. */
 const columnsOf = ({ phase, progression, observedGeneration, conditions }: PlacementUpdate): string =>
   JSON.stringify([
     phase,
@@ -15,10 +15,10 @@ const columnsOf = ({ phase, progression, observedGeneration, conditions }: Place
   ]);
 
 /**
- * A backlog with one more update. It takes the place of the last, and its Events along, where that would show nothing but words of
- * its own: it differs no more than that from this one, or from what status shows.
+ * Appends an update to the backlog. If the last entry differs only in its messages from the new update or from the
+ * current status, the new update replaces it and takes over its Events.
  *
- * @param shown the line of the update that was sent last
+ * @param shown the status line of the last update that was sent
  */
 export function withUpdate(
   backlog: readonly PlacementUpdate[],

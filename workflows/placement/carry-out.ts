@@ -1,4 +1,4 @@
-/** A running plan, step by step (P4.2). */
+/** Runs a plan step by step (P4.2). */
 import type { Observation } from './contract-activities.js';
 import { clearWait, record, tell, timesFor, waitFor, write } from './life.js';
 import type { Life, Written } from './life.js';
@@ -11,17 +11,17 @@ import type { RunningPlan } from './state.js';
 import { stepOf } from './steps.js';
 import { pollAfter } from './waits.js';
 
-/** Where a plan is: an observation counts for the place that it was made at. */
+/** The position of a plan. An observation is valid only for the position at which it was made. */
 export const placeOf = ({ record: { plan }, index, part, write: n }: RunningPlan): string =>
   `${plan}/${index}/${part}/${n}`;
 
-/** Whether a step is of those that the way back holds. */
+/** Whether the current step is on hold because the failover is being reversed. */
 export const isHeldBack = (plan: RunningPlan): boolean => {
   const name = stepNameOf(plan);
   return plan.isBack === true && (name === 'F8' || name === 'F9' || name === 'F10');
 };
 
-/** The plan's steps, until something has to be looked at or waited for. */
+/** Runs the plan's steps until it needs a new observation or has to wait. */
 export async function carryOut(life: Life): Promise<void> {
   const { state, effects } = life;
   let hasJustLooked = state.running !== undefined && life.lookedFor === placeOf(state.running);
@@ -47,7 +47,7 @@ export async function carryOut(life: Life): Promise<void> {
         else moveIn(life, plan, step.plan);
         break;
       case 'store':
-        life.store = await effects.store(`ask the stores: ${summaryOf(stepNameOf(plan) ?? 'F3', plan)}`);
+        life.store = await effects.store(`query the S3 stores: ${summaryOf(stepNameOf(plan) ?? 'F3', plan)}`);
         break;
       case 'proven':
         proven(life, plan, step.plan);
@@ -80,7 +80,7 @@ export async function carryOut(life: Life): Promise<void> {
   }
 }
 
-/** The last record of a plan takes the status of its end along. */
+/** Ends the plan, and writes its last record together with the final status. */
 async function finish(
   life: Life,
   plan: RunningPlan,
@@ -110,8 +110,8 @@ const waitForHub = (
   });
 
 /**
- * No cluster shows a manifest in the moment that it is written: the look comes when a view changes, or with the first poll. A deploy
- * looks at once, since only that makes its views quick (P3.6).
+ * A cluster never shows a manifest immediately, so the next read waits for a view to change or for the first poll. A
+ * deploy reads at once, because only a read speeds up its views (P3.6).
  */
 async function giveAgentsTime(life: Life, plan: RunningPlan): Promise<void> {
   const isAwaited = life.hasWritten === true && plan.part === 'proof' && lastWrittenOf(plan) !== undefined;
@@ -119,19 +119,22 @@ async function giveAgentsTime(life: Life, plan: RunningPlan): Promise<void> {
     await life.effects.wait(pollAfter(0, timesFor(life)));
 }
 
-/** Whether the look of one check does for the next: it has what that reads, and no request waits for the place between. */
+/**
+ * Whether the previous check's observation can be reused: it covers the clusters that this check reads, and no request
+ * is pending.
+ */
 function serves(life: Life, plan: RunningPlan, obs: Observation): boolean {
   const { clusters = [], fresh = [] } = lookOf(life.state, plan) ?? {};
-  // A fence may have been lifted while a cluster's answer was awaited.
+  // A cluster may have been unfenced while the observation waited for a response.
   if (obs.hub.policy?.isMetro === true) return false;
   return isUndisturbed(life) && fresh.length === 0 && clusters.every((cluster) => cluster in obs.clusters);
 }
 
-/** Whether neither a newer spec nor a deletion waits. */
+/** Whether there is neither a newer spec nor a deletion pending. */
 export const isUndisturbed = ({ effects, state }: Life): boolean =>
   effects.desired().generation <= state.handled && effects.retiring() === undefined;
 
-/** A newer spec, or a deletion, is judged before anything else is written (P4.2). */
+/** A newer spec or a deletion must be evaluated before anything else is written (P4.2). */
 const isUnjudged = ({ effects, judged, state }: Life): boolean =>
   effects.desired().generation > Math.max(judged, state.handled);
 
@@ -155,7 +158,7 @@ function moveOn(life: Life, before: RunningPlan, after: RunningPlan): void {
   enter(life, after);
 }
 
-/** What a proof tells. */
+/** Updates state and status after a step's proof has passed. */
 function proven(life: Life, before: RunningPlan, after: RunningPlan): void {
   const { state, obs } = life;
   const name = stepNameOf(before);
@@ -186,14 +189,14 @@ function tellOfOldHome(life: Life, obs: Observation, home: string): void {
       life,
       'Warning',
       'OldHomeReachable',
-      `${home} answers and is primary: what it writes from now on is lost`,
+      `${home} is reachable and still primary: any data that it writes from now on will be lost`,
     );
   const synced =
     found(obs, home)?.vrg.lastGroupSyncTime ?? life.state.running?.record.before.lastGroupSyncTime;
   const message =
     synced === undefined
       ? `${home} has not synced since it was last promoted`
-      : `data of ${home} up to ${synced}`;
+      : `data from ${home} is synced up to ${synced}`;
   tell(life, 'Normal', 'DRPCFailingOver', message);
 }
 
@@ -223,7 +226,7 @@ async function waitStep(
     showsOurs({ state: life.state, obs }, shown)
   )
     shows(life, plan, 'seen');
-  // With an old home that answers again, a new wait begins: polls and views are quick once more (P11.1).
+  // When the old primary responds again, a new wait begins, so that polls and views are fast again (P11.1).
   const hasReturned = life.waiting?.reason === 'WaitingForOldHome' && verdict.endless !== true;
   const since = hasReturned ? life.effects.now() : plan.since;
   if (hasReturned) life.state.running = { ...plan, since };
@@ -238,11 +241,11 @@ async function waitStep(
     plan: plan.record.plan,
     ...(verdict.endless === true && { endless: true }),
   });
-  // What the stores say may have changed by the next look.
+  // The content of the S3 stores may change before the next reconcile.
   delete life.store;
 }
 
-/** The cluster whose manifest a step has written. */
+/** The cluster whose manifest the current step wrote last. */
 function lastWrittenOf(plan: RunningPlan): string | undefined {
   const name = stepNameOf(plan);
   if (name === undefined) return undefined;
@@ -251,7 +254,7 @@ function lastWrittenOf(plan: RunningPlan): string | undefined {
   return worded(`{${write.on}}`, plan);
 }
 
-/** F8 and F9 are held: home is waited for (P9). */
+/** Holds F8 and F9 and waits for the source cluster (P9). */
 async function holdBack(life: Life, plan: RunningPlan): Promise<void> {
   const { clusters, target, home } = plan.record;
   const old = otherOf(clusters, target);

@@ -1,6 +1,7 @@
 /**
- * What gates and proofs ask, by name: words for people, which clusters they look at, and how they judge what was seen (P3.5,
- * P5 to P8). Pure. Unknown is never taken for Absent, and no effect rests on it (P3.3).
+ * The named checks that steps use as gates (before their writes) and proofs (after them). Each has a description, the
+ * clusters that it reads, and a function that evaluates the observation (P3.5, P5 to P8). Pure. Unknown is never
+ * treated as Absent, and no effect depends on it (P3.3).
  */
 import { compareTokens } from '../../api/placement/token.js';
 import { lastVrgOf } from './contract-activities.js';
@@ -22,42 +23,42 @@ import {
 import type { PlacementState, RunningPlan } from './state.js';
 import type { Role, StuckReason } from './terms.js';
 
-/** What a check may look at. */
 export interface CheckContext {
   plan: RunningPlan;
   state: PlacementState;
   obs: Observation;
-  /** What the stores have said, where that was asked for. */
+  /** The response of the S3 stores, if they were queried. */
   store?: StoreAnswer;
 }
 
-/** What came of a check. */
 export type Verdict =
   | { ok: true }
   | {
       ok: false;
       reason: StuckReason;
-      /** Cluster that is waited for. */
+      /** The cluster that the check is waiting for. */
       cluster?: string;
-      /** What was last seen. */
+      /** The last observed state, for the status message. */
       seen: string;
-      /** The stores have to be asked first. */
+      /** The S3 stores must be queried first. */
       needsStore?: true;
-      /** It is no trouble, however long it lasts. */
+      /** The wait never counts as stuck, however long it lasts. */
       endless?: true;
     };
 
 export interface Check {
-  /** What is awaited, with `{home}`, `{target}` and `{old}`. */
+  /**
+   * The awaited condition, with the placeholders `{home}`, `{target}` and `{old}`. Stored in carried state: see
+   * `upgrade-messages.ts`.
+   */
   words: string;
-  /** Clusters whose view is read: a result that carries the plan's own token is fresh. */
+  /** Clusters whose existing view is read. A result that carries the plan's own token counts as fresh. */
   reads: readonly Role[];
-  /** Clusters that are asked anew (P3.4). */
+  /** Clusters that need a fresh read (P3.4). */
   asks: readonly Role[];
   judge: (context: CheckContext) => Verdict;
 }
 
-/** The cluster that a role stands for. */
 export function clusterOf({ record: { home, target, clusters } }: RunningPlan, role: Role): string {
   switch (role) {
     case 'home':
@@ -71,7 +72,10 @@ export function clusterOf({ record: { home, target, clusters } }: RunningPlan, r
 
 const OK: Verdict = { ok: true };
 
-/** A refusal whose reason is what stands in the way first: silence, then a manifest that was not taken up. */
+/**
+ * Builds a failed result. An unreachable cluster, then a manifest that was not applied, take precedence over the given
+ * reason.
+ */
 function waits(context: CheckContext, role: Role, reason: StuckReason, seen?: string): Verdict {
   const cluster = clusterOf(context.plan, role);
   const answer = answerOf(context.obs, cluster);
@@ -89,13 +93,13 @@ function waits(context: CheckContext, role: Role, reason: StuckReason, seen?: st
   return { ...base, reason };
 }
 
-/** Whether the plan itself has written a cluster's manifest. */
+/** Whether the running plan wrote the cluster's current manifest. */
 export function isOfPlan({ plan, state }: Pick<CheckContext, 'plan' | 'state'>, cluster: string): boolean {
   const { fence } = state;
   return state.written[cluster]?.token.startsWith(`${fence}.${plan.record.plan}.`) === true;
 }
 
-/** Whether the view of a cluster shows the manifest that was last written, at its generation. */
+/** Whether the cluster's view shows the last written manifest, with an up-to-date status. */
 export function showsOurs({ state, obs }: Pick<CheckContext, 'state' | 'obs'>, cluster: string): boolean {
   const answer = found(obs, cluster);
   const written = state.written[cluster];
@@ -112,7 +116,7 @@ export function showsOurs({ state, obs }: Pick<CheckContext, 'state' | 'obs'>, c
   );
 }
 
-/** Replication ids that the target has to be prepared for; undefined while nobody knows them (F3). */
+/** The replication IDs that the target must be prepared for, or undefined while they are unknown (F3). */
 export function identifiersOf({ plan, state, obs, store }: CheckContext): ReplicationId[] | undefined {
   const { home } = plan.record;
   const seen = lastVrgOf(answerOf(obs, home));
@@ -171,7 +175,7 @@ function isSecondaryOf(context: CheckContext, role: Role): boolean {
   return showsOurs(context, cluster) && isSecondaryProven(answerOf(context.obs, cluster));
 }
 
-/** Why a cluster is not Secondary yet. */
+/** Explains why a cluster is not Secondary yet. */
 function notSecondary(context: CheckContext, role: Role, reason: StuckReason): Verdict {
   const cluster = clusterOf(context.plan, role);
   const vrg = found(context.obs, cluster)?.vrg;
@@ -337,7 +341,7 @@ export const PROOFS = {
     judge: (context) => {
       if (showsOurs(context, clusterOf(context.plan, 'old'))) return OK;
       const waiting = waits(context, 'old', 'WorkNotApplied');
-      // The application runs on the target: it is normal that this lasts days.
+      // The application is already running on the target, and this wait can normally last for days.
       return !waiting.ok && waiting.reason === 'ClusterUnreachable' ? { ...waiting, endless: true } : waiting;
     },
   },
@@ -398,6 +402,6 @@ export const PROOFS = {
 export type GateName = keyof typeof GATES;
 export type ProofName = keyof typeof PROOFS;
 
-/** A check's entry, as every check has it. */
+/** Looks up a check, widened to the common type. */
 export const gateOf = (name: GateName): Check => GATES[name];
 export const proofOf = (name: ProofName): Check => PROOFS[name];

@@ -1,27 +1,27 @@
-/** What a DRCluster's workflow does and shows, by what it sees (P14.2, P14.3). Pure. */
+/** Decides the writes and status of a DRCluster from an observation (P14.2, P14.3). Pure. */
 import type { DrClusterDesired, DrClusterUpdate, PlacementCondition, PlacementEvent } from './contract.js';
 import type { DrClusterObservation, Mutation, RemoveTask } from './contract-activities.js';
 
-/** What is known of a DRCluster from one look to the next. */
+/** The state of a DRCluster that is kept between reconciles and carried across continue-as-new. */
 export interface ClusterMemory {
-  /** The last answer of its store, and when that was asked for. */
+  /** The last response of the S3 store. `storeAt` is the time of that query. */
   store?: NonNullable<DrClusterObservation['store']>;
   storeAt?: number;
-  /** It was fenced, or is: unfencing has something to undo. */
+  /** The cluster is or was fenced, so unfencing has something to undo. */
   wasFenced: boolean;
-  /** Events are told once. */
+  /** The Events already emitted, as `reason: message`, so that each is emitted once. */
   told: string[];
 }
 
-/** What is to be done now. */
+/** The result of one reconcile. */
 export interface ClusterTurn {
   writes: Mutation[];
   removes: RemoveTask['target'][];
   update: DrClusterUpdate;
   memory: ClusterMemory;
-  /** Something is on its way: it is looked at soon. */
+  /** An operation is in progress, so the next poll comes soon. */
   moves: boolean;
-  /** It may go: nothing of it is left. */
+  /** Cleanup is complete, and the finalizer can be removed. */
   isFree: boolean;
 }
 
@@ -35,14 +35,13 @@ interface Fencing {
   event?: PlacementEvent;
 }
 
-/** Judges one look. */
 export function clusterTurn(
   obs: DrClusterObservation,
   { generation, spec }: { generation: number; spec: DrClusterDesired },
   memory: ClusterMemory,
 ): ClusterTurn {
   const isRetiring = obs.deleting === true;
-  // It is held while a DRPolicy names it (P14.1).
+  // Deletion is blocked while a DRPolicy references the cluster (P14.1).
   const isHeld = obs.policies.length > 0;
   if (isRetiring && !isHeld) return retiring(obs, generation, memory);
   const store = obs.store ?? memory.store;
@@ -89,7 +88,7 @@ export function clusterTurn(
   };
 }
 
-/** The hub may not be read: nothing is known but that. */
+/** The result when reading the hub is forbidden: only that error is reported. */
 export const forbiddenTurn = (
   message: string,
   observedGeneration: number,
@@ -148,7 +147,7 @@ function validation(
     return no('DrClustersDeployFailed', obs.clusterWork.notApplied);
   switch (store?.kind) {
     case undefined:
-      return no('Initializing', 'its store was not asked yet');
+      return no('Initializing', 'the S3 store has not been checked yet');
     case 'Listed':
     case 'NoS3':
       return { status: 'True', reason: 'Succeeded', message: 'Validated the cluster', observedGeneration };
@@ -177,15 +176,15 @@ function fence(
       return {
         ...nothing,
         phase: 'Fenced',
-        fenced: condition('True', 'Fenced', 'a person says that it is fenced'),
-        clean: condition('False', 'Fenced', 'it is fenced'),
+        fenced: condition('True', 'Fenced', 'the cluster is marked as manually fenced'),
+        clean: condition('False', 'Fenced', 'the cluster is fenced'),
       };
     case 'ManuallyUnfenced':
       return {
         ...nothing,
         phase: 'Unfenced',
-        fenced: condition('False', 'Unfenced', 'a person says that it is not fenced'),
-        clean: condition('True', 'Clean', 'a person says that it is clean'),
+        fenced: condition('False', 'Unfenced', 'the cluster is marked as manually unfenced'),
+        clean: condition('True', 'Clean', 'the cluster is assumed clean after manual unfencing'),
       };
     case 'Fenced':
       return fencing(obs, condition);
@@ -207,7 +206,7 @@ function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
     fenced: condition('False', 'FenceError', message),
   });
   if (!obs.fenceable.ok) return fail(obs.fenceable.message);
-  if (peer === undefined) return fail('no DRPolicy names a peer that could fence it');
+  if (peer === undefined) return fail('no DRPolicy names a peer that can fence this cluster');
   const at = obs.fence;
   if (at?.state === 'Fenced' && at.result === 'Succeeded')
     return {
@@ -216,7 +215,7 @@ function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
       removes: [],
       moves: false,
       fenced: condition('True', 'Fenced', 'fenced'),
-      clean: condition('False', 'Fenced', 'it is fenced'),
+      clean: condition('False', 'Fenced', 'the cluster is fenced'),
     };
   const mustWrite = at === undefined || (at.state !== 'Fenced' && !at.deleting);
   return {
@@ -224,7 +223,7 @@ function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
     removes: [],
     moves: true,
     writes: mustWrite ? [{ kind: 'fence', state: 'Fenced', peer: at?.peer ?? peer }] : [],
-    fenced: condition('False', 'Fencing', at?.message ?? 'it is being fenced'),
+    fenced: condition('False', 'Fencing', at?.message ?? 'the cluster is being fenced'),
   };
 }
 
@@ -237,19 +236,19 @@ function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced:
       ...nothing,
       phase: 'Unfenced',
       fenced: condition('False', 'Clean', 'not fenced'),
-      clean: condition('True', 'Clean', 'it is clean'),
+      clean: condition('True', 'Clean', 'the cluster is clean'),
     };
   }
   const base = {
     phase: 'Unfencing' as const,
     moves: true,
-    clean: condition('False', 'Unfencing', 'it is being unfenced'),
+    clean: condition('False', 'Unfencing', 'the cluster is being unfenced'),
   };
   if (at.deleting)
     return { ...base, writes: [], removes: [], fenced: condition('False', 'Unfenced', 'not fenced') };
   if (at.state === 'Fenced') {
     const fenced = condition('True', 'Fenced', 'still fenced');
-    // It would write beside the cluster that has taken over.
+    // Once unfenced, the cluster would write concurrently with the one that took over.
     if (obs.heldBy !== undefined) {
       const message = `it stays fenced while ${obs.heldBy} may still be writing there: two writers`;
       return {
@@ -269,6 +268,6 @@ function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced:
     removes: isDone ? [{ kind: 'fenceWork', peer: at.peer, uid: at.uid }] : [],
     fenced: isDone
       ? condition('False', 'Unfenced', 'not fenced')
-      : condition('True', 'Unfencing', 'not answered yet'),
+      : condition('True', 'Unfencing', 'waiting for the NetworkFence result'),
   };
 }

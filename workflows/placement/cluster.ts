@@ -8,13 +8,13 @@ import type { ClusterMemory, ClusterTurn } from './cluster-rules.js';
 import type { DrClusterDesired, DrClusterUpdate, PlacementAuthority } from './contract.js';
 import { pollAfter, timesOf } from './waits.js';
 
-/** How often a store is listed (P14.2). */
+/** Interval between checks of the S3 store (P14.2). */
 const STORE_MS = 600_000;
 const MIRROR = { debounceMs: 20, intervalMs: 200 };
 
 type ClusterEntity = Entity<DrClusterDesired, ClusterMemory, DrClusterUpdate>;
 
-/** Looks after one DRCluster: its store, its fence, and the MaintenanceModes on it (P14.2, P14.3). */
+/** Manages one DRCluster: its S3 store, its fencing and its MaintenanceModes (P14.2, P14.3). */
 export async function drCluster(input: EntityInput<DrClusterDesired, ClusterMemory>): Promise<EntityEnd> {
   return CancellationScope.nonCancellable(async () => {
     const shown: { update?: DrClusterUpdate; text: string } = { text: '' };
@@ -61,7 +61,7 @@ async function lookOnce(entity: ClusterEntity, memory: ClusterMemory, storeMs: n
   const observe = placementActivity(
     entity.identity,
     'placement.observeCluster',
-    isDue ? 'look, and list the store' : 'look',
+    isDue ? 'observe, and list the S3 store' : 'observe',
   );
   const desired = entity.desired();
   const obs = await observe({ authority: authorityOf(entity), store: isDue }).catch((error: unknown) => {
@@ -71,14 +71,14 @@ async function lookOnce(entity: ClusterEntity, memory: ClusterMemory, storeMs: n
   });
   if (typeof obs === 'string') return forbiddenTurn(obs, desired.generation, memory);
   if ((obs.generation ?? Infinity) < desired.generation)
-    throw ApplicationFailure.nonRetryable('the hub was put back: generations count anew', 'HubPutBack');
-  // One that was deleted by force is gone.
+    throw ApplicationFailure.nonRetryable('the hub was rolled back to an earlier generation', 'HubPutBack');
+  // A force-deleted object no longer exists.
   const deleting = obs.deleting ?? entity.retiring() !== undefined;
   const turn = clusterTurn({ ...obs, deleting }, desired, {
     ...memory,
     ...(isDue && { storeAt: Date.now() }),
   });
-  // While the original runs nothing of this is done (P1.4).
+  // Nothing is changed while Ramen's hub operator is running (P1.4).
   return obs.leaseHeld ? { ...turn, writes: [], removes: [], isFree: false } : turn;
 }
 
@@ -103,5 +103,5 @@ async function carryOut(entity: ClusterEntity, { writes, removes }: ClusterTurn)
 
 function refuseUnsealed(result: { kind: string; message?: string }): void {
   if (result.kind === 'NotSealed')
-    throw ApplicationFailure.nonRetryable(result.message ?? 'nobody vouches for it', 'NotSealed');
+    throw ApplicationFailure.nonRetryable(result.message ?? 'the request has no valid seal', 'NotSealed');
 }

@@ -1,9 +1,9 @@
-/** Another spec while a plan runs (P9): the table, as data. */
+/** The table that decides what happens when the spec changes while a plan is running (P9). */
 import { stepAt } from './steps.js';
 import type { RunningPlan } from './state.js';
 import type { StepName } from './steps.js';
 
-/** Where the running plan is. */
+/** The position of the running plan. */
 export type ConflictRow =
   | 'D1–D4'
   | 'F1–F3'
@@ -21,7 +21,7 @@ export type ConflictRow =
   | 'Test'
   | 'Revert';
 
-/** What is asked for, seen from the running plan: to its target, or to the other cluster. */
+/** The new request, relative to the running plan: to its target or to the other cluster. */
 export type ConflictColumn =
   | 'failoverTarget'
   | 'failoverOther'
@@ -31,24 +31,27 @@ export type ConflictColumn =
   | 'revert'
   | 'delete';
 
-/** What becomes of it. */
+/** How the new request is handled. */
 export type Cell =
-  /** It is what the plan does. */
+  /** The plan is already doing it. */
   | 'same'
-  /** A new plan begins once F1 lets it. */
+  /** A new plan begins once the F1 gate passes. */
   | 'gate'
-  /** Likewise; a decision that was just written is read back first. */
+  /** Like `gate`, but a decision that was just written is read back first. */
   | 'gateReadBack'
-  /** Likewise; home is the running plan's target. */
+  /** Like `gate`, with the running plan's target as the source cluster. */
   | 'gateExchanged'
   | 'dropped'
-  /** Through R5, then R6 to R8 with home as target. */
+  /** The relocate finishes R5, then runs R6 to R8 with the source cluster as its target. */
   | 'turn'
-  /** F8 and F9 are held and home's manifest is primary again; once home answers, at F1, roles exchanged. */
+  /**
+   * F8 and F9 are held and the source's manifest is made primary again. Once the source responds, a plan starts at F1
+   * with the roles swapped.
+   */
   | 'back'
-  /** After the plan. */
+  /** The request waits until the plan ends. */
   | 'after'
-  /** Likewise; an Event names Failover as the quicker way. */
+  /** Like `after`, and an Event points out that a Failover would be faster. */
   | 'afterEvent'
   | 'promote'
   | 'revert'
@@ -73,7 +76,7 @@ const cells = (
 const DROPS = { delete: 'dropped' } as const;
 
 export const CONFLICTS: Record<ConflictRow, Record<ConflictColumn, Cell>> = {
-  // The target of a deploy is home; what the contract calls target here is the peer.
+  // The target of a deploy is the primary cluster. In this row, the contract's "target" means the peer.
   'D1–D4': cells('after', 'gateReadBack', 'after', 'after', DROPS),
   'F1–F3': cells('same', 'dropped', 'after', 'dropped', DROPS),
   'F4–F9': cells('same', 'back', 'after', 'afterEvent'),
@@ -106,9 +109,9 @@ export const CONFLICTS: Record<ConflictRow, Record<ConflictColumn, Cell>> = {
 const DROPPABLE: ReadonlySet<StepName> = new Set(['F2', 'F3']);
 
 /**
- * The row of a running plan.
+ * Returns the table row for a running plan.
  *
- * @param cleared whether R3's decision went: the write was answered, or the decision is seen to be gone
+ * @param cleared whether R3 has removed the decision: the write succeeded, or the decision was observed to be gone
  */
 export function rowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
   const name = stepAt(plan.sequence, plan.index);
@@ -139,7 +142,7 @@ export function rowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
         case 'R5':
           return home === target ? 'R3–R5 turned' : 'R3–R5';
         case 'R6':
-          // Before its write it is as if R5 had just been proven.
+          // Before the write of R6, the state is the same as right after the proof of R5.
           return plan.part === 'after' ? 'R7–R8' : 'R6';
         default:
           return 'R7–R8';
@@ -150,6 +153,6 @@ export function rowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
 const isBeforeRetaining = ({ part }: RunningPlan, name: StepName | undefined): boolean =>
   name !== undefined && (DROPPABLE.has(name) || (name === 'F4' && part === 'write'));
 
-/** Whether the retained decision may be gone. */
+/** Whether the retained decision may already have been removed. */
 const isLettingGo = ({ part }: RunningPlan, name: StepName | undefined): boolean =>
   name === 'F10' || name === undefined || (name === 'F9' && part !== 'gate');
