@@ -1,19 +1,24 @@
 /**
- * Activities of placements on workers (P16). Expected ends are values; what is thrown is tried again (1 s × 2, up to 10 s,
- * without end). 403, 409 and 422 of an API server are values; 5xx, timeouts and a lost connection are thrown.
+ * The placement activities that run on workers (P16). Expected outcomes are returned as values. Thrown errors are
+ * retried indefinitely (after 1 s, doubling up to 10 s). API server responses 403, 409 and 422 are values; 5xx,
+ * timeouts and lost connections are thrown.
  *
- * The bridge's are those of every entity: `mirror` and `record` with a `PlacementUpdate` (`DrClusterUpdate`), `release`.
- * `record` writes annotations `D/plan`, `R/last-action`, `R/last-app-deployment-cluster`, `R/app-namespace` and
- * `R/test-failover-dryrun` (`null` removes one). While the Lease is held by another it throws, retryable (P1.4).
+ * The bridge's activities are the same for every entity: `mirror` and `record` with a `PlacementUpdate` (or
+ * `DrClusterUpdate`), and `release`. `record` writes the annotations `D/plan`, `R/last-action`,
+ * `R/last-app-deployment-cluster`, `R/app-namespace` and `R/test-failover-dryrun` (`null` removes one). It throws a
+ * retryable error while another controller holds the Lease (P1.4).
  */
 import type { PlacementAuthority, PlacementAction, Resolve, Token, DrClusterDesired } from './contract.js';
 import type { EntityIdentity } from '../core/contract-entity.js';
 
-/** Where a placement's objects are, once known: the same in every call of a plan. Absent ones the activity finds by P1.6, P4.1. */
+/**
+ * The location of a placement's objects. Once known, it is the same in every call of a plan. The activity looks up
+ * missing fields (P1.6, P4.1).
+ */
 export interface Site {
   /** Namespace of the VRG on the managed clusters. */
   vrgNamespace?: string;
-  /** Names of both clusters. Absent: those of the DRPolicy, else of `D/plan`. */
+  /** Names of both clusters. Defaults to those in the DRPolicy, then to those in `D/plan`. */
   clusters?: [string, string];
 }
 
@@ -22,36 +27,39 @@ export interface Site {
 export interface ObserveTask {
   authority: PlacementAuthority;
   site: Site;
-  /** Clusters to be asked. `[]`: the hub alone. `both`: both of the site. */
+  /** The clusters to read. `[]` reads only the hub, and `both` reads both clusters of the site. */
   clusters: string[] | 'both';
   /**
-   * Of these the view is re-created, and its answer awaited for at most 5 s (P3.4). Of all others the view is read as it is;
-   * one that is missing is created.
+   * Clusters whose view is recreated, waiting at most 5 s for the result (P3.4). For all other clusters the existing
+   * view is read, and a missing view is created.
    */
   fresh: string[] | 'both';
-  /** Token that a cluster's VRG is expected to carry: a result that carries it (or a higher one) is fresh. */
+  /** The token that each cluster's VRG is expected to carry. A result with this token or a higher one is fresh. */
   awaited: Record<string, Token>;
-  /** Sets `updateIntervalSeconds` of the views asked: 1 or 30. `untilProtected`: 1 where one shows a primary that is not (P3.6). */
+  /**
+   * Sets `updateIntervalSeconds` of the views that are read to 1 or 30. `untilProtected` sets 1 if a view shows an
+   * unprotected primary (P3.6).
+   */
   pace: 'fast' | 'slow' | 'untilProtected';
-  /** Clusters that are not asked, and whose views are set to 30. */
+  /** Clusters that are not read, and whose views are set to 30 s. */
   slowed?: string[];
-  /** For P2: whether it was deployed before (then P2.2 and P2.5 are lenient); absent: judge nothing. */
+  /** Requests validation of the spec (P2). If the application was deployed before, P2.2 and P2.5 are lenient. */
   judge?: { deployed: boolean; home?: string };
-  /** It needs no MaintenanceModes: claims are left out and, except for Metro, DRClusters. */
+  /** Skips MaintenanceModes: claims are omitted, and so are DRClusters except with Metro. */
   isBrief?: true;
-  /** What all placements read may be two seconds old (P3.9). */
+  /** Allows objects shared by all placements to come from a cache up to two seconds old (P3.9). */
   mayRecall?: true;
 }
 
 export interface Observation {
-  /** RFC 3339, when the answer was complete. */
+  /** When the observation was completed (RFC 3339). */
   at: string;
   hub: HubFacts;
-  /** Of each cluster that was asked. */
+  /** The result for each cluster that was read. */
   clusters: Record<string, ClusterAnswer>;
 }
 
-/** P3.3. */
+/** The result of reading a cluster's VRG (P3.3). */
 export type ClusterAnswer =
   | { kind: 'Found'; fresh: boolean; vrg: VrgFacts; /** The condition's last change. */ at?: string }
   | { kind: 'Absent'; fresh: boolean; at?: string }
@@ -59,22 +67,22 @@ export type ClusterAnswer =
       kind: 'Unknown';
       reason: 'NoManagedCluster' | 'NotAvailable' | 'NoAnswer' | 'Malformed' | 'Failed';
       message: string;
-      /** The result of before, if the view has one: explains, proves nothing. */
+      /** The view's previous result, if any. It is informational and proves nothing. */
       last?: VrgFacts;
       at?: string;
     };
 
-/** The VRG that a view shows, be it the result of before. */
+/** The VRG that a view shows, even if it is only the previous result. */
 export const lastVrgOf = (answer: ClusterAnswer): VrgFacts | undefined =>
   answer.kind === 'Found' ? answer.vrg : answer.kind === 'Unknown' ? answer.last : undefined;
 
-/** Whether a view shows a primary that is not protected, be its cluster heard or not. */
+/** Whether a view shows an unprotected primary, whether or not its cluster is reachable. */
 export function awaitsProtection(answer: ClusterAnswer): boolean {
   const vrg = lastVrgOf(answer);
   return vrg?.replicationState === 'primary' && !vrg.protected.ok;
 }
 
-/** What steps read of a VRG in a view. Unknown strings pass as they are: they equal nothing that is awaited. */
+/** The fields of a VRG that steps read from a view. Unknown strings are passed through and match no awaited value. */
 export interface VrgFacts {
   uid: string;
   deleting: boolean;
@@ -95,20 +103,23 @@ export interface VrgFacts {
   state: string;
   prepareForFinalSyncComplete: boolean;
   finalSyncComplete: boolean;
-  /** DataReady, DataProtected, ClusterDataReady, ClusterDataProtected, as they are there. Messages cut at 300 characters. */
+  /**
+   * DataReady, DataProtected, ClusterDataReady and ClusterDataProtected, if present. Messages are truncated to 300
+   * characters.
+   */
   conditions: Record<string, { status: string; reason: string; message: string; observedGeneration: number }>;
-  /** Protected of home, by all its checks, as the bridge would project it now. */
+  /** The primary's Protected condition with all its checks, as the bridge would compute it now. */
   protected: { ok: boolean; message: string };
   /** Distinct replicationIDs among protectedPVCs whose storage has mode Failover. */
   failoverIds: ReplicationId[];
   /** Storage classes that its volumes use. */
   storageClasses?: string[];
-  /** Names of PVCs that keep it from being Secondary: not deleted, or in use; at most ten. */
+  /** Up to ten PVCs that prevent it from becoming Secondary because they are in use or not deleted. */
   holdingPvcs: string[];
   lastGroupSyncTime?: string;
-  /** Of spec.async/sync.peerClasses; absent = none. */
+  /** Digest of spec.async/sync.peerClasses. Absent if there are none. */
   peerClassesDigest?: string;
-  /** `protectedByVolSync` PVCs, or label `global-vgr` (P2.8). */
+  /** Set if the VRG has `protectedByVolSync` PVCs or the label `global-vgr` (P2.8). */
   unsupported?: string;
 }
 
@@ -118,14 +129,14 @@ export interface ReplicationId {
 }
 
 export interface HubFacts {
-  /** Another holds the Lease of P1.4. */
+  /** Another controller holds the Lease (P1.4). */
   leaseHeld: boolean;
-  /** When it last did: a change means that it has run meanwhile. */
+  /** When that controller last renewed the Lease. A change means that it has run in the meantime. */
   leaseRenewedAt?: string;
-  /** `undefined`: gone. */
+  /** Undefined if the DRPC no longer exists. */
   drpc?: DrpcFacts;
   vrgNamespace: string;
-  /** Undefined: missing. */
+  /** Undefined if the DRPolicy is missing. */
   policy?: {
     deleting: boolean;
     validated: boolean;
@@ -133,34 +144,37 @@ export interface HubFacts {
     clusters: [string, string];
     schedulingIntervalMs: number;
   };
-  /** Undefined: missing. */
+  /** Undefined if the Placement is missing. */
   placement?: {
     uid: string;
     deleting: boolean;
-    /** Finalizer and annotations of P1.5 are there. */ isMarked: boolean;
+    /** Has the finalizer and annotations of P1.5. */ isMarked: boolean;
   };
-  /** All PDs of the Placement together. `uid`s for I3; `stray`: more than one PD has decisions, or more than one is unretained. */
+  /**
+   * All PlacementDecisions of the Placement, merged (I3). `stray` means that more than one has decisions, or that more
+   * than one decision is unretained.
+   */
   decision: {
     /** Cluster with an unretained decision. */
     current?: string;
     /** Clusters with a decision whose reason is RetainedForFailover. */
     retained: string[];
-    /** Highest `D/token` of a PD. */
+    /** The highest `D/token` of any PlacementDecision. */
     token?: Token;
     stray: boolean;
   };
-  /** Of both clusters of the site. */
+  /** Has an entry for both clusters of the site. */
   clusters: Record<string, HubClusterFacts>;
-  /** P2, where asked for. */
+  /** The result of validating the spec (P2), if requested. */
   judgement?: Judgement;
 }
 
 export interface DrpcFacts {
   generation: number;
   deleting: boolean;
-  /** Its status is not the workflow's: it is gone, or the bridge has written a trouble into it. */
+  /** The status is not what the workflow last wrote: it is missing, or the bridge has reported a problem in it. */
   isStatusStale?: boolean;
-  /** Text of `D/plan`, cut at 4 KB. */
+  /** The value of `D/plan`, truncated to 4 KB. */
   plan?: string;
   lastAction?: string;
   lastCluster?: string;
@@ -174,13 +188,13 @@ export interface DrpcFacts {
 }
 
 export interface HubClusterFacts {
-  /** ManifestWork of the VRG. Undefined: 404. */
+  /** The VRG's ManifestWork. Undefined if not found. */
   work?: WorkFacts;
-  /** While it retires: uid of the ManifestWork of the namespace; undefined: 404. */
+  /** During deletion: the UID of the namespace's ManifestWork. Undefined if not found. */
   namespaceWork?: string;
-  /** While it retires: uid of the view of the VRG. */
+  /** During deletion: the UID of the VRG's view. */
   view?: string;
-  /** Undefined: no DRCluster of that name. */
+  /** Undefined if there is no DRCluster with this name. */
   drCluster?: {
     deleting: boolean;
     /** Condition Fenced is True at metadata.generation. */
@@ -188,15 +202,18 @@ export interface HubClusterFacts {
     /** replicationIDs whose FailoverActivated is True in status.maintenanceModes. */
     activated: string[];
   };
-  /** MaintenanceMode MWs in its namespace that carry this plan's `D/claim.<uid>`: replicationIDs. */
+  /**
+   * The replicationIDs of the MaintenanceMode ManifestWorks in the cluster's namespace that carry this plan's
+   * `D/claim.<uid>`.
+   */
   claims: string[];
 }
 
-/** ManifestWork of a VRG: what it says, not what became of it. */
+/** The desired state in a VRG's ManifestWork, as opposed to the state on the cluster. */
 export interface WorkFacts {
   uid: string;
   deleting: boolean;
-  /** While it is being deleted. */
+  /** Set only while it is being deleted. */
   finalizers?: string[];
   /** `R/drpc-uid` in its VRG. */
   drpcUid?: string;
@@ -207,15 +224,18 @@ export interface WorkFacts {
   prepareForFinalSync: boolean;
   runFinalSync: boolean;
   test?: string;
-  /** Whether its content is what it would be if written now with the same state (peerClasses, profiles, selector…). */
+  /**
+   * Whether rewriting it now with the same state would leave its content unchanged (peerClasses, profiles, selector and
+   * so on).
+   */
   isCurrent: boolean;
-  /** Applied=False, and why: explains only. */
+  /** The reason for Applied=False. Informational only. */
   notApplied?: string;
-  /** It holds no VRG that can be read: somebody has edited it. */
+  /** It was edited and no longer contains a readable VRG. */
   malformed?: true;
 }
 
-/** P2: of the DRPC's generation at the time of reading. */
+/** The result of validating the spec (P2), for the DRPC's generation at the time of the read. */
 export type Judgement =
   | { kind: 'Accepted'; generation: number; warnings: { reason: string; message: string }[] }
   | { kind: 'Awaited'; generation: number; message: string }
@@ -224,7 +244,7 @@ export type Judgement =
       generation: number;
       reason: string;
       message: string;
-      /** What the clusters hold is not taken over. */
+      /** The resources on the clusters must not be adopted. */
       isForeign?: true;
     };
 
@@ -233,67 +253,78 @@ export type Judgement =
 export interface WriteTask<S = PlacementAuthority | PlacementAuthority<DrClusterDesired>> {
   authority: S;
   site: Site;
-  /** Tokens stand on VRGs and PDs; absent for all other targets. */
+  /** Set only for writes to VRGs and PlacementDecisions. */
   token?: Token;
   mutation: Mutation;
-  /** As of a look. */
+  /** Allows cached reads, as in {@link ObserveTask}. */
   mayRecall?: true;
 }
 
-/** How a VRG manifest is to be; all else the activity builds from DRPC, DRPolicy, DRClusters and settings. */
+/**
+ * The desired state of a VRG manifest. The activity builds the rest from the DRPC, DRPolicy, DRClusters and settings.
+ */
 export interface VrgWant {
   replicationState: 'primary' | 'secondary';
-  /** `''`: none; absent: left as it is. */
+  /** `''` clears the action. If absent, the action is left unchanged. */
   action?: PlacementAction | '';
   prepareForFinalSync: boolean;
   runFinalSync: boolean;
   dryRun: boolean;
-  /** Annotation `R/test-failover-dryrun`; absent: left as it is (agents never remove an annotation). */
+  /** Annotation `R/test-failover-dryrun`. If absent, it is left unchanged (agents never remove an annotation). */
   test?: 'true' | 'false';
 }
 
 export type Mutation =
-  /** ManifestWork of the application's namespace, Orphan. */
+  /** The ManifestWork of the application's namespace, with delete option Orphan. */
   | { kind: 'namespace'; cluster: string }
   /** ManifestWork of the VRG, and its view. */
   | { kind: 'vrg'; cluster: string; want: VrgWant }
-  /** ManifestWork made from the VRG in its view, all of its spec unchanged, with our uid (P13.3). */
+  /** A ManifestWork built from the VRG in the view, with its spec unchanged and our UID (P13.3). */
   | { kind: 'adopt'; cluster: string }
-  /** The decisions, whole: `current` unretained, each `retained` with reason RetainedForFailover. `null`: none. First the token. */
+  /**
+   * Replaces all decisions: `current` is unretained (`null` for none), and each of `retained` has reason
+   * RetainedForFailover. The token is written first.
+   */
   | { kind: 'decision'; current: string | null; retained: string[] }
   /** Finalizer and annotations of P1.5 on the Placement. */
   | { kind: 'placement' }
-  /** MaintenanceMode MW on `cluster` with our claim (P14.3). */
+  /** A MaintenanceMode ManifestWork on `cluster` with our claim (P14.3). */
   | { kind: 'claim'; cluster: string; replicationId: string; storageProvisioner: string }
-  /** Takes our claims off all MaintenanceMode MWs of these clusters; the last one deletes the MW. */
+  /**
+   * Removes our claims from all MaintenanceMode ManifestWorks of these clusters. Removing the last claim deletes the
+   * ManifestWork.
+   */
   | { kind: 'release'; clusters: string[] }
-  /** Of a DRCluster: NetworkFence MW on the peer. */
+  /** For a DRCluster: the NetworkFence ManifestWork on the peer. */
   | { kind: 'fence'; state: 'Fenced' | 'Unfenced'; peer: string }
-  /** Of a DRCluster: MW `ramen-dr-cluster`. */
+  /** For a DRCluster: the ManifestWork `ramen-dr-cluster`. */
   | { kind: 'drCluster' }
-  /** Of a DRCluster: claims on its MaintenanceMode MWs without an open plan. */
+  /** For a DRCluster: removes MaintenanceMode claims that have no open plan. */
   | { kind: 'sweepClaims'; uids: string[] };
 
 export type WriteResult =
-  /** `decision`: of a write of decisions, what the hub has answered to it. */
+  /** For a write of decisions, `decision` is the hub's response. */
   | { kind: 'Written'; decision?: HubFacts['decision'] }
-  /** It said all of that already, the token included: also after an answer that was lost. */
+  /** The object already had this content and token, for example after a lost response. */
   | { kind: 'Unchanged' }
-  /** A higher token is there; nothing was written. */
+  /** The object has a higher token, so nothing was written. */
   | { kind: 'Superseded'; token: Token }
-  /** Somebody writes at the same time: five attempts lost. Asked again. */
+  /** Update conflict after five attempts. The workflow retries. */
   | { kind: 'Conflict'; message: string }
-  /** The object is being deleted: it is awaited. */
+  /** The object is being deleted. The workflow waits until it is gone. */
   | { kind: 'Deleting'; message: string }
-  /** The MW carries another drpc-uid: adoption. */
+  /** The ManifestWork carries a different drpc-uid, which triggers adoption. */
   | { kind: 'OtherOwner'; uid: string }
   | { kind: 'Forbidden'; message: string }
-  /** 422, or content that cannot be built (such as: the DRPolicy is gone and no manifest has been before). */
+  /**
+   * A 422 response, or content that cannot be built (for example, the DRPolicy is gone and there is no earlier
+   * manifest).
+   */
   | { kind: 'Invalid'; message: string }
-  /** What it should be in is missing: the Placement, the cluster's namespace. */
+  /** The parent is missing: the Placement or the cluster's namespace. */
   | { kind: 'Missing'; message: string }
   | { kind: 'LeaseHeld'; message: string }
-  /** Final: seal, workflow or generation (P16). */
+  /** The seal, workflow or generation is invalid. Not retryable (P16). */
   | { kind: 'NotSealed'; message: string };
 
 /* ----------------------------------------------------------------- remove */
@@ -305,15 +336,15 @@ export interface RemoveTask<S = PlacementAuthority | PlacementAuthority<DrCluste
     | { kind: 'vrgWork' | 'namespaceWork' | 'view'; cluster: string; uid: string }
     /** Finalizer and annotations of the Placement. */
     | { kind: 'placement'; uid: string }
-    /** Of a DRCluster: NetworkFence MW and view on the peer; MW `ramen-dr-cluster`. */
+    /** For a DRCluster: the NetworkFence ManifestWork and view on the peer, or the ManifestWork `ramen-dr-cluster`. */
     | { kind: 'fenceWork'; peer: string; uid: string }
     | { kind: 'clusterWork'; uid: string };
 }
 
 export type RemoveResult =
-  /** Deletion is requested; whether it is gone the next look says. */
+  /** Deletion was requested. The next observation shows whether the object is gone. */
   | { kind: 'Requested' }
-  /** 404, or another uid: what was meant is gone. */
+  /** The object was not found or has a different UID. */
   | { kind: 'Gone' }
   | { kind: 'Forbidden'; message: string }
   | { kind: 'LeaseHeld'; message: string }
@@ -326,7 +357,7 @@ export interface StoreTask {
   site: Site;
 }
 
-/** P3.7: the newest primary that any profile of both clusters knows. */
+/** The newest primary recorded in any S3 profile of either cluster (P3.7). */
 export type StoreAnswer =
   | {
       kind: 'Found';
@@ -347,7 +378,7 @@ export type StoreAnswer =
 
 export interface ObserveClusterTask {
   authority: PlacementAuthority<DrClusterDesired>;
-  /** Lists the bucket anew (10 s); else only the hub is read. */
+  /** Also lists the bucket (10 s). Otherwise only the hub is read. */
   store: boolean;
 }
 
@@ -355,31 +386,34 @@ export interface ObserveClusterTask {
 export interface DrClusterObservation {
   at: string;
   leaseHeld: boolean;
-  /** Undefined: the DRCluster is gone. */
+  /** Undefined if the DRCluster no longer exists. */
   deleting?: boolean;
   generation?: number;
-  /** Of the profile of its spec; only where asked for. */
+  /** The result for the S3 profile in the spec, if requested. */
   store?: { kind: 'Listed' } | { kind: 'NoS3' } | { kind: 'UnknownProfile' | 'Failed'; message: string };
-  /** MW `ramen-dr-cluster`. Undefined: 404. */
+  /** The ManifestWork `ramen-dr-cluster`. Undefined if not found. */
   clusterWork?: { uid: string; deleting: boolean; notApplied?: string };
-  /** Names of DRPolicies that name it. */
+  /** Names of the DRPolicies that reference this cluster. */
   policies: string[];
-  /** The other clusters of these policies; the first, by name, is asked to fence. */
+  /** The other clusters in those policies. The first by name performs the fencing. */
   peers: string[];
-  /** `cidrs` and storage annotations are there (else `FenceError`). */
+  /** Whether `cidrs` and the storage annotations are set. If not, the result is `FenceError`. */
   fenceable: { ok: true } | { ok: false; message: string };
-  /** NetworkFence MW on `peer`, and what its view says. Undefined: 404. */
+  /** The NetworkFence ManifestWork on `peer` and the state in its view. Undefined if not found. */
   fence?: {
     peer: string;
     uid: string;
     deleting: boolean;
     state: string;
-    /** View: fresh result. */ result?: string;
+    /** The view's result, if fresh. */ result?: string;
     message?: string;
   };
-  /** A failover whose old home it is, before the write of F9, while the other cluster, not fenced, has an unretained decision. */
+  /**
+   * A failover away from this cluster that blocks unfencing: it has not made the write of F9, and the other cluster is
+   * not fenced and has an unretained decision.
+   */
   heldBy?: string;
-  /** MaintenanceMode MWs in its namespace, from their views. */
+  /** The MaintenanceMode ManifestWorks in the cluster's namespace, read from their views. */
   maintenanceModes: {
     storageProvisioner: string;
     targetID: string;
@@ -387,19 +421,22 @@ export interface DrClusterObservation {
     conditions: { type: string; status: 'True' | 'False' | 'Unknown'; reason: string; message: string }[];
     /** Uids of DRPCs that claim it. */
     claims: string[];
-    /** Of these, those without an open plan (`D/plan` done, or no such DRPC). */
+    /** The claims without an open plan (`D/plan` is done, or the DRPC does not exist). */
     staleClaims: string[];
   }[];
 }
 
-/** On the worker's queue. Observe and store 15 s, write and remove 30 s, one attempt of `store`. */
+/**
+ * These run on the worker's task queue. Observe and store take up to 15 s, write and remove up to 30 s. `store` makes
+ * one attempt.
+ */
 export interface PlacementActivities {
   'placement.observe': (task: ObserveTask) => Promise<Observation>;
   'placement.observeCluster': (task: ObserveClusterTask) => Promise<DrClusterObservation>;
   'placement.write': (task: WriteTask) => Promise<WriteResult>;
   'placement.remove': (task: RemoveTask) => Promise<RemoveResult>;
   'placement.store': (task: StoreTask) => Promise<StoreAnswer>;
-  /** Local: whether the bridge has said this (`sealedResolve`). */
+  /** Local activity that verifies the bridge's seal on a manual request (`sealedResolve`). */
   'placement.vouchResolve': (task: {
     entity: EntityIdentity;
     resolve: Resolve;

@@ -1,14 +1,15 @@
 /**
- * What bridge, client, worker, activities and workflows of placements agree on (docs/dev/contracts/placement.md). What passes Temporal
- * is names, tokens and small facts: never a manifest, a Secret, or the content of a store. Nobody is believed because he can
- * reach Temporal: what begins something carries the bridge's seal, and every activity checks it (P16).
+ * The placement contract between the bridge, client, worker, activities and workflows
+ * (docs/dev/contracts/placement.md). Only names, tokens and small facts pass through Temporal, never a manifest, a
+ * Secret or the content of an S3 store. Access to Temporal grants no authority: every request carries the bridge's
+ * seal, and every activity verifies it (P16).
  *
  * | From   | To                         | By                                                                    |
  * | ------ | -------------------------- | --------------------------------------------------------------------- |
  * | bridge | `drPlacement`, `drCluster` | signals `desired`, `retire`, `look` of every entity; signal `resolve` |
  * | client | `drPlacement`              | query `progress`                                                      |
  *
- * Activities stand in `contract-activities.ts`.
+ * The activities are declared in `contract-activities.ts`.
  */
 import type { PlacementAction, PlanAction, RecordedPlan } from '../../api/placement/recorded-plan.js';
 import type { StepRequest } from '../../api/placement/requests.js';
@@ -16,55 +17,54 @@ import type { Desired, EntityIdentity, Retirement } from '../core/contract-entit
 
 export type { PlacementAction, RecordedPlan };
 
-/** Types of workflows. */
 export const PLACEMENT_WORKFLOWS = {
-  /** Looks after one DRPlacementControl (P16). */
+  /** Manages one DRPlacementControl (P16). */
   placement: 'drPlacement',
-  /** Looks after one DRCluster (P14.2, P14.3). */
+  /** Manages one DRCluster (P14.2, P14.3). */
   cluster: 'drCluster',
 } as const;
 
-/** What the ids of all workflows of DRPlacementControls in a cluster begin with; then `<namespace>/<name>/<uid8>/<epoch>`. */
+/** The workflow ID prefix of a cluster's DRPlacementControls. It is followed by `<namespace>/<name>/<uid8>/<epoch>`. */
 export const placementIdPrefix = (cluster: string): string => `drpc/${cluster}/`;
-/** What the ids of all workflows of DRClusters in a cluster begin with; then `<name>/<uid8>/<epoch>`. */
+/** The workflow ID prefix of a cluster's DRClusters. It is followed by `<name>/<uid8>/<epoch>`. */
 export const clusterIdPrefix = (cluster: string): string => `drcluster/${cluster}/`;
 
-/** Signals beyond those of every entity. */
+/** Signals in addition to those that every entity handles. */
 export const PLACEMENT_SIGNALS = {
-  /** A {@link Resolve}. Also an update of the same name, which answers with {@link ResolveOutcome}. */
+  /** Carries a {@link Resolve}. An update with the same name returns a {@link ResolveOutcome}. */
   resolve: 'resolve',
 } as const;
-/** Query of `drPlacement`, without an argument: {@link PlacementProgress}. */
+/** A query of `drPlacement` that takes no argument and returns {@link PlacementProgress}. */
 export const PLACEMENT_PROGRESS_QUERY = 'progress';
 
-/** What `drPlacement` is told of its object: `Desired.spec`. All else activities read live. */
+/** The part of the object that `drPlacement` receives as `Desired.spec`. Activities read the rest from the cluster. */
 export interface PlacementDesired {
-  /** Absent: nothing is asked for but the first deploy. */
+  /** If absent, only the initial deploy is requested. */
   action?: PlacementAction;
   preferredCluster?: string;
   failoverCluster?: string;
   dryRun?: boolean;
-  /** Of the whole spec: what changed besides the fields above is laid into manifests when idle. */
+  /** Digest of the whole spec. Changes to other fields are applied to the manifests while no plan is running. */
   digest: string;
-  /** Whether `protectedNamespaces` is set: its PVCs and workload are removed by a person. */
+  /** Whether `protectedNamespaces` is set, in which case the user removes the PVCs and the workload. */
   isDiscovered?: boolean;
   /** Name of the DRPolicy, for search attribute DrPlan. */
   policy?: string;
-  /** Name of the Placement: it is released even where the object is gone. */
+  /** Name of the Placement, so that it can be released even after the DRPC is gone. */
   placement?: string;
-  /** Whether search attributes are registered; upserting others would fail the workflow task. */
+  /** Whether the search attributes are registered. Upserting unregistered ones would fail the workflow task. */
   searchAttributes?: boolean;
-  /** Settings of the bridge. Absent ones: {@link PLACEMENT_TIMES}. */
+  /** Overrides from the bridge's settings. Defaults are in {@link PLACEMENT_TIMES}. */
   times?: Partial<PlacementTimes>;
-  /** History events after which a waiting run continues as new. Absent: 2000. */
+  /** The number of history events after which a waiting run continues as new. Defaults to 2000. */
   maxEvents?: number;
 }
 
-/** Times in milliseconds (P11). Inputs, so that tests shorten them. */
+/** Durations in milliseconds (P11). They are workflow inputs so that tests can shorten them. */
 export interface PlacementTimes {
-  /** Scale of every poll interval and pause: 1 = 2 s, 10 s, 60 s, 10 min. */
+  /** Multiplier for every poll interval and pause. At 1 they are 2 s, 10 s, 60 s and 10 min. */
   pollScale: number;
-  /** Bounds of waits, after which `Stuck` is set (P11.2). */
+  /** This and the next six fields are the time limits after which a wait sets `Stuck` (P11.2). */
   answer: number;
   applied: number;
   gate: number;
@@ -72,15 +72,15 @@ export interface PlacementTimes {
   finalSync: number;
   restore: number;
   delete: number;
-  /** Least time between two repairs of drift (P3.8), and between two looks at a paused adoption (P13.4). */
+  /** Minimum interval between drift repairs (P3.8), and between rechecks of a paused adoption (P13.4). */
   repair: number;
-  /** Least time between two Events about a wait that is stuck (P10.6). */
+  /** Minimum interval between Events about a stuck wait (P10.6). */
   remind: number;
-  /** A second higher fence within this time means that somebody else writes (P13.4). */
+  /** A second higher fence within this time means that another controller is writing (P13.4). */
   superseded: number;
 }
 
-/** Times of a usual installation. */
+/** The default durations. */
 export const PLACEMENT_TIMES: PlacementTimes = {
   pollScale: 1,
   answer: 120_000,
@@ -96,32 +96,35 @@ export const PLACEMENT_TIMES: PlacementTimes = {
 };
 
 /**
- * A person's word, from annotation `D/resolve` or `D/abandon` (P1.5), sealed by the bridge once it knows who gave it.
- * `skip` ends only what P11.3 lists. `abandon` is P12.3: of a cluster, or, while deleting, of the plan (`what: 'plan'`).
+ * A manual request from the annotation `D/resolve` or `D/abandon` (P1.5). The bridge seals it once it has identified
+ * the requester. `skip` applies only to the steps listed in P11.3. `abandon` (P12.3) applies to a cluster or, during
+ * deletion, to the plan (`what: 'plan'`).
  */
 export type Resolve = StepRequest & {
-  /** The same id is heeded once. */
+  /** Each ID is handled only once. */
   id: string;
-  /** RFC 3339: when it was said. */
+  /** When the request was made (RFC 3339). */
   at: string;
   requestedBy?: string;
   /** The bridge's seal of {@link sealedResolve}. */
   seal: string;
 };
 
-/** What became of a {@link Resolve}. */
 export type ResolveOutcome = { kind: 'done'; message: string } | { kind: 'refused'; message: string };
 
-/** What the seal of a {@link Resolve} covers: it is for one object, in one epoch. Purpose `resolve`. */
+/**
+ * The content that the seal of a {@link Resolve} covers, with purpose `resolve`. It binds the request to one object and
+ * one epoch.
+ */
 export const sealedResolve = (
   { workflowId, uid }: Pick<EntityIdentity, 'workflowId' | 'uid'>,
   { seal: _, ...resolve }: Omit<Resolve, 'seal'> & { seal?: string },
 ): unknown => ({ workflowId, uid, resolve });
 
-/** Who asks for an effect: activities check every seal of it, their own workflow, and the generation (P16). */
+/** The authorization for an effect. Activities verify its seals, their own workflow and the generation (P16). */
 export interface PlacementAuthority<S = PlacementDesired> {
   entity: EntityIdentity;
-  /** The newest that the bridge has said, not the one whose plan runs. */
+  /** The latest spec from the bridge, which may be newer than that of the running plan. */
   desired: Desired<S>;
   retire?: Retirement;
 }
@@ -129,16 +132,16 @@ export interface PlacementAuthority<S = PlacementDesired> {
 /** `<fence>.<plan>.<write>`, compared as numbers (P3.2). */
 export type Token = string;
 
-/** One condition as the workflow states it; the bridge adds lastTransitionTime. */
+/** A condition as the workflow reports it. The bridge adds lastTransitionTime. */
 export interface PlacementCondition {
   status: 'True' | 'False' | 'Unknown';
   reason: string;
   message: string;
-  /** Of the plan that proved it (P10.3). */
+  /** The generation of the plan that established the condition (P10.3). */
   observedGeneration: number;
 }
 
-/** An Event for people (P10.6). */
+/** A Kubernetes Event (P10.6). */
 export interface PlacementEvent {
   type: 'Normal' | 'Warning';
   reason: string;
@@ -146,30 +149,30 @@ export interface PlacementEvent {
 }
 
 /**
- * One step of status: what `mirror` and `record.status` carry. It holds the whole of what the workflow owns; the bridge writes
- * every one of them, in order, and lays them over what it projects itself (P10.1, P10.5).
+ * One status update, as carried by `mirror` and `record.status`. It contains every field that the workflow owns. The
+ * bridge writes each update in order, on top of the fields that it computes itself (P10.1, P10.5).
  */
 export interface PlacementUpdate {
-  /** Absent = never set yet. */
+  /** Absent until first set. */
   phase?: string;
   progression?: string;
-  /** The newest generation that was judged. */
+  /** The latest generation that was evaluated. */
   observedGeneration: number;
   /** Set once, from preferredCluster. */
   preferredDecision?: { clusterName: string; clusterNamespace: string };
-  /** RFC 3339. `null`: none. */
+  /** An RFC 3339 time, or `null` for none. */
   actionStartTime?: string | null;
-  /** Go duration, such as `1m2.5s`; only once the plan is over. `null`: none. */
+  /** A Go duration such as `1m2.5s` once the plan has ended, otherwise `null`. */
   actionDuration?: string | null;
-  /** Those that the workflow owns; Protected is the bridge's. */
+  /** The conditions that the workflow owns. The bridge owns Protected. */
   conditions: Partial<Record<'Available' | 'PeerReady' | 'Stuck' | 'Progressing', PlacementCondition>>;
-  /** Steps that ended since the update before, for `drover_placement_step_seconds`. */
+  /** Steps that ended since the previous update, for `drover_placement_step_seconds`. */
   ended?: { action: string; step: string; seconds: number }[];
   /** To be emitted once. */
   events?: PlacementEvent[];
 }
 
-/** What the query `progress` answers. */
+/** The result of the `progress` query. */
 export interface PlacementProgress {
   generation: number;
   home?: string;
@@ -178,17 +181,17 @@ export interface PlacementProgress {
   past: PlanView[];
   /** A request that waits for the running plan. */
   waiting?: { generation: number; action: string; target: string; until: string };
-  /** Why adoption holds everything (P13.4). */
+  /** Why adoption is paused (P13.4). */
   paused?: { answer: 'Stop' | 'AllowFailover'; message: string };
   stuck?: { reason: string; message: string; since: string };
-  /** Newest answer of each cluster, and when it was read. */
+  /** The latest result from each cluster, and when it was read. */
   answers: Record<
     string,
     { kind: 'Found' | 'Absent' | 'Unknown'; at?: string; state?: string; message?: string }
   >;
 }
 
-/** A plan for people. */
+/** A plan as it is shown to users. */
 export interface PlanView {
   plan: number;
   fence: number;
@@ -201,13 +204,13 @@ export interface PlanView {
   startedAt: string;
   endedAt?: string;
   done?: RecordedPlan['done'];
-  /** In order; the last one is under way unless the plan is over. */
+  /** In order. The last step is in progress unless the plan has ended. */
   steps: { step: string; summary: string; startedAt: string; provenAt?: string }[];
-  /** Of the step under way. */
+  /** The current part of the step in progress. */
   part?: 'gate' | 'write' | 'proof' | 'after' | 'end';
 }
 
-/** What `drCluster` is told of its object. */
+/** The part of the object that `drCluster` receives. */
 export interface DrClusterDesired {
   clusterFence?: 'Unfenced' | 'Fenced' | 'ManuallyFenced' | 'ManuallyUnfenced';
   s3ProfileName: string;
@@ -217,7 +220,7 @@ export interface DrClusterDesired {
   maxEvents?: number;
 }
 
-/** Status of a DRCluster, whole. */
+/** The complete status of a DRCluster. */
 export interface DrClusterUpdate {
   phase?: 'Available' | 'Starting' | 'Fencing' | 'Fenced' | 'Unfencing' | 'Unfenced';
   observedGeneration: number;

@@ -1,21 +1,20 @@
-/** What was written and is not there any more (P3.8). Pure, but for the writes. */
+/** Detects and repairs drift from what the workflow last wrote (P3.8). Pure, except for the writes. */
 import type { HubFacts, Mutation, Observation, WorkFacts } from './contract-activities.js';
 import { answerOf, decisionWords, isUnflaggedPrimary } from './facts.js';
 import { show, tell, timesFor, write } from './life.js';
 import type { Life } from './life.js';
 import type { PlacementState, WrittenDecision, WrittenVrg } from './state.js';
 
-/** Something that is to be written again. */
+/** An object that must be rewritten. */
 export interface Drift {
   mutation: Mutation;
-  /** What is wrong; absent: the spec has changed, which is no drift. */
+  /** Describes the drift. Absent if the rewrite only applies a spec change. */
   wrong?: string;
 }
 
-/** What differs from what was written last. */
 export function driftOf(state: PlacementState, obs: Observation): Drift[] {
   const drifts: Drift[] = [];
-  // A spec that is refused, or not judged yet, reaches no cluster.
+  // A spec that was rejected or not yet evaluated must not reach any cluster.
   const followsSpec = state.running === undefined && (obs.hub.drpc?.generation ?? 0) <= state.handled;
   for (const [cluster, written] of Object.entries(state.written)) {
     if (state.abandoned.includes(cluster)) continue;
@@ -26,7 +25,7 @@ export function driftOf(state: PlacementState, obs: Observation): Drift[] {
     drifts.push({ mutation: { kind: 'vrg', cluster, want }, ...(wrong !== undefined && { wrong }) });
   }
   const { decision } = state;
-  // Before the first plan the decisions are not ours.
+  // The workflow does not own the decisions until the first plan.
   if (
     decision !== undefined &&
     obs.hub.placement !== undefined &&
@@ -53,7 +52,7 @@ function wrongWithDecision(
     current ?? '',
     ...retained.toSorted(),
   ];
-  // Of two decisions that were adopted ours is merely the first: the other may be the one that keeps the volumes.
+  // If two decisions were adopted, ours is just the first. The other one may be what keeps the volumes alive.
   const hasStray =
     is.stray && (ours.current === null || written[ours.current]?.replicationState === 'primary');
   if (!hasStray && named(is).join() === named(ours).join()) return undefined;
@@ -70,7 +69,7 @@ function wrongWithDecision(
 function wrongWith(written: WrittenVrg, cluster: string, obs: Observation): string | undefined {
   const work = obs.hub.clusters[cluster]?.work;
   if (work === undefined) return `the ManifestWork of ${cluster} is gone`;
-  // One that is being deleted is awaited: its agent clears up first.
+  // Wait for a ManifestWork that is being deleted, because its agent cleans up first.
   if (work.deleting) return undefined;
   if (work.malformed === true) return `the ManifestWork of ${cluster} cannot be read`;
   const field = differing(written, work);
@@ -92,15 +91,17 @@ function differing(written: WrittenVrg, work: WorkFacts): string | undefined {
   return written.test !== undefined && work.test !== written.test ? 'test annotation' : undefined;
 }
 
-/** Clusters whose view does not show what was written there: only a fresh answer tells whether it is gone. */
+/** Clusters whose view lacks the VRG that was written there. Only a fresh read can confirm that it is gone. */
 export const seemGone = ({ state, obs }: Life): string[] =>
   Object.keys(state.written).filter((cluster) => obs?.clusters[cluster]?.kind === 'Absent');
 
-/** Mends what drifted, each object at most once in a while; gives back whether somebody else has taken over. */
+/**
+ * Repairs drift, each object at most once per repair interval. Returns `adopt` if another controller has taken over.
+ */
 export async function mend(life: Life, obs: Observation): Promise<'adopt' | undefined> {
   const { state, effects } = life;
   const now = effects.now();
-  // What was seen is older than what was written.
+  // The observation predates the last write.
   if (life.hasWritten === true) return undefined;
   const allowedAt = (object: string): number =>
     (state.mendedAt?.[object] ?? -Infinity) + timesFor(life).repair;
@@ -115,11 +116,11 @@ export async function mend(life: Life, obs: Observation): Promise<'adopt' | unde
     const result = await write(
       life,
       mutation,
-      wrong === undefined ? 'follow the spec' : 'mend what was changed',
+      wrong === undefined ? 'apply the spec change' : 'repair drift',
     );
     if (result.kind === 'adopt') return 'adopt';
     if (wrong !== undefined) told.push(wrong);
-    if (result.kind === 'failed') told.push(`it could not be written: ${result.message}`);
+    if (result.kind === 'failed') told.push(`the repair failed: ${result.message}`);
     if (wrong !== undefined || result.kind === 'failed')
       state.mendedAt = { ...state.mendedAt, [objectOf(drift)]: now };
   }

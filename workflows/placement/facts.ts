@@ -1,10 +1,9 @@
-/** What an observation says: small questions that steps, requests and adoption ask alike. Pure. */
+/** Predicates over an observation, shared by steps, requests and adoption. Pure. */
 import type { ClusterAnswer, Observation, VrgFacts, VrgWant, WorkFacts } from './contract-activities.js';
 
-/** A cluster's answer that was Found. */
 export type Found = Extract<ClusterAnswer, { kind: 'Found' }>;
 
-/** What a cluster has said; a cluster that was not asked has said nothing. */
+/** A cluster's result. It is Unknown if the cluster was not read. */
 export const answerOf = (obs: Observation, cluster: string): ClusterAnswer =>
   obs.clusters[cluster] ?? { kind: 'Unknown', reason: 'NoAnswer', message: 'it was not asked' };
 
@@ -16,7 +15,7 @@ export const found = (obs: Observation, cluster: string): Found | undefined => {
 export const workOf = (obs: Observation, cluster: string): WorkFacts | undefined =>
   obs.hub.clusters[cluster]?.work;
 
-/** Whether the VRG says what its status is about (P3.5). */
+/** Whether the VRG's status is up to date with its spec and it is not being deleted (P3.5). */
 const isSettled = (vrg: VrgFacts): boolean => !vrg.deleting && vrg.observedGeneration === vrg.generation;
 
 /** Whether a condition is True at the VRG's generation (P3.5). */
@@ -33,7 +32,7 @@ export const isSecondaryProven = (answer: ClusterAnswer): boolean =>
   answer.vrg.replicationState === 'secondary' &&
   answer.vrg.state === 'Secondary';
 
-/** "Ready" (P3.5). `without`: a condition that a person has let go of (P11.3). */
+/** "Ready" (P3.5). `without` names a condition that the user has skipped (P11.3). */
 export const isReady = (answer: ClusterAnswer, without?: string): boolean =>
   answer.kind === 'Found' &&
   answer.fresh &&
@@ -42,17 +41,16 @@ export const isReady = (answer: ClusterAnswer, without?: string): boolean =>
   answer.vrg.state === 'Primary' &&
   ['DataReady', 'ClusterDataReady'].every((type) => type === without || holds(answer.vrg, type));
 
-/** Whether a VRG says primary, and is no test. */
+/** Whether the VRG's spec is primary and not a dry run. */
 export const isPrimary = (answer: ClusterAnswer): boolean =>
   answer.kind === 'Found' && answer.vrg.replicationState === 'primary' && !answer.vrg.dryRun;
 
 export { isSettled };
 
-/** The cluster of two that is not this one. */
 export const otherOf = ([a, b]: readonly [string, string], cluster: string): string =>
   cluster === a ? b : a;
 
-/** What was last seen of a cluster, for people. */
+/** Describes a cluster's last observed state for a status message. */
 export function seenOf(answer: ClusterAnswer): string {
   switch (answer.kind) {
     case 'Found': {
@@ -69,7 +67,7 @@ export function seenOf(answer: ClusterAnswer): string {
   }
 }
 
-/** Decisions, for people. */
+/** Describes the decisions for a status message. */
 export const decisionWords = ({
   current,
   retained,
@@ -85,16 +83,19 @@ export const decisionWords = ({
     ...(stray === true ? ['beside a second one'] : []),
   ].join(' ');
 
-/** What is said of a ManifestWork that is being deleted. */
+/** Describes a ManifestWork that is being deleted. */
 export const whyHeld = ({ finalizers = [] }: WorkFacts): string =>
   `its ManifestWork is being deleted, and has the finalizers ${finalizers.join(', ')}`;
 
-/** Whether a relocate has left a cluster primary with a flag. Its claims may be deleted, and held by that flag alone (P4.4b). */
+/**
+ * Whether a relocate left the cluster primary with a final sync flag set. Its PVCs may be deleted and held only by that
+ * flag (P4.4b).
+ */
 export const hasFinalSyncFlag = (obs: Observation, cluster: string): boolean =>
   [found(obs, cluster)?.vrg, workOf(obs, cluster)].some(
     (vrg) => vrg?.replicationState === 'primary' && (vrg.prepareForFinalSync || vrg.runFinalSync),
   );
 
-/** Whether a manifest says primary without such a flag: its volumes go with its decision (P4.4a). */
+/** Whether a manifest is primary without a final sync flag. Removing its decision then deletes its volumes (P4.4a). */
 export const isUnflaggedPrimary = (vrg: VrgWant | undefined): boolean =>
   vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync;

@@ -1,6 +1,7 @@
 /**
- * How a placement is looked after, from look to look: adopt, judge the newest request, mend what drifted, go on with the plan,
- * wait. It knows nothing of Temporal: what it does goes through {@link Effects}, so that tests run it on two clusters in memory.
+ * The context of a placement's reconcile loop, and the operations that all its parts share. The loop adopts, evaluates
+ * the latest request, repairs drift, runs the plan and waits. It does not depend on Temporal: all side effects go
+ * through {@link Effects}, so tests can run it against two in-memory clusters.
  */
 import type { Desired, Retirement } from '../core/contract-entity.js';
 import type {
@@ -32,44 +33,44 @@ import type { StuckReason } from './terms.js';
 import { adviceOf, boundMs, patientPollAfter, pollAfter, timesOf, wayOutOfPause } from './waits.js';
 import type { Step } from './steps.js';
 
-/** What a placement does to the world. */
+/** The side effects of a placement. */
 export interface Effects {
-  /** Milliseconds. */
+  /** The current time in milliseconds. */
   now: () => number;
   observe: (task: Omit<ObserveTask, 'authority' | 'site'>, summary: string) => Promise<Observation>;
   write: (mutation: Mutation, token: Token | undefined, summary: string) => Promise<WriteResult>;
   remove: (target: RemoveTask['target'], summary: string) => Promise<RemoveResult>;
   store: (summary: string) => Promise<StoreAnswer>;
-  /** Awaited. */
+  /** Writes annotations and status, and resolves once they are stored. */
   record: (annotations: Record<string, string | null>, status: PlacementUpdate) => Promise<void>;
-  /** Written in order, not awaited. */
+  /** Queues a status update. Updates are written in order. */
   mirror: (update: PlacementUpdate) => void;
-  /** Takes the finalizer off. */
+  /** Removes the finalizer. */
   release: () => Promise<void>;
-  /** Until something is new, or a time has passed; `undefined` waits without a timer. */
+  /** Waits for a change or until the time has passed. `undefined` waits without a timer. */
   wait: (ms: number | undefined) => Promise<void>;
-  /** May continue as new, with this state. `ended`: a plan is over. */
+  /** A point at which the workflow may continue as new with this state. `ended` means that a plan has just ended. */
   rest: (state: PlacementState, ended: boolean) => Promise<void>;
   desired: () => Desired<PlacementDesired>;
   retiring: () => Retirement | undefined;
-  /** What persons have said since the last call. */
+  /** Returns the manual requests received since the last call. */
   words: () => Resolve[];
 }
 
-/** A placement that is looked after. Changed in place. */
+/** The in-memory context of one placement. It is mutated in place. */
 export interface Life {
   readonly effects: Effects;
   readonly name: { namespace: string; name: string; uid: string };
   state: PlacementState;
-  /** The newest observation. */
+  /** The latest observation. */
   obs?: Observation;
-  /** Of the views that it has read. */
+  /** The pace of the views that the latest observation read. */
   pace?: ObserveTask['pace'];
-  /** The newest answer of each cluster, with the time at which it was read. */
+  /** The latest result from each cluster, with the time at which it was read. */
   answers: Observation['clusters'];
-  /** What the stores said for the wait under way. */
+  /** The response of the S3 stores for the current wait. */
   store?: StoreAnswer;
-  /** What waits, for `progress` and status. */
+  /** The current wait, for `progress` and status. */
   waiting?: { reason: string; step: string; message: string };
   request?: {
     generation: number;
@@ -81,25 +82,25 @@ export interface Life {
     since: number;
     told?: string;
   };
-  /** The plan's position that the newest observation was made for. */
+  /** The plan position for which the latest observation was made. */
   lookedFor?: string;
-  /** The newest generation that was judged with the newest observation. */
+  /** The latest generation that was evaluated against the latest observation. */
   judged: number;
-  /** Whether something was written since the newest observation. */
+  /** Whether anything was written since the latest observation. */
   hasWritten?: boolean;
-  /** Milliseconds: when drift that was seen may be mended, or looked at fresh (P3.8). */
+  /** When observed drift may be repaired or confirmed by a fresh read, in milliseconds (P3.8). */
   mendAt?: number;
-  /** What is wrong until then. */
+  /** Descriptions of the drift that is waiting for repair. */
   unmended?: string[];
-  /** Everything is to be taken over anew. */
+  /** The next reconcile must run adoption. */
   mustAdopt: boolean;
   events: PlacementEvent[];
   ended: NonNullable<PlacementUpdate['ended']>;
-  /** The update that was sent last, without what is said once. */
+  /** The last update sent, as JSON without its Events and ended steps. */
   sent: string;
 }
 
-/** This workflow cannot go on: it ends, and the bridge begins another epoch (P13.2). */
+/** Ends this workflow because it cannot continue. The bridge then starts a new epoch (P13.2). */
 export class EpochOver extends Error {
   override readonly name = 'EpochOver';
   readonly reason: 'NotSealed' | 'HubPutBack' | 'OriginalControllerRan' | 'ObjectGone';
@@ -112,12 +113,12 @@ export class EpochOver extends Error {
 
 export const timesFor = ({ effects }: Life): PlacementTimes => timesOf(effects.desired().spec.times);
 
-/** Says something to people once. */
+/** Queues an Event for the next status update. */
 export function tell(life: Life, type: PlacementEvent['type'], reason: string, message: string): void {
   life.events.push({ type, reason, message });
 }
 
-/** What is under way, for condition Progressing (P10.4). */
+/** Builds the Progressing condition (P10.4). */
 function progressingOf({
   state,
   waiting,
@@ -138,7 +139,7 @@ function progressingOf({
       message: `${waiting?.message ?? summaryOf(name, running)}${asked}${refusal}`,
     };
   }
-  // Past its last step, and not yet over: a reverted test still shows the phase of the test.
+  // The plan is past its last step but has not ended, and a reverted test still shows the test's phase.
   if (running !== undefined)
     return {
       status: 'True',
@@ -158,7 +159,7 @@ function progressingOf({
   return { status: 'False', reason: 'Idle', message: '' };
 }
 
-/** Status as it is now, with what is said once. */
+/** Builds the current status update, and drains the queued Events and ended steps into it. */
 function takeUpdate(life: Life): { update: PlacementUpdate; isNew: boolean } {
   const lasting = updateOf(life.state, progressingOf(life));
   const text = JSON.stringify(lasting);
@@ -167,18 +168,21 @@ function takeUpdate(life: Life): { update: PlacementUpdate; isNew: boolean } {
   return { update: { ...lasting, events: life.events.splice(0), ended: life.ended.splice(0) }, isNew };
 }
 
-/** Shows what there is now, if it is new (P10.1). */
+/** Mirrors the current status if it has changed (P10.1). */
 export function show(life: Life): void {
   const { update, isNew } = takeUpdate(life);
   if (isNew) life.effects.mirror(update);
 }
 
-/** Writes annotations, and status with them; awaited. */
+/** Writes annotations together with the status, and waits until they are stored. */
 export async function record(life: Life, annotations: Record<string, string | null>): Promise<void> {
   await life.effects.record(annotations, takeUpdate(life).update);
 }
 
-/** The next token. Each attempt at a write has its own: an answer that was lost is known by it (P3.2). */
+/**
+ * Returns the next token. Each write attempt has its own, so that a write whose response was lost can be recognized
+ * (P3.2).
+ */
 export function nextToken({ state }: Life): Token {
   state.writes += 1;
   return formatToken({ fence: state.fence, plan: state.plan, write: state.writes });
@@ -186,14 +190,13 @@ export function nextToken({ state }: Life): Token {
 
 const TOKENED: ReadonlySet<Mutation['kind']> = new Set(['vrg', 'decision', 'adopt']);
 
-/** What came of a write, for whoever asked for it. */
 export type Written =
-  /** `decision`: what the hub has answered to a write of decisions. */
+  /** For a write of decisions, `decision` is the hub's response. */
   | { kind: 'done'; decision?: Observation['hub']['decision'] | undefined }
   | { kind: 'adopt' }
   | { kind: 'failed'; reason: StuckReason; message: string };
 
-/** Writes, and remembers what stands there now. */
+/** Performs a write and, if it succeeds, records the written value in the state. */
 export async function write(life: Life, mutation: Mutation, summary: string): Promise<Written> {
   const token = TOKENED.has(mutation.kind) ? nextToken(life) : undefined;
   life.hasWritten = true;
@@ -231,7 +234,7 @@ function remember({ state }: Life, mutation: Mutation, token: Token): void {
   }
 }
 
-/** Takes over what an observation says. */
+/** Updates the context and state from an observation. */
 export function learn(life: Life, obs: Observation): void {
   const { state } = life;
   life.obs = obs;
@@ -249,7 +252,7 @@ export function learn(life: Life, obs: Observation): void {
   }
 }
 
-/** Whether somebody writes under a higher fence than ours (P13.4). */
+/** Whether another controller has written with a higher fence than ours (P13.4). */
 export function isOverwritten({ state }: Life, obs: Observation): boolean {
   const isHigher = (token: Token | undefined): boolean => (parseToken(token)?.fence ?? 0) > state.fence;
   return (
@@ -261,11 +264,11 @@ export function isOverwritten({ state }: Life, obs: Observation): boolean {
   );
 }
 
-/** Whether the object has an older generation than one that was judged. */
+/** Whether the object's generation is lower than one that was already evaluated. */
 export const isRewound = ({ observed }: PlacementState, { hub }: Observation): boolean =>
   (hub.drpc?.generation ?? observed) < observed;
 
-/** Whether the hub shows less than we have written: it was put back (P3.8). */
+/** Whether the hub was rolled back, so that it shows an older state than the workflow has written (P3.8). */
 export const isPutBack = ({ state }: Life, obs: Observation): boolean =>
   isRewound(state, obs) ||
   (obs.hub.decision.token !== undefined &&
@@ -276,23 +279,25 @@ export const isPutBack = ({ state }: Life, obs: Observation): boolean =>
     return work?.token !== undefined && work.malformed !== true && compareTokens(work.token, token) < 0;
   });
 
-/** What a wait is about. */
 export interface Waiting {
   reason: StuckReason;
   cluster?: string | undefined;
   awaited: string;
   seen: string;
   bound: Step['bound'] | 'delete';
-  /** Milliseconds: since when. */
+  /** When the wait began, in milliseconds. */
   since: number;
   step: string;
   plan: number;
   endless?: boolean;
-  /** It is stuck at once. */
+  /** The wait counts as stuck immediately. */
   isFinal?: boolean;
 }
 
-/** Shows a wait, and that it is stuck once it is over its bound; then waits for something new (P10.4, P11). */
+/**
+ * Reports a wait in status, as Stuck once it exceeds its time limit, and then waits for a change or the next poll
+ * (P10.4, P11).
+ */
 export async function waitFor(life: Life, waiting: Waiting): Promise<void> {
   const { effects, state } = life;
   const times = timesFor(life);
@@ -304,7 +309,7 @@ export async function waitFor(life: Life, waiting: Waiting): Promise<void> {
   await effects.wait(isPatient ? patientPollAfter(age, times) : pollAfter(age, times));
 }
 
-/** Takes over into state what is waited for. */
+/** Records the current wait, and sets or clears Stuck. */
 export function noteWait(life: Life, waiting: Waiting, age: number): void {
   const { state, name, effects } = life;
   const times = timesFor(life);
@@ -341,7 +346,6 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
   if (isDue) tell(life, 'Warning', 'DRPCStuck', state.stuck.message);
 }
 
-/** Events and status of a placement that begins to be looked after. */
 export const openLife = (effects: Effects, name: Life['name'], state: PlacementState): Life => ({
   effects,
   name,
@@ -354,7 +358,6 @@ export const openLife = (effects: Effects, name: Life['name'], state: PlacementS
   mustAdopt: state.fence === 0,
 });
 
-/** Nothing is waited for any more. */
 export function clearWait(life: Life): void {
   delete life.waiting;
   delete life.store;

@@ -1,4 +1,4 @@
-/** The life of a placement, look by look (P4.2, P9, P11). */
+/** The reconcile loop of a placement (P4.2, P9, P11). */
 import { parsePlan } from '../../api/placement/recorded-plan.js';
 import { adoptNow, yieldsToOriginal } from './adopting.js';
 import { carryOut, isHeldBack, isUndisturbed, placeOf } from './carry-out.js';
@@ -31,7 +31,7 @@ import { noteTrouble } from './trouble.js';
 import { pollAfter } from './waits.js';
 import { heed } from './words.js';
 
-/** One look; true once it has retired. */
+/** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function look(life: Life): Promise<boolean> {
   const { state, effects } = life;
   if (life.mustAdopt && !(await adoptNow(life))) return false;
@@ -49,8 +49,9 @@ export async function look(life: Life): Promise<boolean> {
   const obs = await observe(life);
   if (await yieldsToOriginal(life, obs)) return false;
   if (obs.hub.drpc === undefined) {
-    // Deleted by force. At rest it is retired once the bridge says so; in the middle of a plan every copy is left as it is.
-    if (state.running !== undefined) throw new EpochOver('ObjectGone', 'its DRPlacementControl is gone');
+    // The object was force-deleted. An idle placement is cleaned up when the bridge sends `retire`. During a plan, both
+    // VRGs are left as they are.
+    if (state.running !== undefined) throw new EpochOver('ObjectGone', 'the DRPlacementControl no longer exists');
     await effects.wait(undefined);
   } else if (isOverwritten(life, obs)) giveWay(life);
   else if (isPutBack(life, obs)) life.mustAdopt = true;
@@ -61,7 +62,10 @@ export async function look(life: Life): Promise<boolean> {
   return false;
 }
 
-/** A hub that was put back to the last wait of a plan has all its tokens, but neither its end nor the status of that (P3.8). */
+/**
+ * Records the end of a plan again. A hub that was rolled back to the plan's last wait has all its tokens, but neither
+ * its end nor the final status (P3.8).
+ */
 async function recordLostEnd(life: Life, { hub }: Observation): Promise<void> {
   const { last, running } = life.state;
   if (running !== undefined || last?.done !== 'Completed') return;
@@ -74,7 +78,7 @@ async function heedWords(life: Life): Promise<void> {
   for (const said of life.effects.words()) await heed(life, said);
 }
 
-/** Looks at what the plan, the newest request and the manifests need. */
+/** Reads what the plan, the latest request and drift detection need. */
 async function observe(life: Life): Promise<Observation> {
   const { state, effects } = life;
   const { running, clusters = [] } = state;
@@ -95,14 +99,14 @@ async function observe(life: Life): Promise<Observation> {
     awaited: { ...awaitedOf(state, all), ...planned?.awaited },
     ...paceFor(life, { read: all, isAsking: asks.length > 0 }),
     ...(isBrief && { isBrief }),
-    // Only the first look for a check: a poll follows soon, while a wait may be long.
+    // Only the first read for a check may use the cache, because a poll follows soon. Later waits may be long.
     ...(isBrief && life.obs !== undefined && life.waiting === undefined && { mayRecall: true }),
     ...(isPending && {
       judge: { deployed: state.home !== undefined, ...(state.home !== undefined && { home: state.home }) },
     }),
   };
   const name = running === undefined ? undefined : stepNameOf(running);
-  const summary = running === undefined || name === undefined ? 'look' : `look: ${summaryOf(name, running)}`;
+  const summary = running === undefined || name === undefined ? 'observe' : `observe: ${summaryOf(name, running)}`;
   const obs = await effects.observe(task, summary);
   learn(life, obs);
   life.pace = task.pace;
@@ -112,13 +116,15 @@ async function observe(life: Life): Promise<Observation> {
   return obs;
 }
 
-/** Judges the newest request, and does what it asks of the running plan; false where a new look comes first. */
+/**
+ * Evaluates the latest request and applies it to the running plan. Returns false if a new observation is needed first.
+ */
 async function judge(life: Life, obs: Observation): Promise<boolean> {
   const { state, effects } = life;
   const desired = effects.desired();
   const retiring = effects.retiring() !== undefined;
   const isPending = desired.generation > state.handled;
-  // Where the hub is newer than what the bridge has said, what counts is still on its way.
+  // If the hub has a newer generation than the bridge has sent, wait for the bridge to send it.
   const isCurrent =
     life.judged === desired.generation && obs.hub.judgement?.generation === desired.generation;
   if (isPending && isCurrent && isAccepted(life, obs))
@@ -135,7 +141,7 @@ async function judge(life: Life, obs: Observation): Promise<boolean> {
   );
 }
 
-/** P2: whether the newest spec may ask for anything. */
+/** Whether the latest spec passed validation (P2). */
 function isAccepted(life: Life, { hub: { judgement } }: Observation): boolean {
   const { state, effects } = life;
   const { generation } = effects.desired();
@@ -181,7 +187,7 @@ function restoreAvailable({ state }: Life): void {
   state.shown = { ...shown, ...(refused.available !== undefined && { available: refused.available }) };
 }
 
-/** A request that waited is not asked for any more. */
+/** Drops a pending request that the spec no longer asks for. */
 function withdraw(life: Life): void {
   delete life.request;
   goOn(life);
@@ -259,7 +265,7 @@ async function holdRequest(
     tell(life, 'Normal', 'DRPCClusterSwitchFailed', wait.seen);
     life.request.told = names;
   }
-  // A target that has nothing yet is given its copy, as D4 would (F1).
+  // A target without a VRG gets a secondary one, as in D4 (F1).
   if (provision === undefined || obs.hub.clusters[provision]?.work !== undefined) return;
   const want = {
     replicationState: 'secondary' as const,
@@ -273,7 +279,7 @@ async function holdRequest(
   if (namespace.kind === 'done') await write(life, { kind: 'vrg', cluster: provision, want }, summary);
 }
 
-/** Mends, goes on with the plan, and waits where there is nothing else to do. */
+/** Repairs drift, then runs the plan or, without one, waits. */
 async function goOnWith(life: Life, obs: Observation): Promise<void> {
   const { state } = life;
   if ((await mend(life, obs)) === 'adopt') {
@@ -287,7 +293,7 @@ async function goOnWith(life: Life, obs: Observation): Promise<void> {
   else await idle(life, obs);
 }
 
-/** An old home that was given up answers after all, and its clean-up can go on (P12.3). */
+/** Whether an abandoned old primary is responding again, so that its cleanup can resume (P12.3). */
 function hasAbandonedReturned(state: PlacementState, obs: Observation): boolean {
   if (state.last?.done !== 'Abandoned') return false;
   const old = otherOf(state.last.clusters, state.last.target);
@@ -298,7 +304,7 @@ function hasAbandonedReturned(state: PlacementState, obs: Observation): boolean 
   );
 }
 
-/** No plan runs: a request waits for its gate, or for nothing at all. */
+/** Waits while no plan is running, either for the gate of a pending request or for any change. */
 async function idle(life: Life, obs: Observation): Promise<void> {
   const { effects, state, request } = life;
   if (request !== undefined) {

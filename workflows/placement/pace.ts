@@ -6,14 +6,17 @@ import { timesFor } from './life.js';
 import type { Life } from './life.js';
 import { stepNameOf } from './plan.js';
 
-/** For so long after a plan its first sync is watched closely. Agents keep their own time, so it is not scaled. */
+/**
+ * How long after a plan its first sync is polled at the fast pace. It is not scaled, because agents run in real time.
+ */
 const AFTER_PLAN_MS = 60_000;
 
 /**
- * The pace of the views that a look reads, and which of the others are slowed: nobody else would, while a wait lasts for days.
+ * Chooses the pace of the views that an observation reads, and which other views to slow down. Nothing else would slow
+ * them during a wait that lasts for days.
  *
- * @param options.read the clusters whose views it reads
- * @param options.isAsking whether a request has clusters asked anew
+ * @param options.read the clusters whose views are read
+ * @param options.isAsking whether a pending request needs fresh reads
  */
 export function paceFor(
   life: Life,
@@ -28,7 +31,7 @@ export function paceFor(
   return { pace, ...(slowed.length > 0 && (pace === 'slow' || awaitsSilentHome(life)) && { slowed }) };
 }
 
-/** When a placement at rest has to look again, to slow a view that is still fast; undefined where none is. */
+/** When an idle placement must reconcile again to slow down a fast view, or undefined if no view is fast. */
 export function slowDownAt(life: Life): number | undefined {
   const { obs, pace } = life;
   const isFast = pace === 'untilProtected' && Object.values(obs?.clusters ?? {}).some(awaitsProtection);

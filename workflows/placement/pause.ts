@@ -1,4 +1,4 @@
-/** What holds while a placement may not be taken over (P13.4). */
+/** The behavior of a placement whose adoption is paused (P13.4). */
 import { answerOf, hasFinalSyncFlag, isSecondaryProven } from './facts.js';
 import { clearWait, learn, noteWait, show, timesFor } from './life.js';
 import type { Life } from './life.js';
@@ -7,7 +7,7 @@ import { begin, keep, stayAt } from './planning.js';
 import { gateFor, homeOf, wishOf } from './requests.js';
 import type { Wish } from './state.js';
 
-/** Shows why it waits. */
+/** Reports the reason for the pause in status. */
 export function showPaused(life: Life): void {
   const { state, effects } = life;
   if (state.paused === undefined) return;
@@ -32,7 +32,7 @@ export function showPaused(life: Life): void {
   show(life);
 }
 
-/** Waits for a person, or for clusters to say something else (P13.4). */
+/** Waits for a manual request or for the state of the clusters to change (P13.4). */
 export async function pausedTurn(life: Life): Promise<void> {
   const { state, effects } = life;
   const { paused } = state;
@@ -46,7 +46,7 @@ export async function pausedTurn(life: Life): Promise<void> {
   showPaused(life);
   await effects.rest(state, false);
   await effects.wait(timesFor(life).repair);
-  // A plan of a higher fence is left alone until a person says otherwise.
+  // A plan with a higher fence is left alone until the user requests a retry.
   if (!isSuperseded) life.mustAdopt = true;
 }
 
@@ -62,7 +62,7 @@ async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
       pace: 'fast',
       judge: { deployed: true },
     },
-    `ask ${wish.to}`,
+    `observe ${wish.to}`,
   );
   learn(life, obs);
   const context = { state, desired: effects.desired(), obs, retiring: false };
@@ -74,7 +74,7 @@ async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
     hasFinalSyncFlag(obs, wish.to) &&
     isSecondaryProven(answerOf(obs, home))
   ) {
-    // The request stays open, and is carried out where the application then is.
+    // The request stays pending and is handled once this plan has ended.
     delete state.paused;
     state.home = wish.to;
     await stayAt(life, wish.to, 'relocate');
@@ -88,7 +88,10 @@ async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
   return true;
 }
 
-/** Another writes under a higher fence: adopt again, or, the second time in a while, stop (P13.4). */
+/**
+ * Handles a write with a higher fence by another controller: adopts again, or pauses if it happens twice in a short
+ * time (P13.4).
+ */
 export function giveWay(life: Life): void {
   const { state, effects } = life;
   const now = effects.now();

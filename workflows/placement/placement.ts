@@ -34,19 +34,19 @@ import { unknownPlacement } from './state.js';
 import type { PlacementState } from './state.js';
 import { refusalOf } from './words.js';
 
-/** What one run of the workflow hands to the next. */
+/** The state that one workflow run passes to the next. */
 export interface PlacementCarried {
   state: PlacementState;
-  /** What persons have said meanwhile. */
+  /** Manual requests that have not been handled yet. */
   words: Resolve[];
-  /** The status that was sent last. */
+  /** The last status sent, as JSON. */
   sent?: string;
 }
 
 type PlacementEntity = Entity<PlacementDesired, PlacementCarried, PlacementUpdate>;
 
 const DEFAULT_MAX_EVENTS = 2000;
-/** While the bridge is away status is carried along only where the history cannot grow any more. */
+/** While the bridge is unavailable, continue-as-new waits for unsent status until the history reaches this size. */
 const MAX_EVENTS_UNSAID = 20_000;
 
 const resolveUpdate = defineUpdate<ResolveOutcome, [Resolve]>(PLACEMENT_SIGNALS.resolve);
@@ -54,8 +54,8 @@ const resolveSignal = defineSignal<[unknown]>(PLACEMENT_SIGNALS.resolve);
 const progressQuery = defineQuery<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY);
 
 /**
- * Looks after one DRPlacementControl (P16). A cancel changes nothing: only its spec says what is to happen (P9.1). An idle run
- * has no timer.
+ * Manages one DRPlacementControl (P16). Cancellation is ignored, because only the spec controls what happens (P9.1). An
+ * idle run has no timer.
  */
 export async function drPlacement(
   input: EntityInput<PlacementDesired, PlacementCarried>,
@@ -71,7 +71,7 @@ export async function drPlacement(
       input,
       {
         mirror: { debounceMs: 1000, intervalMs: 1000 },
-        // Every step is said by itself, in order: see the reporter.
+        // The reporter sends every status update separately and in order.
         collect: () => undefined,
       },
     );
@@ -89,7 +89,10 @@ export async function drPlacement(
   });
 }
 
-/** One look; true once it has retired. A hub that may not be read is shown, and asked again. */
+/**
+ * Runs one reconcile, and returns true once the placement has been deleted. A forbidden read is reported in status and
+ * retried.
+ */
 async function lookOnce(life: Life): Promise<boolean> {
   try {
     return await look(life);
@@ -119,16 +122,16 @@ function listenForWords(
   opened: { life?: Life },
 ): void {
   const take = async (said: unknown): Promise<ResolveOutcome> => {
-    if (!isResolve(said)) return { kind: 'refused', message: 'neither retry, skip nor abandon' };
+    if (!isResolve(said)) return { kind: 'refused', message: 'the request must be retry, skip or abandon' };
     const vouched = await vouchActivities()['placement.vouchResolve']({ entity, resolve: said });
     if (vouched.kind === 'refused') return { kind: 'refused', message: vouched.message };
     const { life } = opened;
     const refusal =
       life === undefined ? undefined : refusalOf(life.state, said, life.effects.retiring() !== undefined);
-    // It is refused aloud, too: who wrote an annotation reads Events.
+    // Queue rejected requests too, so that a user who set the annotation gets an Event.
     words.push(said);
     return refusal === undefined
-      ? { kind: 'done', message: 'taken up' }
+      ? { kind: 'done', message: 'accepted' }
       : { kind: 'refused', message: refusal };
   };
   setHandler(resolveSignal, async (said) => {
@@ -151,13 +154,13 @@ const isResolve = (said: unknown): said is Resolve => {
 function ignoreCancel(life: Life): void {
   const back =
     life.state.running === undefined
-      ? 'nothing runs'
+      ? 'no plan is running'
       : `to go back, set action: Failover and failoverCluster: ${life.state.running.record.home}`;
-  tell(life, 'Warning', 'CancelIgnored', `a cancel changes nothing: ${back}`);
+  tell(life, 'Warning', 'CancelIgnored', `cancellation is ignored: ${back}`);
   show(life);
 }
 
-/** What it does to the world, by activities. */
+/** Implements the effects with activities. */
 function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life | undefined): Effects {
   const { identity } = entity;
   const reporter = startReporter(entity, indexing(entity, lifeOf));
@@ -170,7 +173,7 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
   const site = (): Site => {
     const { vrgNamespace, clusters, plan = 0, home } = lifeOf()?.state ?? {};
     return {
-      // Until something is placed, an ApplicationSet may still come that names another.
+      // Until the application is placed, an ApplicationSet may still appear and name a different namespace.
       ...((plan > 0 || home !== undefined) && { vrgNamespace }),
       ...(clusters !== undefined && { clusters }),
     };
@@ -190,7 +193,7 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
         ...(token !== undefined && { token }),
         ...(lifeOf()?.state.running !== undefined && { mayRecall: true }),
       };
-      // Status has to show the step of a write that does not go through.
+      // If a write is delayed, status must show which step it belongs to.
       return writeOnHub(task, { summary, onSlow: flush });
     },
     remove(target, summary) {
@@ -229,14 +232,14 @@ async function carryOn(
   const isDue = ended || historyLength >= maxEvents || entity.isLong();
   if (!isDue || words.length > 0) return;
   if (reporter.isBusy() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
-  // A cancel that comes meanwhile adds an Event.
+  // A cancellation during the flush adds an Event.
   do await reporter.flush();
   while (reporter.isBusy());
-  // The very list: what is said until the end goes along.
+  // Pass the same array, not a copy, so that requests that arrive until the run ends are carried too.
   await entity.carryOn({ state, words, sent });
 }
 
-/** Finds it in the Web UI by policy, action and phase. */
+/** Upserts search attributes, so that the Temporal Web UI can filter by policy, action and phase. */
 function indexing(entity: PlacementEntity, lifeOf: () => Life | undefined): () => void {
   let shown = '';
   return () => {
