@@ -1,4 +1,4 @@
-/** What comes next in a plan: a pure function of where it is and what was seen (P4.2). */
+/** Computes the next operation of a plan as a pure function of its position and the observation (P4.2). */
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import { GATES, gateOf, clusterOf, identifiersOf, isOfPlan, PROOFS, proofOf } from './checks.js';
 import type { Check, CheckContext, Verdict } from './checks.js';
@@ -10,20 +10,19 @@ import { SEQUENCES, stepAt, stepOf } from './steps.js';
 import type { DecisionWrite, Step, StepName, StepWrite } from './steps.js';
 import type { Role } from './terms.js';
 
-/** What is to be done for a plan. */
 export type Next =
-  /** Nothing happens but that it is elsewhere now. */
+  /** Only the plan's position changes. */
   | { kind: 'move'; plan: RunningPlan }
   | { kind: 'write'; mutation: Mutation }
-  /** `null` removes. */
+  /** A `null` value removes the annotation. */
   | { kind: 'record'; record: RecordedPlan; annotations: Record<string, string | null> }
-  /** The stores are asked. */
+  /** The S3 stores must be queried. */
   | { kind: 'store' }
   | { kind: 'proven'; plan: RunningPlan }
   | { kind: 'wait'; verdict: Extract<Verdict, { ok: false }>; awaited: string }
   | { kind: 'done' };
 
-/** Annotations that a placement's workflow has recorded (P1.5). */
+/** The annotations that the placement workflow records (P1.5). */
 export const ANNOTATIONS = {
   plan: PLACEMENT_ANNOTATIONS.plan,
   lastAction: RAMEN_ANNOTATIONS.lastAction,
@@ -32,14 +31,14 @@ export const ANNOTATIONS = {
   test: RAMEN_ANNOTATIONS.testFailover,
 } as const;
 
-/** The step that a plan is at; undefined at its end. */
+/** The plan's current step, or undefined at its end. */
 export const stepNameOf = ({ sequence, index }: RunningPlan): StepName | undefined => stepAt(sequence, index);
 
-/** A turned relocate goes home, and has no final sync to run (P9). */
+/** A reversed relocate returns to its source cluster and has no final sync to run (P9). */
 const isPassedOver = (name: StepName, { record: { home, target }, sequence }: RunningPlan): boolean =>
   sequence === 'relocate' && home === target && name === 'R4';
 
-/** A plan at the begin of its next step, or at its end. */
+/** Returns the plan positioned at the start of the step with this index, or at its end. */
 export function atStep(plan: RunningPlan, index: number, now: number): RunningPlan {
   const name = stepAt(plan.sequence, index);
   if (name === undefined) return { ...plan, index, part: 'end', write: 0, since: now };
@@ -56,15 +55,15 @@ export function atStep(plan: RunningPlan, index: number, now: number): RunningPl
   };
 }
 
-/** `F5 promote west`. */
+/** A step's summary, such as `F5 promote west`. */
 export const summaryOf = (name: StepName, plan: RunningPlan): string =>
   `${name} ${worded(stepOf(name).title, plan)}`;
 
-/** A text with the names of a plan's clusters. */
+/** Replaces `{home}`, `{target}` and `{old}` with the names of the plan's clusters. */
 export const worded = (text: string, plan: RunningPlan): string =>
   text.replace(/\{(home|target|old)\}/g, (_, role: Role) => clusterOf(plan, role));
 
-/** The check that a plan waits for; undefined while it writes. */
+/** The check that the plan is waiting for, or undefined while it is writing. */
 export function checkOf(plan: RunningPlan): Check | undefined {
   const name = stepNameOf(plan);
   if (name === undefined) return undefined;
@@ -73,7 +72,10 @@ export function checkOf(plan: RunningPlan): Check | undefined {
   return plan.part === 'proof' ? proofOf(step.proof) : undefined;
 }
 
-/** Which answers a check needs: what the plan has written itself is known by its token, all else is asked anew (P3.4). */
+/**
+ * The reads that the current check needs. The plan's own writes are recognized by their tokens; everything else needs a
+ * fresh read (P3.4).
+ */
 export function lookOf(
   state: PlacementState,
   plan: RunningPlan,
@@ -89,9 +91,10 @@ export function lookOf(
 }
 
 /**
- * Whether a look has to read MaintenanceModes: where they are claimed, and until claims that were seen are released.
+ * Whether an observation must include MaintenanceModes: in a step that claims them, and until the observed claims are
+ * released.
  *
- * @param last the look before
+ * @param last the previous observation
  */
 export function needsModes({ sequence, index }: RunningPlan, last: Observation | undefined): boolean {
   const [step, ...later] = SEQUENCES[sequence].slice(index).map(stepOf);
@@ -107,7 +110,7 @@ export function needsModes({ sequence, index }: RunningPlan, last: Observation |
   );
 }
 
-/** Nothing rests on these answers being new. */
+/** Checks that do not depend on a fresh read. */
 const READ_AS_THEY_ARE: ReadonlySet<Check> = new Set<Check>([
   GATES.identifiersKnown,
   GATES.oldSaysSecondary,
@@ -124,7 +127,10 @@ export function awaitedOf(state: PlacementState, clusters: readonly string[]): R
   );
 }
 
-/** What comes next. The observation must have been made for where the plan is, if `lookOf` asks for one. */
+/**
+ * Returns the next operation. If `readsForCheck` requires an observation, it must have been made at the plan's current
+ * position.
+ */
 export function next(context: CheckContext, now: number): Next {
   const { plan } = context;
   const name = stepNameOf(plan);
@@ -151,7 +157,7 @@ export function next(context: CheckContext, now: number): Next {
   }
 }
 
-/** A storage that was learnt of late, or whose claim somebody has removed, would be waited for in vain. */
+/** Claims storage that was discovered late or whose claim was removed. Otherwise the proof would wait forever. */
 function claimAgain(context: CheckContext, { writes }: Step): Next | undefined {
   if (!writes.some(({ kind }) => kind === 'claims')) return undefined;
   const claimed = context.obs.hub.clusters[context.plan.record.target]?.claims ?? [];
@@ -180,14 +186,16 @@ function writing(context: CheckContext, writes: readonly StepWrite[], then: Runn
   return expand(context, write) ?? { kind: 'move', plan: { ...plan, write: plan.write + 1 } };
 }
 
-/** A plan whose last write is done. Claims go on until all are made. */
+/** Advances the plan past a completed write. A claims write repeats until all claims are made. */
 export function written(plan: RunningPlan, mutation?: Mutation): RunningPlan {
   if (mutation?.kind === 'claim')
     return { ...plan, claimed: [...new Set([...plan.claimed, mutation.replicationId])] };
   return { ...plan, write: plan.write + 1 };
 }
 
-/** A write of the table as it is for this plan; undefined where there is nothing to write. */
+/**
+ * Turns a write from the step table into an operation for this plan. Returns undefined if there is nothing to write.
+ */
 function expand(context: CheckContext, write: StepWrite): Next | undefined {
   const { plan, obs } = context;
   switch (write.kind) {
@@ -210,7 +218,7 @@ function expand(context: CheckContext, write: StepWrite): Next | undefined {
       const cluster = clusterOf(plan, write.on);
       const want = lastWant(context, cluster);
       const isSame = isOfPlan(context, cluster) && want.test === context.state.written[cluster]?.test;
-      // The step before has just proven it: a new token would prove no more.
+      // The previous step has just proven this state, so a new token would add nothing.
       if (isSame && PROOFS.oldIsSecondary.judge(context).ok) return undefined;
       return { kind: 'write', mutation: { kind: 'vrg', cluster, want } };
     }
@@ -256,7 +264,10 @@ function lastAnnotations({ record }: RunningPlan): Next {
   };
 }
 
-/** A test promotes a copy, and says so; no manifest whose data is to be kept says that it is one (P4.4e). */
+/**
+ * A test marks the VRG that it promotes as a test copy. A manifest whose data must be kept never carries that mark
+ * (P4.4e).
+ */
 function wantOf({ plan, state, obs }: CheckContext, cluster: string, want: VrgWant): VrgWant {
   if (plan.sequence === 'test' && want.replicationState === 'primary')
     return { ...want, dryRun: true, test: 'true' };
@@ -288,7 +299,7 @@ function lastWant(context: CheckContext, cluster: string): VrgWant {
 
 type Decision = Omit<WrittenDecision, 'token'>;
 
-/** The decisions as they were written last, or else as they are. */
+/** The decisions as last written, or else as observed. */
 export function knownDecision({ state, obs }: Pick<CheckContext, 'state' | 'obs'>): Decision {
   const { decision } = state;
   if (decision !== undefined) return { current: decision.current, retained: decision.retained };
@@ -299,7 +310,7 @@ function decisionOf(context: CheckContext, to: DecisionWrite): Decision | undefi
   const { plan, state } = context;
   const { home, target } = plan.record;
   const known = knownDecision(context);
-  // Only a failover has a step that takes a retained decision away again.
+  // Only a failover has a step that removes a retained decision.
   const all =
     plan.sequence === 'deploy' || plan.sequence.startsWith('relocate')
       ? decidedOn(context)
@@ -330,8 +341,8 @@ function decidedOn(context: Pick<CheckContext, 'state' | 'obs'>): string[] {
 }
 
 /**
- * The clusters on which the workload may stand. A restored hub has no decisions, and the workload is still wherever a primary is,
- * or was last known to be: the first decision that leaves such a cluster out deletes its volumes (P4.4a).
+ * The clusters that may be running the workload. A restored hub has no decisions, but the workload still runs wherever
+ * a primary is or was last known to be. The first decision that omits such a cluster deletes its volumes (P4.4a).
  */
 export function standingOn(context: Pick<CheckContext, 'state' | 'obs'>): string[] {
   const { state, obs } = context;
@@ -353,7 +364,7 @@ function claiming(context: CheckContext, on: Role): Next | undefined {
   return open === undefined ? undefined : { kind: 'write', mutation: { kind: 'claim', cluster, ...open } };
 }
 
-/** The bound of what a plan waits for, by its step. */
+/** The time limit of the plan's current step. */
 export const boundOf = (plan: RunningPlan): Step['bound'] => {
   const name = stepNameOf(plan);
   return name === undefined ? 'none' : stepOf(name).bound;

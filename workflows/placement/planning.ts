@@ -1,4 +1,4 @@
-/** How plans begin, are replaced, turned, dropped and ended (P4, P8, P9). */
+/** Begins, replaces, reverses, drops and ends plans (P4, P8, P9). */
 import type { PlacementAction, RecordedPlan } from './contract.js';
 import { clearWait, record, show, tell, write } from './life.js';
 import type { Life } from './life.js';
@@ -13,16 +13,21 @@ import type { Moment } from './status.js';
 import type { SequenceName } from './terms.js';
 import { goDuration } from './waits.js';
 
-/** Plans that are remembered for people. */
+/** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;
 
-/** Rows of P9 in which a plan may simply be dropped: what replaces it has nothing to go back to. */
+/**
+ * Whether the plan is in a row of P9 where it can simply be dropped, so that its replacement has nothing to fall back
+ * to.
+ */
 const isDroppable = (plan: RunningPlan, isCleared: boolean): boolean => {
   const row = rowOf(plan, isCleared);
   return row === 'F1–F3' || row === 'R1–R2' || row === 'Test F1–F3';
 };
 
-/** Begins a plan; one that runs is replaced by it, and remembered as long as this one may still be dropped (I5). */
+/**
+ * Begins a plan. A running plan is replaced, and is remembered for as long as the new one can still be dropped (I5).
+ */
 export async function begin(
   life: Life,
   { sequence, wish, home }: { sequence: SequenceName; wish: Wish; home: string },
@@ -75,7 +80,10 @@ const STAYS = {
   relocate: 'Relocate',
 } as const;
 
-/** Begins a plan that nobody has asked for: it makes the application whole where it is. `relocate` does so by way of Secondary. */
+/**
+ * Begins an unrequested plan that completes the application's setup on its current cluster. `relocate` does this by way
+ * of Secondary.
+ */
 export async function stayAt(life: Life, home: string, sequence: keyof typeof STAYS): Promise<void> {
   const { state, effects } = life;
   const { handled, settled } = state;
@@ -122,7 +130,7 @@ function beforeOf({ obs }: Life, shown: Shown): RecordedPlan['before'] {
 const isAction = (text: string | undefined): text is PlacementAction =>
   text === 'Failover' || text === 'Relocate';
 
-/** A decision that a relocate had to take is gone. */
+/** Whether the decision that a relocate must remove is gone. */
 export function isDecisionGone({ obs }: Life, plan: RunningPlan): boolean {
   if (plan.sequence !== 'relocate') return false;
   if (stepNameOf(plan) === 'R3' && plan.part === 'proof') return true;
@@ -130,18 +138,18 @@ export function isDecisionGone({ obs }: Life, plan: RunningPlan): boolean {
 }
 
 async function supersede(life: Life, running: RunningPlan): Promise<void> {
-  tell(life, 'Normal', 'DRPCRequestSuperseded', `plan ${running.record.plan} gives way to a newer request`);
+  tell(life, 'Normal', 'DRPCRequestSuperseded', `plan ${running.record.plan} was superseded by a newer request`);
   keep(life, running, 'Dropped');
   await letGoOfClaims(life, running);
 }
 
 async function letGoOfClaims(life: Life, { claimed, record: { clusters } }: RunningPlan): Promise<void> {
   if (claimed.length === 0) return;
-  // A claim that stays is dropped by the DRCluster's workflow once no open plan has it.
-  await write(life, { kind: 'release', clusters }, 'let go of MaintenanceModes');
+  // If this fails, the DRCluster's workflow removes the claim once no open plan holds it.
+  await write(life, { kind: 'release', clusters }, 'release MaintenanceModes');
 }
 
-/** Brings a plan to a step, and shows it. */
+/** Makes this the running plan, and reports the start of its current step. */
 export function enter(life: Life, plan: RunningPlan): void {
   life.state.running = plan;
   delete life.state.trouble;
@@ -149,7 +157,7 @@ export function enter(life: Life, plan: RunningPlan): void {
   shows(life, plan, 'enter');
 }
 
-/** Shows a moment of the running plan's step. */
+/** Updates status for a moment in the running plan's step. */
 export function shows(life: Life, plan: RunningPlan, at: Moment): void {
   const { state, effects, obs } = life;
   const isDiscovered = effects.desired().spec.isDiscovered === true;
@@ -158,7 +166,7 @@ export function shows(life: Life, plan: RunningPlan, at: Moment): void {
   show(life);
 }
 
-/** Puts the running plan into the list of those that are over. */
+/** Adds a plan to the list of ended plans. */
 export function keep(
   { state, effects }: Life,
   plan: RunningPlan,
@@ -182,7 +190,7 @@ export function keep(
   state.past = [view, ...state.past].slice(0, MAX_PAST);
 }
 
-/** Takes back a plan that has changed nothing that lasts: or goes on with the one that it had replaced (P9, I5). */
+/** Drops a plan that has made no lasting change, and resumes the plan that it replaced, if any (P9, I5). */
 export async function drop(life: Life): Promise<boolean> {
   const { state } = life;
   const { running } = state;
@@ -204,7 +212,7 @@ export async function drop(life: Life): Promise<boolean> {
       dryRun: false,
       action: running.record.before.lastAction ?? ('' as const),
     };
-    const result = await write(life, { kind: 'vrg', cluster: home, want }, `take the flag off ${home}`);
+    const result = await write(life, { kind: 'vrg', cluster: home, want }, `clear prepareForFinalSync on ${home}`);
     if (result.kind !== 'done') return false;
   }
   keep(life, running, 'Dropped');
@@ -225,7 +233,7 @@ export async function drop(life: Life): Promise<boolean> {
 const prepared = ({ obs }: Life, home: string): boolean =>
   obs !== undefined && workOf(obs, home)?.prepareForFinalSync === true;
 
-/** Goes on with a plan that was replaced, under a new number. */
+/** Resumes a replaced plan under a new number. */
 async function resume(life: Life, dropped: RunningPlan): Promise<void> {
   const { state, effects } = life;
   const { base } = dropped;
@@ -241,7 +249,7 @@ async function resume(life: Life, dropped: RunningPlan): Promise<void> {
     since: now,
   };
   delete renumbered.isBack;
-  // What it waits for is proven under the new number: its step is begun anew, and finds its own work.
+  // The proof must carry the new plan number, so the step restarts. It detects work that is already done.
   const name = stepNameOf(base);
   const index = base.isBack === true && isHeld(name) ? indexOf(base.sequence, 'F8') : base.index;
   state.shown = { ...dropped.before.shown };
@@ -251,11 +259,10 @@ async function resume(life: Life, dropped: RunningPlan): Promise<void> {
 
 const isHeld = (name: StepName | undefined): boolean => name === 'F8' || name === 'F9';
 
-/** Place of a step in a sequence. */
 export const indexOf = (sequence: SequenceName, name: StepName): number =>
   (SEQUENCES[sequence] as readonly StepName[]).indexOf(name);
 
-/** Relocating home again: through R5, then R6 to R8 with home as target (P9.2). */
+/** Reverses a relocate: it finishes R5, then runs R6 to R8 with the source cluster as its target (P9.2). */
 export async function turn(life: Life, wish: Wish): Promise<void> {
   const { state, effects } = life;
   const { running } = state;
@@ -269,9 +276,9 @@ export async function turn(life: Life, wish: Wish): Promise<void> {
   state.settled = wish;
   state.handled = Math.max(state.handled, wish.generation);
   delete life.request;
-  tell(life, 'Normal', 'DRPCTurned', `plan ${running.record.plan} goes back to ${home}, by way of Secondary`);
+  tell(life, 'Normal', 'DRPCTurned', `plan ${running.record.plan} is returning to ${home}, which is demoted to Secondary first`);
   const name = stepNameOf(running);
-  // R3 is first read back: the decision has to be gone before the volumes can be demoted.
+  // R3 is read back first, because the decision must be gone before the volumes can be demoted.
   if (name === 'R3' && running.part === 'proof') state.running = turned;
   else if (name === 'R2' || name === 'R3') {
     const index = indexOf('relocate', 'R3');
@@ -281,7 +288,7 @@ export async function turn(life: Life, wish: Wish): Promise<void> {
   await record(life, { [ANNOTATIONS.plan]: JSON.stringify(turned.record) });
 }
 
-/** Holds F8 and F9; home's manifest becomes primary again, where it was made secondary (P9). */
+/** Reverses a failover: holds F8 and F9, and makes the source's manifest primary again if it was demoted (P9). */
 export async function goBack(life: Life): Promise<void> {
   const { state, effects } = life;
   const { running } = state;
@@ -294,7 +301,7 @@ export async function goBack(life: Life): Promise<void> {
     life,
     'Normal',
     'DRPCTurned',
-    `plan ${running.record.plan} is on its way back from ${target} to ${home}`,
+    `plan ${running.record.plan} is returning from ${target} to ${home}`,
   );
   if (state.written[home]?.replicationState !== 'secondary') return;
   const want = {
@@ -306,12 +313,12 @@ export async function goBack(life: Life): Promise<void> {
   };
   const result = await write(life, { kind: 'vrg', cluster: home, want }, `promote ${home} again`);
   if (result.kind !== 'done' && state.running !== undefined) {
-    // Asked again at the next look.
+    // The next reconcile retries.
     delete state.running.isBack;
   }
 }
 
-/** The way back is not asked for any more: it goes on to its target. */
+/** Cancels a reversal that is no longer requested, so that the plan continues to its target. */
 export function goOn({ state, effects }: Life): void {
   const { running } = state;
   if (running?.isBack !== true) return;
@@ -320,7 +327,7 @@ export function goOn({ state, effects }: Life): void {
   state.running = name === 'F8' ? atStep(forward, running.index, effects.now()) : forward;
 }
 
-/** A test is kept, or ended (P8.2, P8.3): under a number of its own, from home to the same target. */
+/** Promotes or reverts a test failover (P8.2, P8.3), as a new plan with the same source and target. */
 export function followTest(
   life: Life,
   sequence: 'promote' | 'revert',
@@ -336,7 +343,7 @@ export function followTest(
   state.writes = 0;
   const { home, startedAt } = running.record;
   if (sequence === 'promote')
-    tell(life, 'Warning', 'DRPCFailingOver', `what was written on ${home} since ${startedAt} is lost`);
+    tell(life, 'Warning', 'DRPCFailingOver', `data written on ${home} since ${startedAt} will be lost`);
   const plan: RunningPlan = {
     ...running,
     record: {
@@ -363,7 +370,6 @@ export function followTest(
   enter(life, atStep(plan, 0, now));
 }
 
-/** A plan is over. */
 export function end(life: Life): void {
   const { state, effects } = life;
   const { running } = state;
@@ -387,7 +393,7 @@ export function end(life: Life): void {
   show(life);
 }
 
-/** The original's Events (P10.6). */
+/** The Event reasons that Ramen uses (P10.6). */
 const ENDS: Partial<Record<SequenceName, string>> = {
   deploy: 'DRPCDeploySuccess',
   failover: 'DRPCFailoverSuccess',

@@ -1,10 +1,9 @@
-/** What the query `progress` answers. Pure. */
+/** Builds the result of the `progress` query. Pure. */
 import type { PlacementProgress, PlanView } from './contract.js';
 import type { ClusterAnswer } from './contract-activities.js';
 import type { Life } from './life.js';
 import type { RunningPlan } from './state.js';
 
-/** A placement for people. */
 export function progressOf({ state, request, answers }: Life): PlacementProgress {
   const { observed, home, running, past, paused, stuck } = state;
   return {

@@ -1,4 +1,7 @@
-/** What a placement says to its bridge, in order (P10.1). Steps that take no time travel together, and are written one by one. */
+/**
+ * Sends a placement's status updates to the bridge in order (P10.1). Updates in quick succession are sent together but
+ * written one by one.
+ */
 import { CancellationScope } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { EntityBridgeActivities } from '../core/contract-entity.js';
@@ -6,19 +9,22 @@ import type { Entity } from '../core/entity.js';
 import { lineOf, withUpdate } from './backlog.js';
 import type { PlacementUpdate } from './contract.js';
 
-/** Once a report has failed, the bridge does not vouch for this workflow: all later ones reject with that failure. */
+/**
+ * A failed report means that the bridge no longer accepts this workflow, so all later reports reject with the same
+ * failure.
+ */
 export interface Reporter {
-  /** Keeps an update for the next report. */
+  /** Queues an update for the next report. */
   note: (update: PlacementUpdate) => void;
-  /** Sends what is kept; to be called before anything that may take long. Need not be awaited. */
+  /** Sends the queued updates. Call it before anything that may take a long time. It need not be awaited. */
   flush: () => Promise<void>;
-  /** Whether what is kept differs from the last report in more than words. */
+  /** Whether the queued updates differ from the last report in more than their messages. */
   hasNewLine: () => boolean;
-  /** Writes annotations and status, after what is kept. */
+  /** Writes annotations and status after the queued updates. */
   record: (annotations: Record<string, string | null>, status: PlacementUpdate) => Promise<void>;
-  /** Takes the finalizer off, after what is kept. */
+  /** Removes the finalizer after the queued updates. */
   release: () => Promise<void>;
-  /** Whether something has not been written yet. */
+  /** Whether any update has not been written yet. */
   isBusy: () => boolean;
 }
 
@@ -35,7 +41,7 @@ export function startReporter(
 
   function inTurn(job: () => Promise<unknown>): Promise<void> {
     open += 1;
-    // Also from the handler of a cancel.
+    // This is also called from the cancellation handler.
     last = last
       .then(() => CancellationScope.nonCancellable(job))
       .then(() => {

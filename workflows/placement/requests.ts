@@ -1,4 +1,4 @@
-/** What becomes of the newest request (P2, P8.2, P8.3, P9). Pure. */
+/** Decides how to handle the latest request (P2, P8.2, P8.3, P9). Pure. */
 import { CONFLICTS, rowOf } from './conflicts.js';
 import type { Cell, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../core/contract-entity.js';
@@ -19,11 +19,10 @@ import { standingOn, stepNameOf } from './plan.js';
 import type { PlacementState, RunningPlan, Wish } from './state.js';
 import type { SequenceName, StuckReason } from './terms.js';
 
-/** What was decided about the newest request. */
 export type Decision =
-  /** Nothing is asked for that is not done, or being done. */
+  /** The request is already done or in progress. */
   | { kind: 'handled'; settled?: Wish }
-  /** A new plan, instead of the running one. */
+  /** A new plan replaces the running one, if any. */
   | { kind: 'begin'; sequence: SequenceName; wish: Wish; home: string }
   | { kind: 'drop' }
   | { kind: 'turn'; wish: Wish }
@@ -31,7 +30,7 @@ export type Decision =
   | { kind: 'revert'; generation: number }
   | { kind: 'promote'; wish: Wish }
   | { kind: 'refused'; message: string }
-  /** It waits for the running plan, or for its gate. */
+  /** The request waits for the running plan or for its gate. */
   | {
       kind: 'wait';
       wish: Wish;
@@ -46,7 +45,6 @@ export type GateVerdict =
   | { ok: true }
   | { ok: false; reason: StuckReason; cluster: string; seen: string; provision?: true };
 
-/** What is looked at. */
 export interface RequestContext {
   state: PlacementState;
   desired: Desired<PlacementDesired>;
@@ -54,7 +52,7 @@ export interface RequestContext {
   retiring: boolean;
 }
 
-/** What a spec asks for; undefined = nothing that a plan would do. */
+/** The action that a spec requests, or undefined if it needs no plan. */
 export function wishOf(
   { generation, spec }: Desired<PlacementDesired>,
   state: PlacementState,
@@ -70,7 +68,7 @@ export function wishOf(
         ? undefined
         : { generation, action, to: preferredCluster ?? '', dryRun: false };
     case undefined:
-      // An emptied action asks for nothing, once it was deployed.
+      // After the initial deploy, an empty action requests nothing.
       return state.home !== undefined || state.settled !== undefined || named(preferredCluster) === undefined
         ? undefined
         : { generation, action: 'Deploy', to: preferredCluster ?? '', dryRun: false };
@@ -79,11 +77,10 @@ export function wishOf(
 
 const named = (cluster: string | undefined): string | undefined => (cluster === '' ? undefined : cluster);
 
-/** Whether two specs ask for the same. */
 export const isSameWish = (a: Wish | undefined, b: Wish): boolean =>
   a?.action === b.action && a.to === b.to && a.dryRun === b.dryRun;
 
-/** Clusters that must be asked anew before the newest request can be judged. */
+/** The clusters that need a fresh read before the latest request can be evaluated. */
 export function asksOf(state: PlacementState, desired: Desired<PlacementDesired>): string[] {
   if (desired.generation <= state.handled) return [];
   const wish = wishOf(desired, state);
@@ -104,7 +101,7 @@ export function asksOf(state: PlacementState, desired: Desired<PlacementDesired>
 
 const WITH_GATE: ReadonlySet<Cell> = new Set(['gate', 'gateReadBack', 'gateExchanged', 'back']);
 
-/** Judges the newest request. The observation must have asked what {@link asksOf} says. */
+/** Evaluates the latest request. The observation must include the fresh reads from {@link asksOf}. */
 export function decide(context: RequestContext): Decision {
   const { state, desired, retiring } = context;
   const { running } = state;
@@ -142,7 +139,9 @@ function idle(context: RequestContext, wish: Wish): Decision {
   }
 }
 
-/** Home: as recorded, else by the decision, else as the annotation says, else the peer (F2). */
+/**
+ * Finds the source cluster: the recorded primary, else the decision, else the annotation, else the target's peer (F2).
+ */
 export function homeOf({ state, obs }: RequestContext, target: string): string {
   const [a, b] = state.clusters ?? [target, target];
   const candidates = [state.home, obs.hub.decision.current, obs.hub.drpc?.lastCluster];
@@ -172,7 +171,7 @@ export function gateFor(context: RequestContext, wish: Wish, home: string): Gate
   }
 }
 
-/** F1: the target, asked anew, is Secondary proven, or primary already. */
+/** F1: a fresh read shows that the target is confirmed Secondary or already primary. */
 function failoverGate({ state, obs }: RequestContext, target: string): GateVerdict {
   const answer = answerOf(obs, target);
   const refuse = (reason: StuckReason, seen = seenOf(answer)): GateVerdict => ({
@@ -197,14 +196,16 @@ function failoverGate({ state, obs }: RequestContext, target: string): GateVerdi
     };
   if (isSecondaryProven(answer)) return { ok: true };
   const { prepareForFinalSync, runFinalSync } = answer.vrg;
-  // A primary whose decision went may be losing its volumes (P4.4b); the way back is through Secondary.
+  // A primary whose decision was removed may be losing its volumes (P4.4b), so it must go through Secondary first.
   const isStanding = standingOn({ state, obs }).includes(target);
   const isFlagged = prepareForFinalSync || runFinalSync;
   if (answer.fresh && isPrimary(answer) && isStanding && !isFlagged) return { ok: true };
   return refuse('TargetNotSecondary');
 }
 
-/** R1: both, asked anew, are there; one primary; the target Secondary proven now; home protected. */
+/**
+ * R1: fresh reads show both clusters, a single primary, a confirmed Secondary on the target, and a protected source.
+ */
 function relocateGate({ obs }: RequestContext, home: string, target: string): GateVerdict {
   const there = answerOf(obs, target);
   const here = answerOf(obs, home);
@@ -234,7 +235,7 @@ function relocateGate({ obs }: RequestContext, home: string, target: string): Ga
   return { ok: true };
 }
 
-/** P8.1: home is primary and protected now, and was synced not long ago. */
+/** P8.1: the source is primary, protected and recently synced. */
 function testGate({ obs }: RequestContext, home: string): GateVerdict {
   const vrg = found(obs, home)?.vrg;
   const answer = answerOf(obs, home);
@@ -250,7 +251,7 @@ function testGate({ obs }: RequestContext, home: string): GateVerdict {
   if (!vrg.protected.ok) return refuse('DataNotProtected', vrg.protected.message);
   const interval = obs.hub.policy?.schedulingIntervalMs ?? 0;
   const synced = Date.parse(vrg.lastGroupSyncTime ?? '');
-  // Without a schedule there is no last sync to be old.
+  // Without a schedule, the age of the last sync does not matter.
   if (interval > 0 && !(Date.parse(obs.at) - synced <= 3 * interval))
     return refuse('DataNotProtected', `the last sync was at ${vrg.lastGroupSyncTime ?? 'no time'}`);
   return { ok: true };
@@ -263,7 +264,7 @@ function columnOf(wish: Wish, plan: RunningPlan): ConflictColumn {
   return isTarget ? 'relocateTarget' : 'relocateOther';
 }
 
-/** The cell of P9 that counts. */
+/** Looks up the request in the conflict table (P9). */
 function cellOf(
   state: PlacementState,
   plan: RunningPlan,
@@ -278,7 +279,7 @@ function cellOf(
   const row = rowOf(plan, cleared);
   const cell = CONFLICTS[row][column];
   if (cell !== 'back') return cell;
-  // Only where home's decision stood all the time may it become primary again at once (P4.4c).
+  // The source may become primary again immediately only if its decision was never removed (P4.4c).
   const decision = state.decision;
   return decision === undefined || decision.retained.includes(plan.record.home) ? 'back' : 'gateExchanged';
 }
@@ -333,7 +334,10 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
 const TEST_WAYS =
   'a test failover runs: either keep it, with dryRun: false, or end it, by the action and cluster of before';
 
-/** What F4 to F9 go back from: first home's manifest, then, once home answers, a plan with roles exchanged. */
+/**
+ * Reverses F4 to F9: first restores the source's manifest, then, once the source responds, begins a plan with the roles
+ * swapped.
+ */
 function goingBack(context: RequestContext, plan: RunningPlan, wish: Wish): Decision {
   if (plan.isBack !== true) return { kind: 'back' };
   const decision = gated(context, wish, 'failover', plan.record.target);
@@ -343,19 +347,22 @@ function goingBack(context: RequestContext, plan: RunningPlan, wish: Wish): Deci
 const sequenceFor = (wish: Wish): SequenceName =>
   wish.action === 'Relocate' ? 'relocate' : wish.dryRun ? 'test' : 'failover';
 
-/** Home of a plan that takes over from another. */
+/** The source cluster of a plan that replaces another. */
 const otherHome = (state: PlacementState, { record }: RunningPlan, wish: Wish): string => {
   const home = state.home ?? record.home;
   return home === wish.to ? otherOf(record.clusters, wish.to) : home;
 };
 
-/** A decision is on its way, or was not read back yet. */
+/** Whether a decision is being written or has not been read back yet. */
 function isReadingBack(plan: RunningPlan): boolean {
   const name = stepNameOf(plan);
   return (name === 'D3' || name === 'R7') && plan.part === 'proof';
 }
 
-/** Whether R3's decision is gone, whoever took it: nothing of ours is under way when this is asked. */
+/**
+ * Whether the decision that R3 removes is gone, regardless of who removed it. No write of ours is in flight at this
+ * point.
+ */
 function isCleared({ obs }: RequestContext, plan: RunningPlan): boolean {
   const name = stepNameOf(plan);
   if (plan.sequence !== 'relocate') return false;
@@ -363,12 +370,12 @@ function isCleared({ obs }: RequestContext, plan: RunningPlan): boolean {
   return obs.hub.decision.current !== plan.record.home;
 }
 
-/* Tests of a failover (P8). */
+/* Test failovers (P8). */
 
 const isTestOf = ({ sequence }: RunningPlan): boolean => sequence === 'test';
 const isTestWish = (wish: Wish, plan: RunningPlan): boolean => wish.dryRun && wish.to === plan.record.target;
 
-/** Whether a spec is that of before the test. */
+/** Whether the spec is back to what it was before the test. */
 function isRevertOf(spec: PlacementDesired, { record: { before, home } }: RunningPlan): boolean {
   if (spec.dryRun === true) return false;
   const last: PlacementAction | undefined = before.lastAction;
@@ -394,7 +401,7 @@ function whileTesting(context: RequestContext, plan: RunningPlan): Decision | un
   return wishOf(desired, state) === undefined ? { kind: 'refused', message: TEST_WAYS } : undefined;
 }
 
-/** The object is being deleted while a plan runs (P9). */
+/** Handles deletion of the object while a plan is running (P9). */
 function deleteWhile(context: RequestContext, plan: RunningPlan): Decision {
   const cell = CONFLICTS[rowOf(plan, isCleared(context, plan))].delete;
   switch (cell) {
@@ -403,7 +410,7 @@ function deleteWhile(context: RequestContext, plan: RunningPlan): Decision {
     case 'revert':
       return { kind: 'revert', generation: plan.record.generation };
     default: {
-      // By any edit that P9 knows it ends sooner.
+      // A spec change from the P9 table can still end the plan sooner.
       const { desired, state } = context;
       if (desired.generation <= state.handled) return { kind: 'handled' };
       const wish = wishOf(desired, state);

@@ -1,4 +1,4 @@
-/** Going on from what an earlier epoch, hub or controller has left (P13.3). */
+/** Resumes from the state left by an earlier epoch, hub or controller (P13.3). */
 import type { RecordedPlan } from './contract.js';
 import type { Observation } from './contract-activities.js';
 import { lostDecision, resumeAt } from './adoption.js';
@@ -20,10 +20,12 @@ const wishOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Wish 
   dryRun,
 });
 
-/** Whether the object is another than the plan was recorded for: a hub from a backup. Its generations count anew. */
+/**
+ * Whether the plan was recorded for a different object, as on a hub restored from a backup, where generations restart.
+ */
 const isForeign = ({ name }: Life, { uid }: RecordedPlan): boolean => uid !== name.uid;
 
-/** Goes on with a recorded plan at the step that the clusters bear out. */
+/** Resumes a recorded plan at the step that the state of the clusters confirms. */
 export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<void> {
   const { state, effects, obs } = life;
   if (obs === undefined) return;
@@ -45,7 +47,7 @@ export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<v
       life,
       'Warning',
       'DRPCRequestSuperseded',
-      `the restored spec asks for ${wish.action} to ${wish.to}, which had not begun and does not begin; edit the spec to ask again`,
+      `the restored spec requests ${wish.action} to ${wish.to}, which had not started and will not start automatically; edit the spec to request it again`,
     );
   state.shown = shownOf(life, plan.before.phase === '' ? undefined : plan.before.phase);
   const running: RunningPlan = {
@@ -61,7 +63,7 @@ export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<v
     before: { shown: state.shown },
   };
   const lost = lostDecision(plan, name, obs);
-  if (lost !== undefined) await write(life, { kind: 'decision', ...lost }, 'write lost decisions again');
+  if (lost !== undefined) await write(life, { kind: 'decision', ...lost }, 'restore lost decisions');
   state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
   const index = indexOf(plan.sequence, name);
   if (isUnavailableAt(plan.sequence, index, obs)) {
@@ -76,7 +78,7 @@ export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<v
 /** The steps that make Available True (P10.2). */
 const MAKE_AVAILABLE: ReadonlySet<StepName> = new Set(['D3', 'F6', 'R7']);
 
-/** Whether a plan that goes on at a step has left home, and not yet arrived. */
+/** Whether a plan that resumes at this step has left the source and not yet reached the target. */
 const isUnavailableAt = (sequence: SequenceName, index: number, { hub }: Observation): boolean =>
   (index > 0 || hub.decision.current === undefined) &&
   SEQUENCES[sequence].slice(index).some((step) => MAKE_AVAILABLE.has(step));
@@ -100,7 +102,7 @@ const phaseOf = (sequence: SequenceName): string => {
   }
 };
 
-/** Status of a placement that rests, as far as the object does not say it. */
+/** The status of an idle placement, for the fields that the object does not provide. */
 function shownOf(life: Life, phase: string | undefined): PlacementState['shown'] {
   const { state, effects } = life;
   const observedGeneration = effects.desired().generation;
@@ -124,7 +126,7 @@ const restPhase = (action: string | undefined): string => {
   }
 };
 
-/** Rests where a recorded plan has ended; pauses where a restored spec asks for more. */
+/** Adopts an ended plan and becomes idle. Pauses if a restored spec requests a different action. */
 export async function takeOverIdle(
   life: Life,
   plan: RecordedPlan,
@@ -135,7 +137,7 @@ export async function takeOverIdle(
   const home = state.home ?? plan.home;
   state.settled = plan.done === 'Completed' && plan.sequence !== 'revert' ? wishOfPlan(plan) : undefined;
   const { lastAction } = plan.before;
-  // A plan that was taken back leaves what was before it.
+  // A dropped or reverted plan leaves the previous action in effect.
   if (state.settled === undefined && plan.done !== 'Abandoned' && lastAction !== undefined)
     state.settled = { generation: plan.generation, action: lastAction, to: home, dryRun: false };
   const wish = wishOf(desired, state);
@@ -143,7 +145,7 @@ export async function takeOverIdle(
   if (!isForeign(life, plan)) state.handled = Math.max(state.handled, plan.generation);
   else if (!isAsked) state.handled = desired.generation;
   else {
-    // An old `action: Failover` in a backup starts nothing (P13.4).
+    // A stale `action: Failover` in a backup must not start a failover (P13.4).
     state.paused = {
       answer: 'AllowFailover',
       message: 'the hub was restored, and the spec asks for what was not done last',
@@ -162,7 +164,7 @@ const restPhaseOf = ({ done, before, action, sequence }: RecordedPlan): string =
   return isBack && before.phase !== '' ? before.phase : restPhase(action === 'Deploy' ? undefined : action);
 };
 
-/** The spec and the clusters agree on where it is. */
+/** Adopts a placement whose spec and clusters agree on the primary cluster. */
 export async function settleAt(life: Life, home: string): Promise<void> {
   const { state, effects } = life;
   const desired = effects.desired();
@@ -173,7 +175,7 @@ export async function settleAt(life: Life, home: string): Promise<void> {
   await settle(life, home, restPhase(action));
 }
 
-/** It rests at home if nothing is missing; else a plan to stay there brings the rest about. */
+/** Becomes idle on the primary cluster if the setup is complete. Otherwise begins a plan that completes it in place. */
 async function settle(life: Life, home: string, phase: string): Promise<void> {
   const { state, obs, effects } = life;
   if (obs === undefined || state.clusters === undefined) return;

@@ -1,32 +1,32 @@
-/** The end of a placement (P12): protection goes, workload and decision stay. */
+/** Deletes a placement (P12). Protection is removed; the workload and its decision remain. */
 import type { Observation, RemoveTask, WorkFacts } from './contract-activities.js';
 import { answerOf, otherOf, seenOf } from './facts.js';
 import { clearWait, learn, EpochOver, show, tell, waitFor, write } from './life.js';
 import type { Life } from './life.js';
 import { heed } from './words.js';
 
-/** Steps of a deletion, in order; docs/reference/placement-steps.md is made from this. */
+/** The steps of a deletion, in order. docs/reference/placement-steps.md is generated from this table. */
 export const DELETE_STEPS = {
   X1: {
-    title: 'end the copy',
-    words: 'the ManifestWork of the secondary answers 404, and its view, asked anew, is Absent (P12.2)',
+    title: 'delete the secondary VRG',
+    words: 'the secondary\'s ManifestWork returns 404, and a fresh read of its view is Absent (P12.2)',
   },
   X2: {
-    title: 'end the protection of the primary',
-    words: 'likewise of the primary: its VRG empties its copies in the stores',
+    title: 'delete the primary VRG',
+    words: 'the same for the primary, whose VRG deletes its data from the S3 stores',
   },
   X3: {
-    title: 'clear up',
+    title: 'clean up',
     words: 'views, ManifestWorks of namespaces, claims, finalizer and annotations of the Placement are gone',
   },
 } as const;
 
-/** Deletes; the object is free when this returns. */
+/** Runs the deletion steps and removes the finalizer. */
 export async function retire(life: Life): Promise<void> {
   const { state, effects } = life;
   begin(life);
   const [a, b] = state.clusters ?? [];
-  // Without a fence nothing was ever taken over.
+  // A fence of 0 means that nothing was ever adopted.
   if (a !== undefined && b !== undefined && state.fence > 0) {
     const home = state.home ?? a;
     await endCopy(life, 'X1', otherOf([a, b], home));
@@ -53,8 +53,8 @@ const remains = ({ state, obs }: Life): string => {
   const given =
     state.abandoned.length === 0
       ? ''
-      : `; abandoned: ${state.abandoned.join(', ')}, whose agents remove the VolumeReplicationGroup when they return`;
-  return `workload and ${decision}${kept} stay${given}`;
+      : `; abandoned: ${state.abandoned.join(', ')}, where the agents will remove the VolumeReplicationGroup when they reconnect`;
+  return `left in place: the workload and ${decision}${kept}${given}`;
 };
 
 async function look(life: Life, clusters: string[], summary: string): Promise<Observation> {
@@ -68,7 +68,7 @@ async function look(life: Life, clusters: string[], summary: string): Promise<Ob
   }
 }
 
-/** Whether a ManifestWork of its name is that of another DRPlacementControl. */
+/** Whether the ManifestWork with this name belongs to a different DRPlacementControl. */
 const isForeign = ({ name }: Life, work: WorkFacts | undefined): boolean =>
   work?.drpcUid !== undefined && work.drpcUid !== name.uid;
 
@@ -90,7 +90,7 @@ async function endCopy(life: Life, step: 'X1' | 'X2', cluster: string): Promise<
     const wasNever = state.plan === 0 && work === undefined;
     const isGone = work === undefined && answer.kind === 'Absent' && answer.fresh;
     if (isGone || wasNever) return;
-    // Its deletion is requested; its agent finishes it on return.
+    // Deletion has been requested, and the agent completes it when it reconnects.
     if (state.abandoned.includes(cluster) && refused === undefined) return;
     await waitFor(life, {
       reason:
@@ -137,7 +137,7 @@ async function clearUp(life: Life, clusters: [string, string] | undefined): Prom
     const refusals: string[] = [];
     const has = clusters?.some((cluster) => (obs.hub.clusters[cluster]?.claims.length ?? 0) > 0) ?? false;
     if (clusters !== undefined && has) {
-      const result = await write(life, { kind: 'release', clusters }, 'X3 let go of MaintenanceModes');
+      const result = await write(life, { kind: 'release', clusters }, 'X3 release MaintenanceModes');
       if (result.kind === 'failed') refusals.push(result.message);
     }
     const own = (clusters ?? []).filter((cluster) => !isForeign(life, obs.hub.clusters[cluster]?.work));

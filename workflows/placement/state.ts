@@ -1,4 +1,4 @@
-/** What a placement knows, from one run of its workflow to the next (P16). */
+/** The state that a placement carries across continue-as-new (P16). Property names are stored and must not change. */
 import type {
   PlacementAction,
   PlacementCondition,
@@ -10,7 +10,7 @@ import type {
 import type { ReplicationId, VrgWant } from './contract-activities.js';
 import type { SequenceName } from './terms.js';
 
-/** What a spec asks for. */
+/** The action that a spec requests. */
 export interface Wish {
   generation: number;
   action: 'Deploy' | PlacementAction;
@@ -30,55 +30,55 @@ export interface WrittenDecision {
   token: Token;
 }
 
-/** The plan under way, and where it is. */
+/** The running plan and its position. */
 export interface RunningPlan {
   record: RecordedPlan;
   sequence: SequenceName;
-  /** Of the step, in its sequence. */
+  /** Index of the current step in the sequence. */
   index: number;
   part: 'gate' | 'write' | 'proof' | 'after' | 'end';
-  /** Of the write in `writes` or `after`. */
+  /** Index of the current write in `writes` or `after`. */
   write: number;
-  /** Milliseconds: since when this part is waited for. */
+  /** When the current part began, in milliseconds. */
   since: number;
-  /** Steps that a person has let go of (P11.3). */
+  /** Steps that the user has skipped (P11.3). */
   skipped: string[];
   /** Replication ids whose MaintenanceMode has our claim. */
   claimed: string[];
-  /** What it would go on with if it were dropped: a plan that was past its point of no return, or a deploy (P9, I5). */
+  /** The plan to resume if this one is dropped: a deploy, or a plan that was past its point of no return (P9, I5). */
   base?: RunningPlan;
-  /** Its way back: F8 and F9 are held, and home's manifest is primary again (P9). */
+  /** The failover is being reversed: F8 and F9 are held, and the source's manifest is primary again (P9). */
   isBack?: boolean;
-  /** Status and settled wish of before: what a drop restores. */
+  /** The status and settled intent from before the plan. Dropping the plan restores them. */
   before: { shown: Shown; settled?: Wish };
   steps: PlanView['steps'];
 }
 
-/** Why adoption holds everything (P13.4). */
+/** Why adoption is paused (P13.4). */
 export interface Paused {
   answer: 'Stop' | 'AllowFailover';
   message: string;
   reason?: 'TwoPrimaries' | 'StoreUnknown' | 'ClusterUnreachable' | 'Superseded';
-  /** Milliseconds. */
+  /** When the pause began, in milliseconds. */
   since: number;
-  /** Newest generation at the pause: only a later word lets a Failover through. */
+  /** The latest generation when the pause began. A Failover needs a later generation or a manual retry. */
   generation: number;
-  /** `resolve retry` was given after it. */
+  /** Whether the user has run `resolve retry` since the pause began. */
   word: boolean;
 }
 
-/** A wait that is over its bound. */
+/** A wait that has exceeded its time limit. */
 export interface Stuck {
   reason: string;
   message: string;
   since: string;
-  /** Milliseconds: of the last Event about it. */
+  /** When the last Event about it was emitted, in milliseconds. */
   told: number;
   plan: number;
   step: string;
 }
 
-/** What the workflow owns of status. */
+/** The status fields that the workflow owns. */
 export interface Shown {
   phase?: string;
   progression?: string;
@@ -89,29 +89,28 @@ export interface Shown {
   peerReady?: PlacementCondition;
 }
 
-/** All of it. */
 export interface PlacementState {
-  /** 0: not adopted yet in this epoch. */
+  /** 0 until the placement is adopted in this epoch. */
   fence: number;
-  /** Number of the last plan, and how much it has written. */
+  /** The number of the latest plan. `writes` counts its write attempts. */
   plan: number;
   writes: number;
   clusters?: [string, string];
   vrgNamespace?: string;
-  /** The cluster last proven primary. */
+  /** The cluster that was last confirmed as primary. */
   home?: string;
   running?: RunningPlan;
-  /** The last plan that is over. */
+  /** The last plan that ended. */
   last?: RecordedPlan;
-  /** What was last done, or is being done: the same again is no plan. */
+  /** The intent that was last completed or is in progress. Requesting it again starts no plan. */
   settled?: Wish;
-  /** The newest generation that needs no plan any more: begun, done, refused, or asking for nothing. */
+  /** The latest generation that needs no further plan: it was started, completed or rejected, or requests nothing. */
   handled: number;
-  /** The newest generation that was judged. */
+  /** The latest generation that was evaluated. */
   observed: number;
   written: Record<string, WrittenVrg>;
   decision?: WrittenDecision;
-  /** Whether a cluster has had a decision since it was last Secondary proven (F3). */
+  /** Whether each cluster has had a decision since it was last confirmed Secondary (F3). */
   placed: Record<string, boolean>;
   /** Last known replication ids, by cluster. */
   replicationIds: Record<string, ReplicationId[]>;
@@ -119,23 +118,22 @@ export interface PlacementState {
   stuck?: Stuck;
   shown: Shown;
   past: PlanView[];
-  /** Clusters that a person has given up (P12.3). */
+  /** Clusters that the user has abandoned (P12.3). */
   abandoned: string[];
-  /** Ids of the last requests of people. */
+  /** IDs of the most recent manual requests. */
   heard?: string[];
-  /** When the original had last held its Lease, at the adoption. */
+  /** When Ramen had last renewed its Lease, as of the adoption. */
   leaseRenewedAt?: string;
-  /** What is wrong at rest (P3.10): since when, in milliseconds, and why the peer cannot take over. */
+  /** A problem found while idle (P3.10): when it began, in milliseconds, and why the peer cannot take over. */
   trouble?: { since: number; ofPeer?: string };
-  /** Milliseconds: when each object was last mended. */
+  /** When each object was last repaired, in milliseconds. */
   mendedAt?: Record<string, number>;
-  /** Milliseconds. */
+  /** When a higher fence was last detected, in milliseconds. */
   raisedAt?: number;
-  /** Problems that were told of, so that each is told once. */
+  /** The last rejected spec, so that it is reported only once, and the Available condition to restore afterwards. */
   refused?: { generation: number; message: string; available?: PlacementCondition };
 }
 
-/** A placement of which nothing is known. */
 export const unknownPlacement = (): PlacementState => ({
   fence: 0,
   plan: 0,

@@ -1,14 +1,14 @@
-/** What status shows of a plan (P10). Pure. */
+/** Computes status from a plan (P10). Pure. */
 import type { PlacementCondition, PlacementUpdate } from './contract.js';
 import type { PlacementState, RunningPlan, Shown } from './state.js';
 import { stepOf } from './steps.js';
 import type { Showing, StepName } from './steps.js';
 import { stepNameOf, summaryOf } from './plan.js';
 
-/** When in a step something is shown. */
+/** A point in a step at which status changes. */
 export type Moment = Showing['at'];
 
-/** What a step's moment shows; the same object where nothing changes (P10.1, P10.2). */
+/** Returns the status at a moment of the current step, or the same object if nothing changes (P10.1, P10.2). */
 export function showMoment(
   shown: Shown,
   plan: RunningPlan,
@@ -45,7 +45,7 @@ const condition = (
   { record: { generation } }: RunningPlan,
 ): PlacementCondition => ({ status, reason, message, observedGeneration: generation });
 
-/** Available by phase (P10.2). */
+/** The Available condition for a phase (P10.2). */
 function availableIn(
   shown: Shown,
   phase: NonNullable<Showing['phase']>,
@@ -59,7 +59,7 @@ function availableIn(
     case 'Relocating':
       return { available: condition('False', phase, phase, plan) };
     case 'FailedOver':
-      // A test is over its restore when it comes here again.
+      // At T1 a test enters this phase again, after its restore has finished.
       return plan.sequence === 'test' && stepNameOf(plan) === 'T1'
         ? { ...(shown.available !== undefined && { available: shown.available }) }
         : { available: condition('False', phase, 'the target is not ready yet', plan) };
@@ -69,7 +69,7 @@ function availableIn(
   }
 }
 
-/** What a proof makes true. */
+/** Sets the conditions that a step's proof makes True. */
 function provenIn(shown: Shown, name: StepName, plan: RunningPlan): Shown {
   switch (name) {
     case 'F6':
@@ -84,7 +84,7 @@ function provenIn(shown: Shown, name: StepName, plan: RunningPlan): Shown {
   }
 }
 
-/** Status as a whole, as it is sent. */
+/** Builds the complete status update. */
 export function updateOf(
   state: PlacementState,
   progressing: Omit<PlacementCondition, 'observedGeneration'>,
@@ -95,7 +95,7 @@ export function updateOf(
     trouble?.ofPeer === undefined || shown.peerReady === undefined
       ? shown.peerReady
       : { ...shown.peerReady, status: 'False' as const, reason: 'NotSecondary', message: trouble.ofPeer };
-  // A later spec that needed no plan of its own leaves a proof standing; else `kubectl wait` would wait for ever (P10.3).
+  // A condition stays valid for a later spec that needed no plan. Otherwise `kubectl wait` would wait forever (P10.3).
   const standing = (proven: PlacementCondition | undefined): PlacementCondition | undefined =>
     proven === undefined || proven.observedGeneration < (running?.record.generation ?? 0)
       ? proven
