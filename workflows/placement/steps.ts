@@ -1,71 +1,76 @@
 /**
- * The steps of every action, as one table (P5 to P8): the code runs it, docs/reference/placement-steps.md is made from it, and tests walk
- * it. Steps run one after another: gate, writes, proof, what follows (P4.2).
+ * The steps of every action as one table (P5 to P8). The workflow runs it, docs/reference/placement-steps.md is
+ * generated from it, and tests iterate over it. Steps run in sequence, and each runs its gate, writes, proof and
+ * follow-up writes (P4.2).
  */
 import type { GateName, ProofName } from './checks.js';
 import type { PlacementTimes } from './contract.js';
 import type { VrgWant } from './contract-activities.js';
 import type { Role, SequenceName, StuckReason } from './terms.js';
 
-/** What a step writes. */
 export type StepWrite =
-  /** `D/plan`, awaited; of a test also `R/test-failover-dryrun` (P4.1). `without`: takes that annotation off. */
+  /**
+   * Records `D/plan` and waits for it. `test` sets (for a test failover) or removes `R/test-failover-dryrun` (P4.1).
+   */
   | { kind: 'record'; test?: 'on' | 'off' }
-  /** `R/last-*`: not of a test. */
+  /** Records the `R/last-*` annotations, except in a test failover. */
   | { kind: 'last' }
   | { kind: 'placement' }
   | { kind: 'namespace'; on: Role }
   | { kind: 'vrg'; on: Role; want: VrgWant }
-  /** The manifest as it was last written, with today's content; not where the step before has just proven it. */
+  /** Rewrites the last manifest with up-to-date content, unless the previous step has just proven it. */
   | { kind: 'refresh'; on: Role }
   | { kind: 'decision'; to: DecisionWrite }
   | { kind: 'claims'; on: Role }
   | { kind: 'release' };
 
-/** How decisions change. */
+/** How a step changes the decisions. */
 export type DecisionWrite =
-  /** The target's alone is unretained; one of another cluster stays, or becomes, retained. */
+  /** Only the target's decision is unretained. Another cluster's decision stays or becomes retained. */
   | 'target'
-  /** What is there is kept as RetainedForFailover. */
+  /** Existing decisions are kept as RetainedForFailover. */
   | 'retain'
-  /** The target keeps its own, and the peer that was once home gets a retained one, unless it is Secondary proven. */
+  /** The target keeps its decision, and the former primary gets a retained one unless it is confirmed Secondary. */
   | 'retainOld'
   | 'clear'
   | 'dropRetained'
-  /** Home alone, unretained. */
+  /** Only the source cluster has a decision, and it is unretained. */
   | 'home';
 
-/** What status shows from a moment on. */
+/** A status change at one moment of a step. */
 export interface Showing {
   at: 'enter' | 'written' | 'seen' | 'proven';
   phase?: 'Initiating' | 'Deploying' | 'Deployed' | 'FailingOver' | 'FailedOver' | 'Relocating' | 'Relocated';
   progression?: string;
-  /** Instead, for an application of which a person clears up. */
+  /** Replaces `progression` for a discovered application, which the user cleans up. */
   discovered?: string;
-  /** Instead, for Metro. */
+  /** Replaces `progression` for Metro. */
   metro?: string;
 }
 
 export interface Step {
-  /** What it does, for summaries: `F5 promote west`. `{target}`, `{home}` and `{old}` are clusters. */
+  /**
+   * The text for summaries such as `F5 promote west`. `{target}`, `{home}` and `{old}` stand for clusters. Stored in
+   * carried state: see `upgrade-messages.ts`.
+   */
   title: string;
   shows: readonly Showing[];
   gate?: GateName;
   writes: readonly StepWrite[];
   proof: ProofName;
-  /** What follows the proof. */
+  /** Writes that follow the proof. */
   after?: readonly StepWrite[];
-  /** Time after which the wait is stuck; `none` waits without end (P11.2). */
+  /** The time limit after which the wait is stuck. `none` waits indefinitely (P11.2). */
   bound: 'answer' | 'applied' | 'gate' | 'secondary' | 'finalSync' | 'restore' | 'none';
-  /** Why it is stuck where nothing better is known. */
+  /** The Stuck reason if no more specific one is known. */
   stuck: StuckReason;
-  /** PeerReady from its start on (P10.2); absent: as it was. */
+  /** The PeerReady reason from the start of the step (P10.2). If absent, the condition is unchanged. */
   peer?: 'NotStarted' | 'Cleaning' | 'Progressing';
-  /** A person may let go of it (P11.3). */
+  /** The user may skip this step (P11.3). */
   skippable?: true;
 }
 
-/** A bound's key in the times. */
+/** The key of a time limit in `PlacementTimes`. */
 export type BoundName = Exclude<Step['bound'], 'none'> & keyof PlacementTimes;
 
 const PRIMARY: VrgWant = {
@@ -112,7 +117,6 @@ const FAILED_OVER_TAIL = {
   },
 } as const satisfies Record<string, Step>;
 
-/** Every step, by its name. */
 export const STEPS = {
   D1: {
     title: 'begin',
@@ -408,7 +412,9 @@ export const STEPS = {
 
 export type StepName = keyof typeof STEPS;
 
-/** What plans are made of. F1 and R1 are what a request waits for before its plan begins: see `requests.ts`. */
+/**
+ * The steps of each kind of plan. F1 and R1 are gates that a request passes before its plan begins: see `requests.ts`.
+ */
 export const SEQUENCES = {
   deploy: ['D1', 'D2', 'D3', 'D4'],
   failover: ['F2', 'F3', 'F4', 'F5', 'F6', 'F7', 'F8', 'F9', 'F10'],
@@ -420,9 +426,9 @@ export const SEQUENCES = {
   revert: ['V1', 'V2', 'V3', 'V4'],
 } as const satisfies Record<SequenceName, readonly StepName[]>;
 
-/** A step by its place; undefined past the end. */
+/** The step at an index, or undefined past the end. */
 export const stepAt = (sequence: SequenceName, index: number): StepName | undefined =>
   (SEQUENCES[sequence] as readonly StepName[])[index];
 
-/** A step's entry, as every step has it. */
+/** Looks up a step, widened to the common type. */
 export const stepOf = (name: StepName): Step => STEPS[name];

@@ -1,6 +1,6 @@
-/** Words that steps, checks and what a placement knows share. */
+/** Types shared by steps, checks and placement state. */
 
-/** Which cluster of a plan: `old` is the one that is not the target. */
+/** A cluster's role in a plan: `home` is the source, and `old` is whichever cluster is not the target. */
 export type Role = 'home' | 'target' | 'old';
 
 /** Reasons of `Stuck` (P11.2). */

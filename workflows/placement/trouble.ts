@@ -1,4 +1,4 @@
-/** What is wrong with a placement at rest, and cannot be mended now (P3.10). */
+/** Problems of an idle placement that cannot be repaired right now (P3.10). */
 import { workName } from '../../api/placement/names.js';
 import type { Observation } from './contract-activities.js';
 import { answerOf, isSettled, otherOf, seenOf, whyHeld, workOf } from './facts.js';
@@ -8,13 +8,13 @@ import { boundMs } from './waits.js';
 
 type Trouble = Pick<Waiting, 'reason' | 'cluster' | 'awaited' | 'seen' | 'bound' | 'isFinal'>;
 
-/** In Progressing and Stuck, where a step's name would be. */
+/** Used in place of a step name in Progressing and Stuck. */
 const STEP = 'Drift';
 
 /**
- * Takes it over into status. It is not polled for: the bridge tells of every change of what it rests on.
+ * Records the current problem for status. No polling is needed, because the bridge signals every relevant change.
  *
- * @returns when status changes by time alone, in milliseconds; undefined where all is well
+ * @returns when status next changes through time alone, in milliseconds, or undefined if there is no problem
  */
 export function noteTrouble(life: Life, obs: Observation): number | undefined {
   const { state, effects } = life;
@@ -52,7 +52,9 @@ function heldWork({ name }: Life, obs: Observation, cluster: string | undefined)
   return { reason: 'WorkConflict', cluster, bound: 'answer', awaited, seen: whyHeld(work) };
 }
 
-/** A peer that was proven, and says something else now. One that is silent, or behind, has said nothing. */
+/**
+ * Detects a peer that was confirmed Secondary and no longer is. An unreachable peer or a stale status does not count.
+ */
 function peerTrouble(life: Life, obs: Observation): Trouble | undefined {
   const { clusters, home, shown } = life.state;
   if (clusters === undefined || home === undefined || shown.peerReady?.status !== 'True') return undefined;
