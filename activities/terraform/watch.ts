@@ -20,7 +20,7 @@ export type Look = (view: OperationView) => Promise<void>;
 /**
  * Waits until the operation changes or the wait times out.
  *
- * @param options.look supervises the operation during the wait; an error from it ends the wait
+ * @param options.poll supervises the operation during the wait; an error from it ends the wait
  */
 export async function watchOperation(
   server: IacServer,

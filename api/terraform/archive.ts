@@ -14,7 +14,7 @@ export interface ArchiveEntry {
 
 /** An entry that is safe to extract. */
 export interface CheckedEntry extends ArchiveEntry {
-  /** In the list of all entries, from 0. */
+  /** Zero-based index in the list of all entries. */
   position: number;
 }
 
