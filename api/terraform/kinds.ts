@@ -1,4 +1,4 @@
-/** The kinds of Terraform runs (T1.1). */
+/** Descriptors of the Terraform CRDs (T1.1). */
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
 import { IAC_ANNOTATIONS, RUN_REQUEST_VERBS, WORKSPACE_REQUEST_VERBS } from './annotations.js';
 import { WORKSPACE_VERBS } from './authority.js';
@@ -19,11 +19,11 @@ const column = (
 ): PrinterColumn => ({ name, type, jsonPath, description });
 const AGE = column('Age', '.metadata.creationTimestamp', 'Time since creation', 'date');
 const READY = [
-  column('Ready', condition('Ready', 'status'), 'Whether it is used'),
-  column('Reason', condition('Ready', 'reason'), 'Why'),
+  column('Ready', condition('Ready', 'status'), 'Whether the object is ready for use'),
+  column('Reason', condition('Ready', 'reason'), 'Reason of the Ready condition'),
 ];
 const MESSAGE: PrinterColumn = {
-  ...column('Message', condition('Ready', 'message'), 'What was found'),
+  ...column('Message', condition('Ready', 'message'), 'Message of the Ready condition'),
   priority: 1,
 };
 
@@ -33,26 +33,25 @@ const ACCESS: readonly Access[] = [
   { role: 'edit', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] },
   { role: 'bridge', part: 'status', verbs: ['patch'] },
 ];
-/** What the bridge writes beside status on what it looks after or runs. */
+/** The permissions that the bridge needs, besides status, on objects that carry its finalizer. */
 const HELD: readonly Access[] = [
-  { role: 'bridge', verbs: ['patch'], why: 'The finalizer.' },
+  { role: 'bridge', verbs: ['patch'], why: 'To add and remove the finalizer.' },
   { role: 'bridge', part: 'finalizers', verbs: ['update'] },
 ];
 const requestsOf = (verbs: readonly string[]): string[] => verbs.map((verb) => `${TERRAFORM_GROUP}/${verb}`);
 
-/** The kinds of Terraform runs. */
 export const TERRAFORM_KINDS = [
   {
     ...TERRAFORM_KIND_NAMES.Workspace,
-    description: 'A configuration of Terraform or OpenTofu with its state, and how it is run.',
+    description: 'A Terraform or OpenTofu configuration, its state and its run settings.',
     spec: workspaceSpecSchema,
     status: workspaceStatusSchema,
     columns: [
       column('Engine', '.spec.engine', 'terraform or opentofu'),
-      column('State', '.status.state', 'State after the newest run'),
-      column('Lock', '.status.lock.kind', 'Who holds the state: user, run or recovery'),
-      column('Run', '.status.currentRun', 'Run that may change it'),
-      column('Drift', '.status.drift.hasDrift', 'Whether what exists differs from the state'),
+      column('State', '.status.state', 'State after the latest run'),
+      column('Lock', '.status.lock.kind', 'Holder of the state lock: user, run or recovery'),
+      column('Run', '.status.currentRun', 'Run that holds the workspace'),
+      column('Drift', '.status.drift.hasDrift', 'Whether the real infrastructure differs from the state'),
       column('Resources', '.status.stateVersion.resourceCount', 'Resources in the state', 'integer'),
       AGE,
       MESSAGE,
@@ -72,26 +71,26 @@ export const TERRAFORM_KINDS = [
         role: 'edit',
         part: 'state',
         verbs: ['get', 'update'],
-        why: 'States have secrets, as the Secrets of the namespace do.',
+        why: 'State contains secrets, like the Secrets in the namespace.',
       },
     ],
     selectable: ['.status.state'],
   },
   {
     ...TERRAFORM_KIND_NAMES.TerraformRun,
-    description: 'One run of a Workspace: a plan, and what follows from it.',
+    description: 'One run of a Workspace: a plan and, optionally, its apply.',
     spec: runSpecSchema,
     status: runStatusSchema,
     columns: [
-      column('Workspace', '.spec.workspaceRef.name', 'The workspace'),
+      column('Workspace', '.spec.workspaceRef.name', 'Name of the workspace'),
       column('Type', '.spec.type', 'plan_and_apply, plan_only or drift_check'),
       column('Phase', '.status.phase', 'Phase of the run'),
-      column('Stage', '.status.stage', 'Stage that it has reached'),
+      column('Stage', '.status.stage', 'Current stage of the run'),
       column('Add', '.status.changesAdd', 'Resources to create', 'integer'),
       column('Change', '.status.changesChange', 'Resources to change', 'integer'),
       column('Destroy', '.status.changesDestroy', 'Resources to destroy', 'integer'),
       AGE,
-      { ...column('Message', '.status.message', 'What happened'), priority: 1 },
+      { ...column('Message', '.status.message', 'Status message'), priority: 1 },
     ],
     reviewed: true,
     stamps: {
@@ -110,14 +109,14 @@ export const TERRAFORM_KINDS = [
       {
         role: 'bridge',
         verbs: ['create', 'delete'],
-        why: 'Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.',
+        why: 'To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.',
       },
       ...(['operator', 'planner'] as const).map((role) => ({
         role,
         verbs: ['create', 'patch'],
-        why: 'patch: the annotations by which people ask for something at a run.',
+        why: 'patch: to set the annotations that carry manual requests for a run.',
       })),
-      { role: 'approver', verbs: ['patch'], why: 'patch: the annotations that answer a run.' },
+      { role: 'approver', verbs: ['patch'], why: 'patch: to set the annotations that approve or reject a run.' },
       ...(['edit', 'operator', 'planner', 'approver'] as const).map((role) => ({
         role,
         part: 'log' as const,
@@ -128,22 +127,22 @@ export const TERRAFORM_KINDS = [
   },
   {
     ...TERRAFORM_KIND_NAMES.RunTask,
-    description: 'A service that looks at runs and may stop them.',
+    description: 'An external service that checks runs and can block them.',
     spec: runTaskSpecSchema,
     status: readyStatusSchema,
-    columns: [column('Endpoint', '.spec.endpointUrl', 'Where it is called'), ...READY, AGE, MESSAGE],
+    columns: [column('Endpoint', '.spec.endpointUrl', 'URL of the service'), ...READY, AGE, MESSAGE],
     reviewed: true,
-    access: [...ACCESS, { role: 'worker', verbs: ['get'], why: 'What a ping calls, and with which key.' }],
+    access: [...ACCESS, { role: 'worker', verbs: ['get'], why: 'To read the endpoint and the key reference for a ping.' }],
     selectable: [],
   },
   {
     ...TERRAFORM_KIND_NAMES.RunTrigger,
-    description: 'Starts a run of a Workspace after one of another.',
+    description: 'Starts a run of one Workspace after a run of another.',
     spec: runTriggerSpecSchema,
     status: readyStatusSchema,
     columns: [
-      column('Source', '.spec.source.name', 'The workspace that it follows'),
-      column('Target', '.spec.target.name', 'The workspace that it starts a run of'),
+      column('Source', '.spec.source.name', 'Workspace whose runs fire the trigger'),
+      column('Target', '.spec.target.name', 'Workspace in which a run is started'),
       ...READY,
       AGE,
       MESSAGE,
@@ -155,7 +154,7 @@ export const TERRAFORM_KINDS = [
   },
   {
     ...TERRAFORM_KIND_NAMES.NotificationTarget,
-    description: 'Somebody who is told of runs.',
+    description: 'A webhook or bot that receives notifications about runs.',
     spec: notificationTargetSpecSchema,
     status: readyStatusSchema,
     columns: [column('Type', '.spec.notificationType', 'webhook or lark_robot'), ...READY, AGE, MESSAGE],

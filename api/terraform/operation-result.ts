@@ -1,102 +1,106 @@
-/** How an operation ended: what the runner found, not what it means. `verdict.ts` judges it. */
+/** The raw result of an operation, as the runner observed it. `verdict.ts` interprets it. */
 import type { EngineIdentity } from './engine.js';
 import type { Digest, OperationId, OperationKind, OperationStep, RunnerIdentity } from './operation-terms.js';
 import type { PlanFacts } from './plan-facts.js';
 import type { StateFacts } from './state.js';
 
-/** What sent the one SIGINT that an engine gets (T7.7). */
+/** The cause of the single SIGINT that an engine receives (T7.7). */
 export interface InterruptCause {
-  /** `outside`: a signal to the runner, such as the deletion of its pod. */
+  /** `outside` means that the runner received a signal, for example because its pod was deleted. */
   by: 'request' | 'revoked' | 'released' | 'timeout' | 'outside';
   /** ISO 8601. */
   at: string;
   reason?: string;
 }
 
-/** How far one action on a resource is, told by the engine's stream (T4.4). A replacement is a `delete` and a `create`. */
+/**
+ * The progress of one action on a resource, from the engine's output (T4.4). A replacement is a `delete` and a
+ * `create`.
+ */
 export interface ResourceMove {
   address: string;
   action: 'create' | 'update' | 'delete';
   status: 'applying' | 'completed' | 'failed';
-  /** As the engine tells it, where it does. */
+  /** The resource ID, if the engine reports one. */
   id?: string;
 }
 
-/** Something that may have been done and is not known to be (T8.9). */
+/** A change that may or may not have taken effect (T8.9). */
 export interface InDoubt {
   address: string;
   action: 'create' | 'update' | 'delete';
   id?: string;
-  /** It has no end in the engine's output; or the state does not agree with that end. */
+  /** `noEnd`: the engine never reported the end of the action. Otherwise, the state contradicts the reported end. */
   why: 'noEnd' | 'notInState' | 'stillInState';
 }
 
-/** An error or warning of the engine. */
+/** An error or warning from the engine. */
 export interface Diagnostic {
   severity: 'error' | 'warning';
   summary: string;
   detail?: string;
-  /** Where in the configuration. */
+  /** The location in the configuration. */
   file?: string;
   line?: number;
-  /** Resource it is about. */
+  /** The affected resource. */
   address?: string;
 }
 
-/** How the last process of the engine ended. */
+/** How the last engine process ended. */
 export type EngineEnd =
   | { kind: 'exited'; code: number }
-  /** It died by a signal. `byUs`: after the order to kill it, or a plan's time was over. */
+  /** Killed by a signal. `byUs` is true after a kill request or a plan timeout. */
   | { kind: 'signalled'; signal: string; byUs: boolean };
 
-/** What became of an operation. */
+/** How an operation ended. */
 export type OperationEnd =
-  /** Nothing of its main step was begun: effect none. */
+  /** The main step never started, so the operation had no effect. */
   | { kind: 'refused'; reason: string; message: string }
   /** The engine's main step has ended. */
   | { kind: 'engine'; end: EngineEnd }
   /**
-   * The runner is dead. `spawning`: whether the engine may have been started; `unseen`: nobody can look into the folder.
+   * The runner is dead. `spawning` is whether the engine may have been started, or `unseen` if the operation directory
+   * cannot be inspected.
    */
   | { kind: 'runnerLost'; spawning: boolean | 'unseen' };
 
-/** The last content of an apply's state. */
+/** The last content of an apply's state file. */
 export type FoundState =
   | { kind: 'whole'; digest: Digest; facts: StateFacts }
-  /** There is none, as after an apply that failed before its first resource. */
+  /** There is no state, for example after an apply that failed before its first resource. */
   | { kind: 'none' }
-  /** The last content is torn or empty. `last`: the last whole one before it. */
+  /** The last content is partially written or empty. `last` is the last complete content before it. */
   | { kind: 'torn'; problem: string; last?: { digest: Digest; facts: StateFacts } };
 
-/** What a runner leaves behind when it is done: `result.json`, and the body of `PUT result`. */
+/** The final report of a runner: the content of `result.json` and the body of `PUT result`. */
 export interface OperationResult {
   operation: OperationId;
   kind: OperationKind;
   runner: RunnerIdentity;
-  /** Absent where none was found. */
+  /** Absent if no engine was found. */
   engine?: EngineIdentity;
   end: OperationEnd;
-  /** Reached last. */
+  /** The last step reached. */
   step: OperationStep;
   interrupted?: InterruptCause;
-  /** First errors and warnings, errors first, at most 20. */
+  /** The first errors and warnings, errors first, at most 20. */
   diagnostics: Diagnostic[];
-  /** Of an apply that has begun. */
+  /** Set for an apply that has started. */
   state?: FoundState;
-  /** Whether the serial is higher than before an apply. */
+  /** Whether the apply increased the state's serial. */
   serialGrew?: boolean;
-  /** Of a plan that the engine ended well. */
+  /** Set for a successful plan. */
   plan?: PlanFacts;
-  /** Digests of what a plan has written. */
+  /** Digests of the artifacts that a plan wrote. */
   written?: Partial<Record<'planFile' | 'planJson' | 'planLockFile', Digest>>;
-  /** How far each action came that was begun, at most 200. */
+  /** The progress of each started action, at most 200. */
   moves: ResourceMove[];
-  /** At most 200; `inDoubtCount` says how many there are. */
+  /** At most 200. `inDoubtCount` has the total. */
   inDoubt: InDoubt[];
   inDoubtCount: number;
-  /** Processes of the engine that were left over and had to be ended (T7.6). */
+  /** The number of leftover engine processes that had to be killed (T7.6). */
   leftProcesses: number;
-  /** ISO 8601; absent where it did not come to that. */
+  /** ISO 8601. Absent if the operation did not get that far. */
   begunAt?: string;
   engineEndedAt?: string;
 }

@@ -1,15 +1,15 @@
-/** Words that everything about operations shares. */
+/** Basic types and identifiers shared by all operation code. */
 
-/** SHA-256 in 64 lower-case hexadecimal digits. */
+/** A SHA-256 digest as 64 lowercase hex digits. */
 export type Digest = string;
 
-/** `<uid>-plan-<n>` or `<uid>-apply`, by the uid of the run. */
+/** `<uid>-plan-<n>` or `<uid>-apply`, where `<uid>` is the run's UID. */
 export type OperationId = string;
 
-/** What an operation is: `plan` writes nothing outside its folder, `apply` is begun once and never again. */
+/** A `plan` writes nothing outside its directory. An `apply` starts at most once. */
 export type OperationKind = 'plan' | 'apply';
 
-/** The id of a run's n-th plan, or of its one apply (T7.1). */
+/** Returns the ID of a run's nth plan, or of its only apply (T7.1). */
 export function operationId(
   run: string,
   operation: { kind: 'plan'; n: number } | { kind: 'apply' },
@@ -17,19 +17,19 @@ export function operationId(
   return operation.kind === 'plan' ? `${run}-plan-${operation.n}` : `${run}-apply`;
 }
 
-/** Name of the Job that carries an operation out (T7.2); its pods are called so and five letters more. */
+/** The name of the Job that runs an operation (T7.2). Its pod names add a five-character suffix. */
 export const jobName = (operation: OperationId): string => `drover-${operation}`;
 
 const OPERATION_ID = /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})-(?:plan-([1-9]\d{0,5})|apply)$/;
 
-/** What an id says; undefined for a text that is none. */
+/** Parses an operation ID. Returns undefined if it is invalid. */
 export function parseOperationId(id: string): { run: string; kind: OperationKind; n?: number } | undefined {
   const [, run, n] = OPERATION_ID.exec(id) ?? [];
   if (run === undefined) return undefined;
   return n === undefined ? { run, kind: 'apply' } : { run, kind: 'plan', n: Number(n) };
 }
 
-/** Steps of an operation: the stages of a run that it goes through (T4.1). */
+/** The steps of an operation, which are a subset of the run's stages (T4.1). */
 export const OPERATION_STEPS = [
   'fetching',
   'init',
@@ -43,9 +43,9 @@ export const OPERATION_STEPS = [
 export type OperationStep = (typeof OPERATION_STEPS)[number];
 
 /**
- * What an operation reads and writes besides state. Those of a run are one set: `planFile`, `planJson` and `planLockFile`
- * are written by its plan, and an apply reads the first and the last. `planFile`, `planJson` of an earlier plan of the run
- * are discarded when a later one is prepared.
+ * The artifacts that an operation reads and writes, besides state. A run has one set. Its plan writes `planFile`,
+ * `planJson` and `planLockFile`, and its apply reads `planFile` and `planLockFile`. Preparing a later plan discards the
+ * `planFile` and `planJson` of the earlier one.
  */
 export const ARTEFACTS = [
   'archive',
@@ -55,34 +55,33 @@ export const ARTEFACTS = [
   'planJson',
   'planLockFile',
 ] as const;
-/** One of {@link ARTEFACTS}. */
 export type ArtefactName = (typeof ARTEFACTS)[number];
 
-/** Artefacts that a plan writes. The server refuses others, and any from an apply. */
+/** The artifacts that a plan writes. The server rejects any other artifact, and all writes from an apply. */
 export const WRITTEN_ARTEFACTS = ['planFile', 'planJson', 'planLockFile'] as const satisfies ArtefactName[];
 
-/** One variable of a snapshot, its value filled in. The artefact `variables` is a JSON list of them. */
+/** A resolved variable of a snapshot. The `variables` artifact is a JSON array of these. */
 export interface Variable {
   key: string;
   value: string;
   variableType: 'terraform' | 'environment';
-  /** `hcl`: an expression of the engine's language. Only of `terraform` variables. */
+  /** `hcl` means that the value is an HCL expression. Only for `terraform` variables. */
   valueFormat: 'string' | 'hcl';
   sensitive: boolean;
 }
 
-/** Which process runs an operation: no other process ever has the same (T7.5). */
+/** Uniquely identifies the process that runs an operation (T7.5). */
 export interface RunnerIdentity {
-  /** Kept in the work folder of the host; of a Job its name. */
+  /** The ID stored in the host's work directory, or the name of the Job. */
   hostId: string;
-  /** Of the kernel; changes at every boot. */
+  /** The kernel's boot ID, which changes on every boot. */
   bootId: string;
   pid: number;
-  /** When the process began, in the kernel's own unit. */
+  /** The start time of the process, in the kernel's own unit. */
   startTime: string;
 }
 
-/** Streams of an operation's log: what the engine writes to its standard output and error, secrets redacted. */
+/** The streams of an operation's log: the engine's stdout and stderr, with secrets redacted. */
 export const LOG_STREAMS = ['out', 'err'] as const;
 /** One of {@link LOG_STREAMS}. */
 export type LogStream = (typeof LOG_STREAMS)[number];

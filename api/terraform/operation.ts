@@ -1,26 +1,26 @@
 /**
- * What runners, workers and the bridge say to `drover-server` about one operation, under `/ops/v1/<operation>/`.
+ * The API that runners, workers and the bridge use for one operation on `drover-server`, under `/ops/v1/<operation>/`.
  *
- * | Request                | By                     | Body -> answer                                                 |
+ * | Request                | Caller                 | Body -> response                                               |
  * | ---------------------- | ---------------------- | -------------------------------------------------------------- |
  * | `POST prepare`         | worker                 | {@link PrepareRequest} -> {@link PreparedOperation}            |
- * | `GET` of the operation | worker, runner         | -> {@link OperationView}; waits, see {@link OperationQuery}    |
+ * | `GET` of the operation | worker, runner         | -> {@link OperationView}; can wait: {@link OperationQuery}     |
  * | `POST begin`           | runner                 | {@link BeginRequest} -> {@link BeginAnswer}                    |
  * | `POST sync`            | runner                 | {@link SyncRequest} -> {@link SyncAnswer}                      |
- * | `GET state`            | runner                 | -> bytes of the newest final state; 204 where there is none    |
- * | `PUT state`            | runner, worker         | bytes -> {@link StateAnswer}; a version for the time being     |
+ * | `GET state`            | runner                 | -> bytes of the latest final state; 204 if there is none       |
+ * | `PUT state`            | runner, worker         | bytes -> {@link StateAnswer}; stores a provisional version     |
  * | `POST state`           | runner, worker         | {@link FinalStateRequest} -> {@link StateAnswer}               |
  * | `GET artefact/<name>`  | runner, worker         | -> bytes; 404 `NotStored`                                      |
  * | `PUT artefact/<name>`  | runner, worker         | bytes -> {@link StoredAnswer}                                  |
  * | `PUT result`           | runner, worker         | {@link OperationResult} -> {@link RecordAnswer}                |
  * | `POST revoke`          | worker, bridge         | {@link RevokeRequest} -> {@link RecordAnswer}                  |
  * | `POST control`         | bridge                 | {@link ControlRequest} -> {@link RecordAnswer}                 |
- * | `GET log/<stream>`     | whoever may read logs  | -> text of the stream, from `offset` on                        |
+ * | `GET log/<stream>`     | anyone with log access | -> text of the stream, starting at `offset`                    |
  *
- * Every request carries a bearer token: that of the operation, that of a worker or pool whose workspace it is, that of the
- * bridge, or the projected token of the Job's pod. Every one may be sent again: it has the same answer. Bodies and answers
- * are JSON; bytes carry {@link DIGEST_HEADER}, and count only when they have that digest. What goes wrong is an
- * {@link OperationError}; with status 500 and above, and without an answer, the request is sent again.
+ * Every request carries a bearer token: the operation's, that of a worker or pool that serves the workspace, the
+ * bridge's, or the projected token of the Job's pod. All requests are idempotent. Bodies and responses are JSON, except
+ * for binary content, which carries {@link DIGEST_HEADER} and is accepted only if the digest matches. Errors are
+ * returned as {@link OperationError}. Clients retry on status 500 and above, and when there is no response.
  */
 import type { EngineIdentity, EngineName } from './engine.js';
 import type { InterruptCause, OperationResult, ResourceMove } from './operation-result.js';
@@ -35,48 +35,47 @@ import type {
 } from './operation-terms.js';
 import type { StateFacts } from './state.js';
 
-/** Where operations are served; followed by their id, then `/` and the request. */
+/** The base path of operations. It is followed by `/<id>/<request>`. */
 export const OPERATIONS_PATH = '/ops/v1';
 
-/** SHA-256 of a body, in lower-case hexadecimal digits. On requests and answers whose body is bytes. */
+/** The SHA-256 of the body in lowercase hex. Set on requests and responses with a binary body. */
 export const DIGEST_HEADER = 'drover-digest';
 
-/** What a runner is to do: made by the server from pin and snapshot alone (T5.1). */
+/** The work that a runner must do. The server derives it only from the pin and the snapshot (T5.1). */
 export interface Operation {
   id: OperationId;
-  /** Uids. */
+  /** The UIDs of the run and its workspace. */
   run: string;
   workspace: string;
   kind: OperationKind;
   engine: {
     name: EngineName;
-    /** Exact, or `latest`. */
+    /** An exact version, or `latest`. */
     version: string;
-    /** Of an apply: the program that made the plan. */
+    /** For an apply, the digest of the binary that created the plan. */
     digest?: Digest;
   };
-  /** Folder inside the archive; empty for its root. */
+  /** A directory inside the archive, or empty for its root. */
   workdir: string;
-  /** Plain SHA-256 of what is to be read. An artefact that is absent here does not exist. */
+  /** The unkeyed SHA-256 of each input. An artifact that is not listed does not exist. */
   inputs: Partial<Record<ArtefactName, Digest>>;
-  /** What the state must be: for a plan as it was pinned, for an apply as the plan saw it. No state: `''` and 0. */
+  /** The expected state: as pinned for a plan, and as the plan saw it for an apply. `''` and 0 mean no state. */
   lineage: string;
   serial: number;
   plan: PlanOptions;
-  /** Longest time for the engine's main step, in milliseconds: planTimeout or applyTimeout. */
+  /** The timeout of the engine's main step, in milliseconds: planTimeout or applyTimeout. */
   timeoutMs: number;
-  /** From the interrupt of the engine to its kill; absent: the runner's default. */
+  /** The delay between interrupting and killing the engine. If absent, the runner's default applies. */
   killAfterMs?: number;
 }
 
-/** How a plan is made. */
 export interface PlanOptions {
   mode: 'normal' | 'destroy' | 'refreshOnly';
   targets: string[];
   replace: string[];
 }
 
-/** Where an operation stands (T7.1). Changes by compare-and-set, and only forward. */
+/** The lifecycle state of an operation (T7.1). It changes by compare-and-set, and only forward. */
 export type OperationRecord =
   | { state: 'prepared'; at: string }
   | { state: 'started'; at: string; runner: RunnerIdentity }
@@ -84,128 +83,134 @@ export type OperationRecord =
   | { state: 'revoked'; at: string; reason: string }
   | { state: 'lost'; at: string; proof: DeathProof; found?: OperationResult };
 
-/** Why it is sure that a runner and its engine are dead (T7.5). */
+/** Proof that a runner and its engine are dead (T7.5). */
 export type DeathProof =
   | { kind: 'noProcess'; bootId: string }
   | { kind: 'otherBoot'; was: string; is: string }
   | { kind: 'podsEnded'; job: string }
   | { kind: 'released'; by: string; reason: string };
 
-/** A worker is about to hand an operation to a runner. */
+/** Sent by a worker before it hands an operation to a runner. */
 export interface PrepareRequest {
   executionMode: 'local' | 'agent' | 'k8s';
-  /** The host that it is for. Another host later gets the same operation while it is only prepared. */
+  /** The host that will run it. While the operation is only prepared, another host can still get the same operation. */
   hostId: string;
 }
 
-/** What the worker writes into the operation's folder. */
+/** The data that the worker writes to the operation's directory. */
 export interface PreparedOperation {
   operation: Operation;
   record: OperationRecord;
-  /** Bearer token of the operation. Absent in mode k8s, where the pod has one. */
+  /** The operation's bearer token. Absent in k8s mode, where the pod has its own token. */
   token?: string;
 }
 
-/** How to ask for an operation. */
+/** Long-poll parameters for reading an operation. */
 export interface OperationQuery {
-  /** Revision that is known: the answer waits for a later one, and tells what there is when the time is over. */
+  /** The last known revision. The server waits for a newer one, and returns the current view on timeout. */
   after?: number;
-  /** How long it waits at most, in seconds, up to 60. Default 0. */
+  /** The maximum wait in seconds, up to 60. Default 0. */
   wait?: number;
 }
 
-/** An operation as those see it that wait for it. */
+/** An operation as its watchers see it. */
 export interface OperationView {
   operation: Operation;
   record: OperationRecord;
-  /** Rises with every change of what is below, heartbeats left out. */
+  /** Increases with every change to the fields below, except for heartbeats. */
   revision: number;
-  /** Of the last `sync`; absent before the first. */
+  /** The time of the last `sync`. Absent before the first. */
   heartbeatAt?: string;
   step?: OperationStep;
-  /** How far each action came that was begun: one of each address and action, the first 200. */
+  /** The progress of the first 200 started actions, with one entry per address and action. */
   moves: ResourceMove[];
   control: Control;
-  /** Its run is over: nobody needs its folder any more. */
+  /** The run has finished, so the operation's directory is no longer needed. */
   isRunOver?: true;
 }
 
-/** The fence (T8.2): asked with a nonce that is on disk already, directly before the engine's main step. */
+/**
+ * The fence (T8.2). The runner sends it immediately before the engine's main step, with a nonce that is already on
+ * disk.
+ */
 export interface BeginRequest {
-  /** 32 random bytes in hexadecimal digits. */
+  /** 32 random bytes in hex. */
   nonce: string;
   runner: RunnerIdentity;
-  /** The engine that is about to run; of an apply it must be the plan's. */
+  /** The engine that is about to run. For an apply, it must be the one that created the plan. */
   engine: EngineIdentity;
-  /** What the stored state was found to be before: must still hold. */
+  /** The stored state as the runner last read it. It must not have changed since. */
   lineage: string;
   serial: number;
 }
 
 /**
- * The operation has begun. To the nonce that it began with the answer is this one for ever, to another 409 `OtherNonce`. An
- * apply also needs its permit (403 `NoPermit`), the slot of its run (409 `NotHolder`) in the turn of its plan (409
- * `OtherTurn`), an unlocked workspace (409 `Locked`) and the state above (409 `StaleState`).
+ * Confirms that the operation has started. The same nonce always gets this response, and any other gets 409
+ * `OtherNonce`. An apply also requires its permit (403 `NoPermit`), that its run holds the slot (409 `NotHolder`) in
+ * the same turn as its plan (409 `OtherTurn`), an unlocked workspace (409 `Locked`) and an unchanged state (409
+ * `StaleState`).
  */
 export interface BeginAnswer {
   record: Extract<OperationRecord, { state: 'started' | 'ended' | 'lost' }>;
 }
 
-/** New text of one stream. */
+/** New text for one log stream. */
 export interface StreamPart {
-  /** Bytes of the stream that come before it, in UTF-8. */
+  /** The number of UTF-8 bytes that precede this text in the stream. */
   offset: number;
   text: string;
 }
 
-/** A sign of life, with what is new (T7.3). At most {@link MAX_SYNC_BYTES} of text. */
+/** A heartbeat with new logs and progress (T7.3). It carries at most {@link MAX_SYNC_BYTES} of text. */
 export interface SyncRequest {
   runner: RunnerIdentity;
   step: OperationStep;
   log: Partial<Record<LogStream, StreamPart>>;
-  /** Changes that no answer has confirmed yet, oldest first. */
+  /** Changes that the server has not confirmed yet, oldest first. */
   moves: ResourceMove[];
-  /** The engine was interrupted. */
+  /** Set if the engine was interrupted. */
   interrupted?: InterruptCause;
 }
 
-/** What the server has, and what it wants. */
+/** The server's log offsets and its commands for the runner. */
 export interface SyncAnswer {
-  /** Bytes of each stream that are stored: the next part begins there. A part that begins later is not stored. */
+  /**
+   * The number of stored bytes per stream, which is where the next part starts. A part that starts later is not stored.
+   */
   log: Record<LogStream, number>;
   control: Control;
 }
 
-/** What a runner is told to do, once and for all. */
+/** Commands for a runner. They are never withdrawn. */
 export interface Control {
-  /** One SIGINT for the engine; before `begin`: nothing is begun. */
+  /** Send one SIGINT to the engine. Before `begin`, it prevents the operation from starting. */
   interrupt?: InterruptOrder;
-  /** SIGKILL for the engine. Only together with `interrupt`. */
+  /** Send SIGKILL to the engine. Only set together with `interrupt`. */
   kill?: KillOrder;
 }
 
-/** Why a runner is to interrupt its engine. `released`: its run has gone on without it. */
+/** Why a runner must interrupt its engine. `released` means that the run has continued without it. */
 export interface InterruptOrder {
   by: 'request' | 'revoked' | 'released';
   reason: string;
 }
 
-/** What an engine is killed for. */
+/** Why and when a runner must kill its engine. */
 export interface KillOrder {
   reason: string;
-  /** So long after its interrupt, in milliseconds; absent: as long as the runner waits by itself. */
+  /** The delay after the interrupt, in milliseconds. If absent, the runner uses its own delay. */
   afterMs?: number;
 }
 
-/** By the bridge: an interrupt or kill that a person asked for, or a cancelled plan's. */
+/** Sent by the bridge when a user requests an interrupt or a kill, or when a plan is canceled. */
 export type ControlRequest = { kind: 'interrupt'; order: InterruptOrder } | ({ kind: 'kill' } & KillOrder);
 
-/** A content that is already stored becomes the final one (T8.6); 404 `NotStored` asks for `PUT state` first. */
+/** Marks already stored content as the final state (T8.6). On 404 `NotStored`, send `PUT state` first. */
 export interface FinalStateRequest {
   digest: Digest;
 }
 
-/** A stored state. `late`: its run has gone on without it, and it is kept aside (T7.5). */
+/** A stored state. `late` means that its run had already continued without it, so it is stored separately (T7.5). */
 export interface StateAnswer {
   digest: Digest;
   facts: StateFacts;
@@ -213,76 +218,76 @@ export interface StateAnswer {
   late?: true;
 }
 
-/** What was stored: read back and found to have this digest. */
+/** Confirms a write. The content was read back and has this digest. */
 export interface StoredAnswer {
   digest: Digest;
   bytes: number;
 }
 
-/** Ends an operation from outside. */
+/** Ends an operation from outside its runner. */
 export type RevokeRequest =
-  /** It was not begun and never will be; 409 `Begun` where it was. */
+  /** Ensures that the operation never starts. Returns 409 `Begun` if it already has. */
   | { kind: 'revoke'; reason: string }
-  /** It was begun, and its runner is dead; `found` is what was read in its folder. */
+  /** The operation started and its runner is dead. `found` is the result recovered from its directory. */
   | { kind: 'lost'; proof: DeathProof; found?: OperationResult };
 
-/** The record after a change, or as it already was. */
+/** The record after the change, or the existing record if nothing changed. */
 export interface RecordAnswer {
   record: OperationRecord;
 }
 
-/** Why a request is refused; the body is `{"error": {...}}`. Reasons are stable. */
+/** Why a request was rejected. The body is `{"error": {...}}`. Reasons are stable. */
 export interface OperationError {
   reason: OperationErrorReason;
-  /** For a person: what was found, and what is allowed. */
+  /** A human-readable description of what was found and what is allowed. */
   message: string;
 }
 
-/** HTTP status of each reason. */
+/** The HTTP status for each reason. */
 export const OPERATION_ERRORS = {
-  /** The body is not what the request asks for. */
+  /** The request body is invalid. */
   BadRequest: 400,
   Unauthenticated: 401,
   /** The token is for another operation, workspace or purpose. */
   Forbidden: 403,
-  /** An apply without its permit. */
+  /** The apply has no permit. */
   NoPermit: 403,
-  /** A mandatory task has not passed, and nobody has overridden it. */
+  /** A mandatory task has not passed and was not overridden. */
   TasksNotPassed: 403,
-  /** No run of this id is pinned. */
+  /** No run with this ID is pinned. */
   UnknownOperation: 404,
   NotStored: 404,
-  /** Begun with another nonce. */
+  /** The operation started with another nonce. */
   OtherNonce: 409,
-  /** Another runner has this operation. */
+  /** Another runner owns this operation. */
   OtherRunner: 409,
-  /** Revoked before it began. */
+  /** The operation was revoked before it started. */
   Revoked: 409,
-  /** It has begun already, so it cannot be revoked. */
+  /** The operation has already started, so it cannot be revoked. */
   Begun: 409,
-  /** It is over, and with another result. */
+  /** The operation has already ended with a different result. */
   Ended: 409,
   /** The run does not hold the slot of its workspace. */
   NotHolder: 409,
   OtherTurn: 409,
   Locked: 409,
-  /** Lineage or serial are not those of the plan. */
+  /** The lineage or serial differs from the plan's. */
   StaleState: 409,
-  /** An artefact of this name is stored with another digest. */
+  /** An artifact with this name is already stored with a different digest. */
   OtherDigest: 409,
-  /** The state has another lineage, or a lower serial, than what is stored. */
+  /** The state has a different lineage or a lower serial than the stored state. */
   StateRefused: 409,
-  /** The task has said another result before. */
+  /** The task has already reported a different result. */
   OtherResult: 409,
-  /** What the task was asked about has gone on without it. */
+  /** The run has moved past the task's stage. */
   StageOver: 410,
   TooLarge: 413,
   UnsupportedMediaType: 415,
-  /** What a task says is no result. */
+  /** The task's callback is not a valid result. */
   InvalidCallback: 422,
-  /** The bytes do not have the digest that was said. */
+  /** The content does not match the declared digest. */
   DigestMismatch: 422,
-  /** The bytes are no whole state. */
+  /** The content is not a complete state. */
   NotWhole: 422,
   Unavailable: 503,
 } as const satisfies Record<string, number>;

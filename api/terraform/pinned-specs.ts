@@ -1,41 +1,49 @@
-/** What a pin has of objects: read by the bridge after the grant, and by nobody again (T5.1). */
+/**
+ * The object specs in a pin. The bridge reads them once, after the slot is granted, and they are never read again
+ * (T5.1).
+ */
 import type { TerraformRunSpec } from './schema/run.js';
 import type { WorkspaceSpec } from './schema/workspace.js';
 
-/** Outputs of another workspace that a run is to see (T9.4). */
+/** Another workspace whose outputs the run reads (T9.4). */
 export interface PinnedRemoteData {
   dataName: string;
-  /** The source, by the names of its object. */
+  /** The namespace and name of the source workspace. */
   namespace: string;
   name: string;
-  /** Its uid, where it shares its outputs with this workspace; absent: it does not, or there is no such workspace. */
+  /** The source's UID. Absent if the source does not exist or does not share its outputs with this workspace. */
   workspace?: string;
 }
 
-/** A trigger that the end of the run fires. */
+/** A trigger that fires when the run ends. */
 export interface PinnedTrigger {
-  /** `name`, or `namespace/name` of one in another namespace. */
+  /** `name`, or `namespace/name` if the trigger is in another namespace. */
   name: string;
-  /** Of the RunTrigger. */
+  /** The UID of the RunTrigger. */
   uid: string;
   namespace: string;
-  /** The workspace that it starts a run of: a name, or `namespace/name` of one in another namespace. */
+  /** The workspace in which it starts a run: `name`, or `namespace/name` if that is in another namespace. */
   target: string;
 }
 
-/** The specs that a run works from. Whoever needs more of an object adds it here. */
+/** The specs that a run uses. If a run needs more data from an object, add it here. */
 export interface PinnedSpecs {
   workspace: WorkspaceSpec;
   run: TerraformRunSpec;
-  /** One for each entry of the workspace. */
+  /** One entry for each `remoteData` entry of the workspace. */
   remoteData: PinnedRemoteData[];
-  /** Account, in the namespace of the run, that reads for it; absent: the worker's own, where the installation says so. */
+  /**
+   * The service account, in the run's namespace, that is used for reads. If absent, the worker's own identity is used,
+   * provided that the installation allows it.
+   */
   account?: string;
-  /** Triggers of the workspace, in the order of their names. */
+  /** The workspace's triggers, sorted by name. */
   triggers?: PinnedTrigger[];
   requester?: { user: string; groups: string[] };
 }
 
-/** As whom a run reads and works: its workspace's account, or the installation's default. Undefined: nobody was named. */
+/**
+ * Returns the service account of a run: its workspace's, or the installation's default. Undefined if neither is set.
+ */
 export const accountIn = (specs: PinnedSpecs | undefined): string | undefined =>
   specs?.account ?? specs?.workspace.serviceAccountName;

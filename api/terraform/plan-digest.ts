@@ -1,16 +1,16 @@
-/** What an approval is bound to (T6.3). */
+/** The plan digest, to which an approval is bound (T6.3). */
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../core/json.js';
 import type { EngineIdentity } from './engine.js';
 
-/** Everything that decides what an apply of a plan does. */
+/** Every input that determines what applying the plan does. */
 export interface PlanDigestParts {
   run: string;
   planFile: string;
   archive: string;
-  /** Under a key, since what they are could be guessed. */
+  /** A keyed digest, because the values could otherwise be guessed. */
   variables: string;
-  /** Absent where the engine wrote none. */
+  /** Absent if the engine wrote no lock file. */
   lockFile?: string;
   engine: EngineIdentity;
   lineage: string;
@@ -20,11 +20,11 @@ export interface PlanDigestParts {
   isDestroy: boolean;
 }
 
-/** The digest of a plan, in hexadecimal digits. */
+/** Returns the digest of a plan in hex. */
 export function planDigest(parts: PlanDigestParts): string {
   const { run, planFile, archive, variables, lockFile, engine, lineage, serial } = parts;
   const { targets, replace, isDestroy } = parts;
-  // Named one by one: a field that is added elsewhere must not change digests that people have written down.
+  // Fields are listed explicitly, so that adding a field elsewhere does not change digests that users have recorded.
   const value = {
     run,
     planFile,

@@ -1,7 +1,6 @@
-/** What a plan is going to do, without values (T6.1). */
+/** A summary of a plan's changes, without attribute values (T6.1). */
 import type { Redactor } from '../core/redact.js';
 
-/** What is done to a resource. */
 export type ResourceAction = 'create' | 'update' | 'delete' | 'replace';
 
 /** A resource that a plan changes. */
@@ -14,40 +13,46 @@ export interface PlannedResource {
   action: ResourceAction;
 }
 
-/** A plan in figures. A replacement counts as one to add and one to destroy. */
+/** Counts and addresses of a plan's changes. A replacement counts as one add and one destroy. */
 export interface PlanFacts {
-  /** By the engine's exit code alone: outputs count too. */
+  /** Determined only by the engine's exit code, so output changes count too. */
   hasChanges: boolean;
   add: number;
   change: number;
   destroy: number;
-  /** The first 200 that change, in the order of the plan. */
+  /** The first 200 changed resources, in plan order. */
   resources: PlannedResource[];
-  /** How many there are. */
+  /** The total number of changed resources. */
   resourceCount: number;
   /** Names of outputs that change. */
   outputs: string[];
-  /** Addresses that differ from what the state says, as a refresh found them; the first 50. */
+  /** The first 50 addresses that the refresh found to differ from the state. */
   drifted: string[];
   driftedCount: number;
 }
 
 /**
- * Characters of an address that are passed on: its beginning, and its end, which tells one of a `for_each` from another. An
- * apply tells of 200 hundreds of times, and the history of a workflow has an end.
+ * How many characters are kept from the start and from the end of an address. The end distinguishes `for_each`
+ * instances. An apply reports up to 200 addresses hundreds of times, and workflow history is limited.
  */
 const HEAD = 160;
 const TAIL = 95;
 
-/** An address, cut in its middle where it is too long; the same in the rows of a plan and in what moves. */
+/** Shortens a long address in the middle. Plan rows and resource moves use the same form. */
 export const shortAddress = (address: string): string =>
   address.length > HEAD + TAIL + 1 ? `${address.slice(0, HEAD)}…${address.slice(-TAIL)}` : address;
 
-/** An address as it may leave the host. Its keys can be made of secrets; they go before the cut, which could halve one. */
+/**
+ * Makes an address safe to leave the host. Instance keys can contain secrets, so they are redacted before the address
+ * is shortened, which could split a secret.
+ */
 export const shownAddress = (address: string, redact: Redactor): string =>
   shortAddress(address.replace(/\[.*\]/s, (keys) => redact(keys)));
 
-/** What a plan creates of that which is in doubt. What is beyond the rows of a large plan may be among it. */
+/**
+ * Returns the in-doubt addresses that a plan creates. If the plan's resource list is truncated, unlisted addresses are
+ * included too.
+ */
 export function doubtedCreations(facts: PlanFacts, inDoubt: readonly string[]): string[] {
   const { resources, resourceCount } = facts;
   const creates = new Set(

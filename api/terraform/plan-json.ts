@@ -1,4 +1,4 @@
-/** What the JSON of a plan says, read as a stream: `show -json` of a saved plan (T4.4, T6.1). */
+/** A streaming reader for the `show -json` output of a saved plan (T4.4, T6.1). */
 import type { Refusal } from '../core/refusal.js';
 import { MAX_RESOURCE_ROWS } from './bounds.js';
 import { createPlaceReader, type FoundValue } from './json-paths.js';
@@ -11,17 +11,17 @@ import {
   type ResourceAction,
 } from './plan-facts.js';
 
-/** Everything but `hasChanges`, which the engine's exit code alone decides. */
+/** Omits `hasChanges`, which depends only on the engine's exit code. */
 export type PlanReading = { plan: Omit<PlanFacts, 'hasChanges'> } | Refusal;
 
-/** Looks through the JSON of a plan, chunk by chunk. */
+/** Reads plan JSON chunk by chunk. */
 export interface PlanReader {
   push(chunk: Uint8Array): boolean;
-  /** Refusal `UnknownPlanFormat` where it is no plan that is understood. */
+  /** Returns an `UnknownPlanFormat` refusal if the input is not a supported plan. */
   end(): PlanReading;
 }
 
-/** The major version of the format that is understood; minor ones only add fields. */
+/** The supported major version of the format. Minor versions only add fields. */
 const FORMAT = /^1\.\d+$/;
 const MAX_DRIFTED = 50;
 const MAX_OUTPUTS = 200;
@@ -39,7 +39,7 @@ const PLACES = {
   drifted: ['resource_drift', '[]', 'address'],
 } as const;
 
-/** A reader for the JSON of one plan. @param redact for the keys in addresses */
+/** @param redact applied to the instance keys in addresses */
 export function createPlanReader(redact: Redactor): PlanReader {
   const plan: Omit<PlanFacts, 'hasChanges'> = {
     add: 0,
@@ -90,9 +90,9 @@ export function createPlanReader(redact: Redactor): PlanReader {
     push: (chunk) => reader.push(chunk),
     end() {
       const problem = reader.end();
-      if (problem !== undefined) return unknownFormat(`it is no JSON: ${problem}`);
+      if (problem !== undefined) return unknownFormat(`it is not valid JSON: ${problem}`);
       if (typeof format !== 'string' || !FORMAT.test(format)) {
-        return unknownFormat(`its format_version is ${JSON.stringify(format) ?? 'not said'}`);
+        return unknownFormat(`its format_version is ${JSON.stringify(format) ?? 'missing'}`);
       }
       return { plan: { ...plan, outputs: [...outputs] } };
     },
@@ -101,7 +101,7 @@ export function createPlanReader(redact: Redactor): PlanReader {
 
 const unknownFormat = (what: string): Refusal => ({
   reason: 'UnknownPlanFormat',
-  message: `the engine's JSON of the plan cannot be read: ${what}; understood is format_version 1.x`,
+  message: `cannot read the engine's plan JSON: ${what}; only format_version 1.x is supported`,
 });
 
 const textOf = ({ text }: FoundValue<string>): string | undefined => {
@@ -131,7 +131,7 @@ function count(
   plan.resources.push(row);
 }
 
-/** What is done to a resource; undefined where nothing outside the state is: no-op, read, forget. */
+/** Returns undefined for actions that change no real infrastructure: no-op, read and forget. */
 function actionOf(actions: readonly string[]): ResourceAction | undefined {
   const isCreated = actions.includes('create');
   const isDeleted = actions.includes('delete');

@@ -1,13 +1,13 @@
-/** What the annotations say by which people ask for something at a run or a workspace (T1.8). */
+/** Parses the annotations that carry manual requests for a run or a workspace (T1.8). */
 import { RUN_REQUEST_VERBS, WORKSPACE_REQUEST_VERBS } from './annotations.js';
 import { TERRAFORM_GROUP } from './kind-names.js';
 
-/** Words by which an approval says that somebody has seen something. */
+/** The warnings that an approval can acknowledge. */
 export const ACKNOWLEDGEMENTS = ['WorkspaceChanged', 'InDoubt'] as const;
 /** One of {@link ACKNOWLEDGEMENTS}. */
 export type Acknowledgement = (typeof ACKNOWLEDGEMENTS)[number];
 
-/** What somebody asks for. */
+/** A manual request. */
 export type IacRequest =
   | { verb: 'approve'; digest: string; acknowledged: Acknowledgement[]; comment?: string }
   | { verb: 'reject'; digest: string; comment?: string }
@@ -16,16 +16,16 @@ export type IacRequest =
   | { verb: 'cancel'; interrupt: boolean }
   | { verb: 'kill' | 'release' | 'resolve'; reason: string };
 
-/** A request, or what is wrong with it and what is allowed. */
+/** A parsed request, or a message that explains the error and the expected format. */
 export type ReadRequest = { kind: 'request'; request: IacRequest } | { kind: 'bad'; message: string };
 
-/** How each verb is written. */
+/** The syntax of each verb's value. */
 const FORMS = {
   approve:
-    'DIGEST [ack=WorkspaceChanged,InDoubt] [COMMENT], with at least 12 digits of the digest of the plan',
-  reject: 'DIGEST [COMMENT], with at least 12 digits of the digest of the plan',
-  override: 'TASK COMMENT: which task of the run, and why it goes on',
-  trigger: 'NAME=on or NAME=off, with the name of a trigger of the run',
+    'DIGEST [ack=WorkspaceChanged,InDoubt] [COMMENT], with at least 12 digits of the plan digest',
+  reject: 'DIGEST [COMMENT], with at least 12 digits of the plan digest',
+  override: 'TASK COMMENT: the run task, and why the run should continue',
+  trigger: 'NAME=on or NAME=off, where NAME is one of the run\'s triggers',
   cancel: 'true, or interrupt for an apply',
   kill: 'REASON',
   release: 'REASON',
@@ -35,15 +35,15 @@ const FORMS = {
 const isVerb = (verb: string): verb is IacRequest['verb'] =>
   [...RUN_REQUEST_VERBS, ...WORKSPACE_REQUEST_VERBS].some((known) => known === verb);
 
-/** Reads the value of an annotation. */
+/** Parses the value of a request annotation. */
 export function readIacRequest(verb: string, text: string): ReadRequest {
-  if (!isVerb(verb)) return { kind: 'bad', message: `"${verb}" is nothing that can be asked for` };
+  if (!isVerb(verb)) return { kind: 'bad', message: `"${verb}" is not a known request` };
   const request = parse(verb, text.trim());
   if (request !== undefined) return { kind: 'request', request };
   const shown = JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text);
   return {
     kind: 'bad',
-    message: `annotation ${TERRAFORM_GROUP}/${verb} is ${shown}; allowed is ${FORMS[verb]}`,
+    message: `annotation ${TERRAFORM_GROUP}/${verb} is ${shown}; expected ${FORMS[verb]}`,
   };
 }
 
@@ -85,7 +85,9 @@ function approval(text: string): IacRequest | undefined {
 const isAcknowledgement = (word: string): word is Acknowledgement =>
   ACKNOWLEDGEMENTS.some((known) => known === word);
 
-/** Twelve digits are as many as a person compares; nobody finds another plan with the same. */
+/**
+ * Twelve digits are few enough for a person to compare, and enough to make a collision with another plan impractical.
+ */
 function digestAnd(text: string): { digest: string; rest: string } | undefined {
   const [, digest, rest = ''] = /^([0-9a-f]{12,64})(?:\s+([^]*))?$/.exec(text) ?? [];
   return digest === undefined ? undefined : { digest, rest: rest.trim() };

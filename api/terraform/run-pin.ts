@@ -1,41 +1,41 @@
 /**
- * What bridge and workers say to `drover-server` about one run, under `/runs/v1/<uid of the run>/`.
+ * The API that the bridge and workers use for one run on `drover-server`, under `/runs/v1/<run UID>/`.
  *
- * | Request               | By             | Body -> answer                                                               |
- * | --------------------- | -------------- | ---------------------------------------------------------------------------- |
- * | `PUT pin`             | bridge         | {@link RunPin} -> the pin that counts: the first                             |
- * | `GET pin`             | bridge, worker | -> {@link RunPin}                                                            |
- * | `PUT artefact/<name>` | worker         | bytes of `archive` or `variables` -> digest and size                         |
- * | `GET artefact/<name>` | bridge, worker | -> bytes                                                                     |
- * | `GET remote/<name>`   | worker         | -> JSON of the outputs of another workspace that the pin lets it see         |
- * | `POST snapshot`       | worker         | {@link SnapshotRequest} -> {@link RunSnapshot}, the first                    |
- * | `GET snapshot`        | bridge, worker | -> {@link RunSnapshot}; 404 `NotStored`                                      |
- * | `GET plan`            | bridge, worker | -> {@link StoredPlan}; 404 `NotStored`                                       |
- * | `PUT permit`          | bridge         | {@link RunPermit} -> the permit that counts: the first                       |
- * | `GET permit`          | bridge, worker | -> {@link RunPermit}; 404 `NotStored`                                        |
- * | `GET slot`            | bridge, worker | -> {@link SlotView} of its workspace                                         |
- * | `POST slot`           | worker         | {@link GrantRequest} -> {@link SlotView}: the run has the slot               |
- * | `POST release`        | worker         | {@link ReleaseRequest} -> {@link SlotView}: the run has it no more           |
- * | `POST finish`         | bridge         | {} -> {}: it is over, and what is kept of it goes in seven days              |
+ * | Request               | Caller         | Body -> response                                                  |
+ * | --------------------- | -------------- | ----------------------------------------------------------------- |
+ * | `PUT pin`             | bridge         | {@link RunPin} -> the stored pin; the first write wins            |
+ * | `GET pin`             | bridge, worker | -> {@link RunPin}                                                 |
+ * | `PUT artefact/<name>` | worker         | bytes of `archive` or `variables` -> digest and size              |
+ * | `GET artefact/<name>` | bridge, worker | -> bytes                                                          |
+ * | `GET remote/<name>`   | worker         | -> JSON outputs of another workspace, if the pin allows it        |
+ * | `POST snapshot`       | worker         | {@link SnapshotRequest} -> {@link RunSnapshot}; the first wins    |
+ * | `GET snapshot`        | bridge, worker | -> {@link RunSnapshot}; 404 `NotStored`                           |
+ * | `GET plan`            | bridge, worker | -> {@link StoredPlan}; 404 `NotStored`                            |
+ * | `PUT permit`          | bridge         | {@link RunPermit} -> the stored permit; the first write wins      |
+ * | `GET permit`          | bridge, worker | -> {@link RunPermit}; 404 `NotStored`                             |
+ * | `GET slot`            | bridge, worker | -> {@link SlotView} of the run's workspace                        |
+ * | `POST slot`           | worker         | {@link GrantRequest} -> {@link SlotView}; acquires the slot       |
+ * | `POST release`        | worker         | {@link ReleaseRequest} -> {@link SlotView}; releases the slot     |
+ * | `POST finish`         | bridge         | {} -> {}; ends the run, whose data is deleted after seven days    |
  *
- * And about one workspace, under `/state/v1/<uid of the workspace>/`: `PUT workspace` ({@link WorkspaceFacts}),
- * `POST start-empty` (T9.6) and `POST free` (`{turn}`; a run's slot goes where its release would let it, a recovery is
- * over) by the bridge, `GET slot` by bridge and worker. Refusals are those of `operation.ts`.
+ * The API for one workspace is under `/state/v1/<workspace UID>/`. The bridge calls `PUT workspace`
+ * ({@link WorkspaceFacts}), `POST start-empty` (T9.6) and `POST free` (`{turn}`), which frees a run's slot if a release
+ * would, or ends a recovery. The bridge and workers call `GET slot`. Errors are the same as in `operation.ts`.
  */
 import type { EngineName } from './engine.js';
 import type { PlanFacts } from './plan-facts.js';
 import type { Digest } from './operation-terms.js';
 import type { PinnedSpecs } from './pinned-specs.js';
 
-/** Where runs are served; followed by their uid, then `/` and the request. */
+/** The base path of runs. It is followed by `/<uid>/<request>`. */
 export const RUNS_PATH = '/runs/v1';
-/** Where states are served; followed by the uid of their workspace. */
+/** The base path of states. It is followed by the workspace's UID. */
 export const STATES_PATH = '/state/v1';
 
-/** Whom a token of Kubernetes must be for, to be one of ours. */
+/** The audience that a Kubernetes token must have for the server to accept it. */
 export const SERVER_AUDIENCE = 'drover-server';
 
-/** What a run is to do: read from its objects by the bridge, once, after the grant (T5.1). */
+/** The frozen definition of a run. The bridge reads it from the cluster once, after the slot is granted (T5.1). */
 export interface RunPin {
   run: string;
   workspace: string;
@@ -44,7 +44,7 @@ export interface RunPin {
   workspaceName: string;
   type: 'plan_only' | 'plan_and_apply' | 'drift_check';
   isDestroy: boolean;
-  /** It finds out what an apply of unknown outcome has left (T8.8). */
+  /** Whether the run determines what an apply with an unknown outcome left behind (T8.8). */
   isReconcile: boolean;
   targets: string[];
   replace: string[];
@@ -54,27 +54,27 @@ export interface RunPin {
   agentPool?: string;
   planTimeoutMs: number;
   applyTimeoutMs: number;
-  /** From the interrupt of an engine to its kill; absent: the runner's default. */
+  /** The delay between interrupting and killing an engine. If absent, the runner's default applies. */
   killAfterMs?: number;
-  /** Who asked for the run, when, and what for. */
+  /** Who requested the run, when and why. */
   about?: { requester: string; createdAt: string; description?: string };
-  /** Services that are asked about the run, those that are switched off too (T10.1). */
+  /** The run's tasks, including disabled ones (T10.1). */
   tasks?: PinnedRunTask[];
-  /** Who is told of the run, those that are switched off too (T11.2). */
+  /** The run's notification targets, including disabled ones (T11.2). */
   notifications?: PinnedTarget[];
-  /** Absent only of runs that nothing is fetched for. */
+  /** Absent only for runs that fetch nothing. */
   specs?: PinnedSpecs;
 }
 
-/** A key of a Secret in the namespace of the object that names it. */
+/** A key of a Secret in the namespace of the referencing object. */
 export interface PinnedKey {
   name: string;
   key: string;
 }
 
-/** A RunTask as a run calls it: what counts for its workspace, with all defaults filled in. */
+/** A RunTask with its effective settings for the run's workspace, and all defaults applied. */
 export interface PinnedRunTask {
-  /** Of the RunTask. */
+  /** The name of the RunTask. */
   name: string;
   namespace: string;
   endpointUrl: string;
@@ -84,22 +84,24 @@ export interface PinnedRunTask {
   overridable: boolean;
   timeoutSeconds: number;
   maxRunSeconds: number;
-  /** Signs the requests; without it they are not signed. Read as {@link PinnedRunTask.serviceAccountName}. */
+  /**
+   * The key that signs requests. Without it, they are unsigned. It is read as {@link PinnedRunTask.serviceAccountName}.
+   */
   hmacKeySecretRef?: PinnedKey;
   serviceAccountName?: string;
 }
 
-/** A NotificationTarget as a run tells it, with all defaults filled in. */
+/** A NotificationTarget with all defaults applied. */
 export interface PinnedTarget {
-  /** Of the NotificationTarget. */
+  /** The name of the NotificationTarget. */
   name: string;
   namespace: string;
   notificationType: 'webhook' | 'lark_robot';
-  /** One of the two says where. */
+  /** Either this or `endpointUrlFrom` is set. */
   endpointUrl?: string;
   endpointUrlFrom?: PinnedKey;
   secretRef?: PinnedKey;
-  /** Reads URL and key. */
+  /** The service account that reads the URL and the key. */
   serviceAccountName?: string;
   customHeaders?: Record<string, string>;
   events: string[];
@@ -109,48 +111,49 @@ export interface PinnedTarget {
   timeoutSeconds: number;
 }
 
-/** The worker has stored what it fetched. */
+/** Sent by the worker after it has stored the fetched inputs. */
 export interface SnapshotRequest {
   archive: Digest;
   variables: Digest;
-  /** That the archive was made from, where it comes from git. */
+  /** The commit that the archive was built from, if the source is git. */
   commit?: string;
 }
 
-/** What a run works from: the server adds the state that there is, and the lock file of the last apply. */
+/** The inputs of a run. The server adds the current state and the lock file of the last apply. */
 export interface RunSnapshot {
   archive: Digest;
   variables: Digest;
   lockFile?: Digest;
-  /** No state: `''` and 0. */
+  /** `''` and 0 mean no state. */
   lineage: string;
   serial: number;
   commit?: string;
   at: string;
 }
 
-/** A plan that was made and stored (T6.3). */
+/** A completed and stored plan (T6.3). */
 export interface StoredPlan {
   planDigest: Digest;
   plan: PlanFacts;
 }
 
-/** Leave to apply a plan (T6.5). */
+/** The permit to apply a plan (T6.5). */
 export interface RunPermit {
   planDigest: Digest;
-  /** Who has answered, for the record. */
+  /** The approvals, kept for auditing. */
   answers: unknown[];
 }
 
-/** Asks for the slot. */
+/** Requests the workspace's slot. */
 export interface GrantRequest {
-  /** As it was read before. */
+  /** The turn from the previous read of the slot. */
   turn: number;
 }
 
 /**
- * Gives the slot back. What becomes of it the server decides by what is recorded: 409 `Begun` while an apply of the run may
- * be under way; held for a recovery where nobody knows what it did, or a run that was to find out did not; else free.
+ * Releases the slot. The server decides the outcome from its own records. It returns 409 `Begun` while the run's apply
+ * may be in progress. It holds the slot for recovery if the apply's outcome is unknown, or if a reconcile run failed to
+ * determine it. Otherwise, it frees the slot.
  */
 export interface ReleaseRequest {
   turn: number;
@@ -161,17 +164,17 @@ export interface SlotView {
   turn: number;
   held?: { kind: 'run' | 'user' | 'recovery'; holder: string; since: string; reason?: string };
   locked?: { reason: string; since: string };
-  /** Of the newest final state. */
+  /** Describes the latest final state. */
   state?: { version: number; lineage: string; serial: number; turn: number; resourceCount: number };
-  /** Version of a state that a released runner has brought since the newest final one (T7.5). */
+  /** The version of a state that a released runner uploaded after the latest final state (T7.5). */
   late?: number;
-  /** The server has not been told the name of the workspace yet. */
+  /** The server has not received the workspace's name yet. */
   isUnnamed?: true;
-  /** It has no state, and a former workspace of its name has left resources (T9.6). */
+  /** Set if the workspace has no state and a deleted workspace with the same name left resources behind (T9.6). */
   former?: { uid: string; resourceCount: number };
 }
 
-/** Where a workspace is, and whether a person has locked it. */
+/** A workspace's namespace and name, and whether a user has locked it. */
 export interface WorkspaceFacts {
   namespace: string;
   name: string;

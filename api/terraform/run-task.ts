@@ -1,47 +1,48 @@
 /**
- * What workers and the bridge say to `drover-server` about the tasks of a run (T10), under `/runs/v1/<uid of the run>/tasks/`.
- * `<task>` is the name by which the run knows it ({@link pinnedName}), encoded: it may have a `/`.
+ * The API that workers and the bridge use for a run's tasks (T10) on `drover-server`, under `/runs/v1/<run
+ * UID>/tasks/`. `<task>` is the task's name within the run ({@link pinnedName}), URL-encoded because it may contain a
+ * `/`.
  *
- * | Request                         | By             | Body -> answer                                                            |
- * | ------------------------------- | -------------- | ------------------------------------------------------------------------- |
- * | `GET <stage>`                   | bridge, worker | -> {@link TaskResults}; waits, see {@link TaskQuery}                       |
- * | `POST <stage>/cancel`           | worker         | {} -> {@link TaskResults}: what had no result is `cancelled`              |
- * | `POST <stage>/<task>/call`      | worker         | {} -> {@link TaskCall}: a request may leave, or there is a result         |
- * | `POST <stage>/<task>/sent`      | worker         | {@link TaskSent} -> {@link TaskResultView}                                |
- * | `GET <stage>/<task>/outcomes`   | bridge, worker | -> bytes of JSON; 404 `NotStored`                                         |
- * | `POST <stage>/<task>/override`  | bridge         | {@link TaskOverride} -> {@link TaskResultView}                            |
+ * | Request                        | Caller         | Body -> response                                             |
+ * | ------------------------------ | -------------- | ------------------------------------------------------------ |
+ * | `GET <stage>`                  | bridge, worker | -> {@link TaskResults}; can wait: {@link TaskQuery}          |
+ * | `POST <stage>/cancel`          | worker         | {} -> {@link TaskResults}; unfinished tasks are `cancelled`  |
+ * | `POST <stage>/<task>/call`     | worker         | {} -> {@link TaskCall}: a request to send, or the result     |
+ * | `POST <stage>/<task>/sent`     | worker         | {@link TaskSent} -> {@link TaskResultView}                   |
+ * | `GET <stage>/<task>/outcomes`  | bridge, worker | -> JSON bytes; 404 `NotStored`                               |
+ * | `POST <stage>/<task>/override` | bridge         | {@link TaskOverride} -> {@link TaskResultView}               |
  *
- * `GET /tasks/v1`, by bridge and worker, says {@link TaskFacts}. While a mandatory task of `pre_plan` or `post_plan` was neither
- * passed nor overridden, `PUT permit` of its run is refused, and while one of `pre_apply` was not, so is `begin` of
- * its apply: `TasksNotPassed`.
+ * `GET /tasks/v1` returns {@link TaskFacts} to the bridge and workers. Until every mandatory `pre_plan` and `post_plan`
+ * task has passed or been overridden, the run's `PUT permit` fails with `TasksNotPassed`. The same applies to
+ * `pre_apply` tasks and the apply's `begin`.
  *
- * Who was called answers on the public listener, with the token of its result:
+ * Task services call back on the public listener, with the token of their task result:
  *
- * | Request                                                | What                                              |
- * | ------------------------------------------------------ | ------------------------------------------------- |
- * | `PATCH /api/v2/task-results/<id>/callback`              | its result, as JSON:API or plain JSON             |
- * | `PATCH /api/v1/run-task-results/<id>/callback`          | the same                                          |
- * | `GET /api/v2/task-results/<id>/plan-json`               | the plan as the engine shows it, and nothing else |
- * | `GET /api/v2/task-results/<id>/resource-changes`        | what the plan changes, without values             |
- * | `GET /api/v2/task-results/<id>/configuration`           | the archive of the configuration                  |
+ * | Request                                        | Content                                        |
+ * | ---------------------------------------------- | ---------------------------------------------- |
+ * | `PATCH /api/v2/task-results/<id>/callback`     | the result, as JSON:API or plain JSON          |
+ * | `PATCH /api/v1/run-task-results/<id>/callback` | the same                                       |
+ * | `GET /api/v2/task-results/<id>/plan-json`      | the engine's plan JSON, and nothing else       |
+ * | `GET /api/v2/task-results/<id>/resource-changes` | the plan's changes, without values           |
+ * | `GET /api/v2/task-results/<id>/configuration`  | the configuration archive                      |
  */
 import type { PinnedRunTask, RunPin } from './run-pin.js';
 
-/** Where it is said whether tasks can be called at all. */
+/** The endpoint that reports whether tasks can be called at all. */
 export const TASKS_PATH = '/tasks/v1';
 
 /** A stage at which tasks are called. */
 export type TaskStageName = PinnedRunTask['stages'][number];
 
-/** How a run names a task or a target: those of its own namespace by their name, others as `namespace/name`. */
+/** Returns the name of a task or target within a run: `name` in the run's own namespace, otherwise `namespace/name`. */
 export const pinnedName = (
   pin: Pick<RunPin, 'namespace'>,
   { namespace, name }: Pick<PinnedRunTask, 'namespace' | 'name'>,
 ): string => (namespace === pin.namespace ? name : `${namespace}/${name}`);
 
-/** What the server says of itself. */
+/** The server's settings for tasks. */
 export interface TaskFacts {
-  /** Where tasks answer; absent: they cannot, and none is called (`NoPublicUrl`). */
+  /** The base URL for callbacks. If absent, no task is called (`NoPublicUrl`). */
   publicUrl?: string;
 }
 
@@ -68,48 +69,52 @@ export interface TaskResultView {
   overrideAt?: string;
 }
 
-/** Results of all tasks of a stage, in the order of the pin. */
+/** The results of all tasks of a stage, in pin order. */
 export interface TaskResults {
   results: TaskResultView[];
 }
 
-/** How to ask for the results of a stage; what is over time has ended by the answer. */
+/**
+ * Long-poll parameters for the results of a stage. Tasks that are past their deadline are ended before the response is
+ * sent.
+ */
 export interface TaskQuery {
-  /** `taskDigest` of what is known: the answer waits for something else, and tells what there is when the time is over. */
+  /**
+   * The `taskDigest` of the known results. The server waits for a change, and returns the current results on timeout.
+   */
   seen?: string;
-  /** How long it waits at most, in seconds, up to 60. Default 0. */
+  /** The maximum wait in seconds, up to 60. Default 0. */
   wait?: number;
 }
 
-/** What a request to a task is made with. */
+/** The values needed to build a request to a task. */
 export interface TaskRequestFacts {
   id: string;
   token: string;
   callbackUrl: string;
   configurationUrl: string;
-  /** Once there is a plan. */
+  /** Set once a plan exists. */
   planJsonUrl?: string;
   resourceChangesUrl?: string;
-  /** Which request of at most five it is. */
+  /** The attempt number, at most five. */
   attempt: number;
 }
 
-/** What is to be done about a task. */
+/** A task's current result, and the request to send to it, if any. */
 export interface TaskCall {
   result: TaskResultView;
-  /** Absent: nothing is to be sent. */
   request?: TaskRequestFacts;
 }
 
-/** What became of a request. */
+/** The outcome of sending a request. */
 export type TaskSent =
   | { kind: 'acknowledged' }
-  /** Another one may help. */
+  /** A retry may help. */
   | { kind: 'again'; message: string }
-  /** None can help: nothing was sent, or nothing may be. */
+  /** A retry cannot help: the request was not sent, or is not allowed. */
   | { kind: 'error'; message: string };
 
-/** Somebody answers for a result. */
+/** A user's override of a task result. */
 export interface TaskOverride {
   by: string;
   comment: string;

@@ -1,83 +1,86 @@
-/** What a worker hands to a runner: `op.json` in the operation's folder. */
+/** The order that a worker hands to a runner, as `op.json` in the operation's directory. */
 import type { FoundEngine } from './engine.js';
 import type { Operation } from './operation.js';
 
-/** Names of the files in an operation's folder (T7.2). */
+/** The names of the files in an operation's directory (T7.2). */
 export const FOLDER_FILES = {
   /** {@link RunnerOrder}. */
   order: 'op.json',
-  /** Who runs it: a `RunnerIdentity`. Made exclusively, never removed. */
+  /** The owner's `RunnerIdentity`. Created exclusively and never removed. */
   lock: 'runner.lock',
-  /** What `begin` is asked with. */
+  /** The nonce that is sent with `begin`. */
   nonce: 'nonce',
-  /** There from before the engine's main step is started: without it the engine was not. */
+  /** Written before the engine's main step is spawned. If it is missing, the engine was never started. */
   spawning: 'spawning',
-  /** The engine's process, as pid and start. */
+  /** The PID and start time of the engine process. */
   engine: 'engine.json',
-  /** There from before the engine is sent its one SIGINT: an `InterruptCause`. */
+  /** An `InterruptCause`, written before the engine is sent its single SIGINT. */
   interrupted: 'interrupted.json',
   out: 'out.jsonl',
   err: 'err.log',
-  /** The last whole content of an apply's state. */
+  /** The last complete content of an apply's state. */
   state: 'state.json',
   result: 'result.json',
   /** The runner's own log. */
   log: 'runner.log',
 } as const;
 
-/** Variables that tell the runner in a Job's pod what an order tells others. None is secret. */
+/** The environment variables that replace the order file for a runner in a Job's pod. None of them is secret. */
 export const POD_VARIABLES = {
   operation: 'DROVER_OPERATION',
   url: 'DROVER_SERVER_URL',
-  /** Of the token that Kubernetes renews. */
+  /** The path of the token that Kubernetes rotates. */
   tokenFile: 'DROVER_SERVER_TOKEN_FILE',
-  /** Certificates to trust, in PEM. */
+  /** CA certificates in PEM format. */
   certificates: 'DROVER_SERVER_CERTIFICATES',
-  /** JSON of {@link RunnerTimes}, those that are not the usual ones. */
+  /** Overrides of {@link RunnerTimes}, as JSON. */
   times: 'DROVER_RUNNER_TIMES',
 } as const;
 
-/** Everything that a runner is told. Secret: it has the operation's token. */
+/** All inputs of a runner. Treat it as a secret, because it contains the operation's token. */
 export interface RunnerOrder {
   operation: Operation;
   server: {
-    /** Such as `https://drover-server:8444`. `http` only on loopback. */
+    /** For example, `https://drover-server:8444`. `http` is allowed only on loopback. */
     url: string;
-    /** File of certificates to trust; default those of the system. */
+    /** A CA bundle. Default: the system's trust store. */
     caFile?: string;
   };
-  /** The operation's token, or a file that holds one that is renewed from time to time. */
+  /** The operation's token, or a file with a token that is rotated periodically. */
   token: { kind: 'text'; text: string } | { kind: 'file'; path: string };
   hostId: string;
-  /** The engine that the worker has found; absent: the runner looks for one. */
+  /** The engine that the worker selected. If absent, the runner searches for one. */
   engine?: FoundEngine;
-  /** Variables that the engine gets from the runner's environment; `*`: all of them, as in a pod. */
+  /** The variables that the engine inherits from the runner. `*` means all of them, as in a pod. */
   passEnvironment: string[];
-  /** A CLI configuration whose text is added to that of the engine, such as one that names a mirror. */
+  /** A CLI configuration file that is added to the engine's, for example to set a provider mirror. */
   cliConfigFile?: string;
-  /** Absent: {@link RUNNER_TIMES}. */
+  /** Default: {@link RUNNER_TIMES}. */
   times?: Partial<RunnerTimes>;
 }
 
-/** Times in milliseconds. */
+/** Intervals and timeouts in milliseconds. */
 export interface RunnerTimes {
-  /** Between two `sync`. */
+  /** The interval between `sync` requests. */
   sync: number;
-  /** Between two looks at the state. */
+  /** The interval between checks of the state file. */
   mirror: number;
-  /** How long `begin` may go unanswered (T8.2). */
+  /** How long to wait for a response to `begin` (T8.2). */
   begin: number;
-  /** How long fetching, and the saving of a plan, may take (T6.2). */
+  /** The timeout for fetching inputs, and for saving a plan (T6.2). */
   transfer: number;
-  /** From an interrupt to a kill: of a plan by itself, of an apply at the earliest (T7.7, T15.3). */
+  /**
+   * The delay between an interrupt and a kill. A plan is killed automatically; for an apply, this is the minimum delay
+   * (T7.7, T15.3).
+   */
   kill: number;
-  /** What is left in the session gets from SIGTERM to SIGKILL (T7.6). */
+  /** The delay between SIGTERM and SIGKILL for processes left in the session (T7.6). */
   endSession: number;
-  /** How long the server may be away before the folder is left as it is (T7.3). */
+  /** How long the server may be unavailable before the runner gives up and leaves its directory in place (T7.3). */
   serverAway: number;
 }
 
-/** Times of a usual operation. */
+/** The defaults. */
 export const RUNNER_TIMES: RunnerTimes = {
   sync: 1000,
   mirror: 100,
@@ -88,7 +91,7 @@ export const RUNNER_TIMES: RunnerTimes = {
   serverAway: 86_400_000,
 };
 
-/** The times that hold for an order. */
+/** Returns the effective timings for an order. */
 export const timesOf = ({ operation, times }: RunnerOrder): RunnerTimes => ({
   ...RUNNER_TIMES,
   kill: operation.killAfterMs ?? RUNNER_TIMES.kill,

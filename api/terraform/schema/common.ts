@@ -1,13 +1,13 @@
-/** What the specs of several kinds have. */
+/** Schema parts that several Terraform CRDs share. */
 import { z } from 'zod';
 
 /** Stages at which tasks are called (T10.1). */
 export const TASK_STAGES = ['pre_plan', 'post_plan', 'pre_apply', 'post_apply'] as const;
 
-/** What happens to a run whose task did not pass. */
+/** Whether a task that does not pass blocks the run. */
 export const ENFORCEMENT_LEVELS = ['advisory', 'mandatory'] as const;
 
-/** What targets can be told of (T11.1). */
+/** The events that notification targets can subscribe to (T11.1). */
 export const EVENTS = [
   'task_created',
   'task_planning',
@@ -22,14 +22,14 @@ export const EVENTS = [
   'attention_required',
 ] as const;
 
-/** The events of a list that names none. */
+/** The events that are used when none are listed. */
 export const DEFAULT_EVENTS = ['task_completed', 'task_failed'] as const;
 
 /** The name of an object. */
 export const objectName = (text: string) =>
   z
     .string()
-    .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/, 'must be a name: lower-case letters, digits, - and .')
+    .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/, 'must be a valid name: lowercase letters, digits, - and .')
     .max(253)
     .describe(text);
 
@@ -38,11 +38,10 @@ export const keyReference = (text: string) =>
   z
     .object({
       name: objectName('Name of the object, in the same namespace.'),
-      key: z.string().min(1).max(253).describe('Key in it.'),
+      key: z.string().min(1).max(253).describe('Key within the object.'),
     })
     .describe(text);
 
-/** An address over HTTP. */
 export const httpUrl = (text: string) =>
   z
     .string()
@@ -53,49 +52,47 @@ export const httpUrl = (text: string) =>
 export const variableSchema = z
   .object({
     key: z.string().min(1).max(253).describe('Name of the variable.'),
-    value: z.string().max(65_536).optional().describe('Its value; excludes valueFrom.'),
+    value: z.string().max(65_536).optional().describe('Value of the variable. Mutually exclusive with valueFrom.'),
     valueFrom: z
       .object({
         secretKeyRef: keyReference('A key of a Secret; its value is always treated as sensitive.').optional(),
         configMapKeyRef: keyReference('A key of a ConfigMap.').optional(),
       })
       .optional()
-      .describe('Where the value is read, with the account of the workspace, when a run begins.'),
+      .describe('Source of the value, read with the workspace\'s service account when a run starts.'),
     variableType: z
       .enum(['terraform', 'environment'])
       .optional()
-      .describe('terraform (default): an input variable; environment: a variable of the process.'),
+      .describe('terraform (default) for an input variable, or environment for an environment variable.'),
     valueFormat: z
       .enum(['string', 'hcl'])
       .optional()
-      .describe('string (default), or hcl: an expression. Only of terraform variables.'),
-    sensitive: z.boolean().optional().describe('Whether logs must not show the value (default false).'),
+      .describe('string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.'),
+    sensitive: z.boolean().optional().describe('Whether to redact the value in logs (default false).'),
   })
   .meta({
     'x-kubernetes-validations': [
       {
         rule: 'has(self.value) != has(self.valueFrom)',
-        message: 'a variable has either value or valueFrom',
+        message: 'a variable must set exactly one of value and valueFrom',
       },
       {
         rule: '!has(self.valueFrom) || has(self.valueFrom.secretKeyRef) != has(self.valueFrom.configMapKeyRef)',
-        message: 'valueFrom has either secretKeyRef or configMapKeyRef',
+        message: 'valueFrom must set exactly one of secretKeyRef and configMapKeyRef',
       },
       {
         rule: "!has(self.valueFormat) || self.valueFormat != 'hcl' || !has(self.variableType) || self.variableType == 'terraform'",
-        message: 'valueFormat hcl is only for terraform variables: the environment holds text',
+        message: 'valueFormat hcl is only for terraform variables: environment variables are plain text',
       },
     ],
   })
-  .describe('A variable, with its value or where it is read.');
-/** A variable as a workspace or a run says it. */
+  .describe('A variable, with its value or the source of its value.');
 export type VariableSpec = z.infer<typeof variableSchema>;
 
-/** Paths and text of files. */
 export const filesSchema = z
   .record(z.string(), z.string().max(262_144))
   .meta({ maxProperties: 1000 })
-  .describe('Files by path, such as main.tf; 256 KiB in all.');
+  .describe('File contents by path, such as main.tf. At most 256 KiB in total.');
 
 /** Where the configuration comes from (T1.2a). */
 export const configurationSchema = z
@@ -104,46 +101,45 @@ export const configurationSchema = z
     configMapRef: z
       .object({ name: objectName('Name of the ConfigMap, in the same namespace.') })
       .optional()
-      .describe('A ConfigMap whose keys are files; a key cannot hold a path, so all are in one folder.'),
+      .describe('A ConfigMap whose keys are file names. Keys cannot contain paths, so all files are in one directory.'),
     git: z
       .object({
         url: z
           .string()
           .regex(/^https:\/\/[^\s/@]+\/\S+$/, 'must be an https URL without user and password')
           .max(2048)
-          .describe('The repository, over https.'),
+          .describe('HTTPS URL of the repository.'),
         ref: z
           .string()
           .regex(/^[^\s~^:?*[\\-][^\s~^:?*[\\]*$/, 'must be a branch, a tag or a commit')
           .max(255)
-          .describe('Branch, tag or commit; resolved to a commit when a run begins.'),
+          .describe('Branch, tag or commit. It is resolved to a commit when a run starts.'),
         credentialsSecretRef: z
           .object({ name: objectName('Name of the Secret, in the same namespace.') })
           .optional()
-          .describe('A Secret with username and password.'),
+          .describe('A Secret with the keys username and password.'),
       })
       .optional()
       .describe('A git repository.'),
     archive: z
       .object({
-        url: httpUrl('A tar archive, compressed with gzip.'),
+        url: httpUrl('URL of a gzip-compressed tar archive.'),
         sha256: z
           .string()
-          .regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 digest: 64 lower-case hexadecimal digits')
-          .describe('Digest of the archive: it may hold nothing else.'),
+          .regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 digest: 64 lowercase hexadecimal digits')
+          .describe('SHA-256 digest that the archive must match.'),
       })
       .optional()
-      .describe('An archive.'),
+      .describe('An archive to download.'),
   })
   .meta({
     'x-kubernetes-validations': [
       {
         rule: '[has(self.files), has(self.configMapRef), has(self.git), has(self.archive)].filter(x, x).size() == 1',
         message:
-          'exactly one of files, configMapRef, git and archive says where the configuration comes from',
+          'exactly one of files, configMapRef, git and archive must be set',
       },
     ],
   })
-  .describe('Where the configuration comes from: one of its fields.');
-/** Where a configuration comes from. */
+  .describe('Source of the configuration. Set exactly one field.');
 export type ConfigurationSpec = z.infer<typeof configurationSchema>;

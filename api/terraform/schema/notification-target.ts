@@ -8,47 +8,47 @@ export const notificationTargetSpecSchema = z
   .object({
     notificationType: z
       .enum(['webhook', 'lark_robot'])
-      .describe('webhook: JSON over HTTP; lark_robot: a bot of Lark or Feishu.'),
-    endpointUrl: httpUrl('Where it is told; excludes endpointUrlFrom.').optional(),
-    endpointUrlFrom: keyReference('Secret with the URL, where that is one itself.').optional(),
-    secretRef: keyReference('Key that deliveries are signed with. Absent: they are not signed.').optional(),
-    serviceAccountName: objectName('Account that reads URL and key.').optional(),
+      .describe('webhook for JSON over HTTP, or lark_robot for a Lark or Feishu bot.'),
+    endpointUrl: httpUrl('URL that receives notifications. Mutually exclusive with endpointUrlFrom.').optional(),
+    endpointUrlFrom: keyReference('Secret key that holds the URL, for URLs that are themselves credentials.').optional(),
+    secretRef: keyReference('Secret key used to sign notifications. If omitted, they are not signed.').optional(),
+    serviceAccountName: objectName('Service account that reads the Secrets for the URL and the signing key.').optional(),
     customHeaders: z
       .record(z.string(), z.string().max(4096))
       .meta({ maxProperties: 20 })
       .optional()
-      .describe('Headers of a webhook.'),
-    enabled: z.boolean().optional().describe('Whether it is told (default true).'),
+      .describe('Additional HTTP headers for a webhook.'),
+    enabled: z.boolean().optional().describe('Whether notifications are sent (default true).'),
     isGlobal: z
       .boolean()
       .optional()
       .describe(
-        'Whether it is told of all workspaces of its namespace; in the global namespace, of all (default false).',
+        'Whether the target applies to all workspaces in its namespace or, in the global namespace, to all workspaces (default false).',
       ),
     globalEvents: z
       .array(z.enum(EVENTS))
       .max(EVENTS.length)
       .optional()
-      .describe(`What it is told of as a global target (default ${DEFAULT_EVENTS.join(', ')}).`),
-    retryCount: z.int().min(0).max(10).optional().describe('Attempts after the first (default 3).'),
+      .describe(`Events that a global target receives (default ${DEFAULT_EVENTS.join(', ')}).`),
+    retryCount: z.int().min(0).max(10).optional().describe('Number of retries after the first attempt (default 3).'),
     retryIntervalSeconds: z
       .int()
       .min(1)
       .max(3600)
       .optional()
-      .describe('Seconds between two attempts (default 30).'),
+      .describe('Seconds between attempts (default 30).'),
     timeoutSeconds: z
       .int()
       .min(5)
       .max(120)
       .optional()
-      .describe('Seconds that an attempt may take (default 30).'),
+      .describe('Timeout of each attempt, in seconds (default 30).'),
   })
   .meta(
     cel(
       {
         rule: 'has(self.endpointUrl) != has(self.endpointUrlFrom)',
-        message: 'either endpointUrl or endpointUrlFrom says where to',
+        message: 'exactly one of endpointUrl and endpointUrlFrom must be set',
       },
       {
         rule: "!has(self.customHeaders) || self.notificationType == 'webhook'",
@@ -56,9 +56,7 @@ export const notificationTargetSpecSchema = z
       },
     ),
   )
-  .describe('Somebody who is told of runs.');
-/** Spec of a NotificationTarget. */
+  .describe('A webhook or bot that receives notifications about runs.');
 export type NotificationTargetSpec = z.infer<typeof notificationTargetSpecSchema>;
 
-/** A NotificationTarget. */
 export type NotificationTarget = KubernetesObject<NotificationTargetSpec, z.infer<typeof readyStatusSchema>>;

@@ -5,57 +5,55 @@ import { ENFORCEMENT_LEVELS, httpUrl, keyReference, objectName, TASK_STAGES } fr
 
 export const runTaskSpecSchema = z
   .object({
-    description: z.string().max(1000).optional().describe('What the task looks for.'),
-    endpointUrl: httpUrl('Where it is called.'),
-    enabled: z.boolean().optional().describe('Whether it is called (default true).'),
+    description: z.string().max(1000).optional().describe('Description of what the task checks.'),
+    endpointUrl: httpUrl('URL that receives the task\'s requests.'),
+    enabled: z.boolean().optional().describe('Whether the task is called (default true).'),
     hmacKeySecretRef: keyReference(
-      'Key that requests are signed with. Absent: they are not signed.',
+      'Secret key used to sign requests. If omitted, they are not signed.',
     ).optional(),
-    serviceAccountName: objectName('Account that reads the key.').optional(),
+    serviceAccountName: objectName('Service account that reads the signing key.').optional(),
     timeoutSeconds: z
       .int()
       .min(60)
       .max(600)
       .optional()
-      .describe('Seconds without a sign of life after which it counts as timed out (default 600).'),
+      .describe('Seconds without a callback after which the task times out (default 600).'),
     maxRunSeconds: z
       .int()
       .min(60)
       .max(3600)
       .optional()
-      .describe('Seconds that it may take in all (default 3600).'),
+      .describe('Maximum total duration of the task, in seconds (default 3600).'),
     isGlobal: z
       .boolean()
       .optional()
       .describe(
-        'Whether it is called for all workspaces of its namespace; in the global namespace, for all (default false).',
+        'Whether the task applies to all workspaces in its namespace or, in the global namespace, to all workspaces (default false).',
       ),
     globalStages: z
       .array(z.enum(TASK_STAGES))
       .min(1)
       .max(4)
       .optional()
-      .describe('When it is called as a global task (default post_plan).'),
+      .describe('Stages at which a global task is called (default post_plan).'),
     globalEnforcementLevel: z
       .enum(ENFORCEMENT_LEVELS)
       .optional()
-      .describe('What its result decides as a global task (default advisory).'),
+      .describe('Enforcement level of a global task (default advisory).'),
     overridable: z
       .boolean()
       .optional()
-      .describe('Whether a person may let a run go on although it did not pass (default false).'),
+      .describe('Whether a user may let a run continue although the task did not pass (default false).'),
   })
-  .describe('A service that looks at runs and may stop them.');
-/** Spec of a RunTask. */
+  .describe('An external service that checks runs and can block them.');
 export type RunTaskSpec = z.infer<typeof runTaskSpecSchema>;
 
-/** Status of the kinds that have conditions and no workflow. */
+/** The status of the CRDs that have conditions but no workflow. */
 export const readyStatusSchema = z
   .object({
-    observedGeneration: z.int().optional().describe('Generation of the spec that the status speaks of.'),
+    observedGeneration: z.int().optional().describe('Generation of the spec that this status reflects.'),
     conditions: conditionsSchema.optional(),
   })
-  .describe('What is known of the object.');
+  .describe('Observed state of the object.');
 
-/** A RunTask. */
 export type RunTask = KubernetesObject<RunTaskSpec, z.infer<typeof readyStatusSchema>>;

@@ -8,21 +8,19 @@ export const runTriggerSpecSchema = z
     source: z
       .object({
         name: objectName('Name of the Workspace.'),
-        namespace: objectName("Its namespace (default: the trigger's).").optional(),
+        namespace: objectName('Namespace of the Workspace (default: the trigger\'s namespace).').optional(),
       })
-      .describe('The workspace whose runs it follows.'),
+      .describe('The workspace whose runs fire the trigger.'),
     target: z
       .object({ name: objectName("Name of the Workspace, in the trigger's namespace.") })
-      .describe('The workspace that it starts a run of.'),
-    enabled: z.boolean().optional().describe('Whether it does (default true).'),
+      .describe('The workspace in which a run is started.'),
+    enabled: z.boolean().optional().describe('Whether the trigger fires (default true).'),
     triggerCondition: z
       .enum(['apply_success'])
       .optional()
-      .describe('When it does: apply_success (default), after an apply that ended well.'),
+      .describe('When the trigger fires: apply_success (default), after a successful apply.'),
   })
-  .describe('Starts a run of a workspace after one of another.');
-/** Spec of a RunTrigger. */
+  .describe('Starts a run of one workspace after a run of another.');
 export type RunTriggerSpec = z.infer<typeof runTriggerSpecSchema>;
 
-/** A RunTrigger. */
 export type RunTrigger = KubernetesObject<RunTriggerSpec, z.infer<typeof readyStatusSchema>>;
