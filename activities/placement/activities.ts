@@ -1,4 +1,4 @@
-/** The activities of placements on a worker (P16). */
+/** The worker's placement activities (P16). */
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type {
   PlacementActivities,
@@ -22,7 +22,6 @@ import { newestPrimary } from './store.js';
 import { failoverIdsOf } from './vrg-facts.js';
 import { adoptVrg, writeNamespace, writeVrg } from './works.js';
 
-/** Makes them. */
 export function createPlacementActivities(deps: PlacementDeps): PlacementActivities {
   return {
     'placement.observe': (task) => reading(deps, task, ({ hub, signal }) => observe(hub, task, signal)),
@@ -95,7 +94,7 @@ async function write(hub: Hub, { authority, site, mutation, token }: WriteTask):
     case 'decision':
     case 'placement': {
       const drpc = await hub.drpc(place);
-      if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl is gone' };
+      if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl no longer exists' };
       const target = { namespace, name: drpc.spec.placementRef.name ?? '' };
       if (mutation.kind === 'placement') return markPlacement(hub, target, place);
       const { current, retained } = mutation;
@@ -109,7 +108,7 @@ async function write(hub: Hub, { authority, site, mutation, token }: WriteTask):
       return releaseClaims(hub, { clusters: mutation.clusters, uids: [uid] });
     case 'fence': {
       const drCluster = await hub.drCluster(name);
-      if (drCluster === undefined) return { kind: 'Missing', message: `DRCluster ${name} is gone` };
+      if (drCluster === undefined) return { kind: 'Missing', message: `DRCluster ${name} no longer exists` };
       return writeFence(hub, drCluster, mutation);
     }
     case 'drCluster':

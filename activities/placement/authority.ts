@@ -1,4 +1,7 @@
-/** Who may ask for an effect: the workflow that looks after the object, with what the bridge has said to it (P16). */
+/**
+ * Authorization of side effects: only the workflow that manages the object may request one, and only with payloads that
+ * the bridge has sealed (P16).
+ */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { DRPlacementControl } from '../../api/placement/types.js';
@@ -10,7 +13,7 @@ import type { EntityIdentity } from '../../workflows/core/contract-entity.js';
 import type { PlacementDeps } from './deps.js';
 import { planOf } from '../../api/placement/recorded-plan.js';
 
-/** Why an effect is refused, for good. */
+/** A permanent rejection of a side effect. */
 export interface NotSealed {
   kind: 'NotSealed';
   message: string;
@@ -19,10 +22,11 @@ export interface NotSealed {
 const notSealed = (message: string): NotSealed => ({ kind: 'NotSealed', message });
 
 /**
- * Checks the seals of who asks, and that it is he. Must be called inside an activity: Temporal states whose.
+ * Verifies the caller's seals, and that the caller is the workflow they name. Must be called inside an activity,
+ * because Temporal supplies the caller's identity.
  *
- * @returns why it is refused; undefined where it is not
- * @throws ApplicationFailure while a key is not known here yet
+ * @returns the rejection, or undefined if the caller is authorized
+ * @throws ApplicationFailure if this worker does not have a seal's key yet
  */
 export async function refuseUnsealed<S>(
   { sealer }: Pick<PlacementDeps, 'sealer'>,
@@ -32,38 +36,38 @@ export async function refuseUnsealed<S>(
   const { workflowExecution, workflowType: type } = activityInfo();
   if (workflowExecution?.workflowId !== entity.workflowId || type !== workflowType)
     return notSealed(
-      `"${workflowExecution?.workflowId ?? ''}" is not the workflow that looks after ${entity.name}`,
+      `"${workflowExecution?.workflowId ?? ''}" is not the workflow that manages ${entity.name}`,
     );
   const seals = await Promise.all([
     sealer.verify('entity', sealedEntity(entity), entity.seal),
     sealer.verify('desired', sealedDesired(entity, desired), desired.seal),
     ...(retire === undefined ? [] : [sealer.verify('retire', sealedRetirement(entity, retire), retire.seal)]),
   ]);
-  return unless(seals, 'the bridge has not said so: the seal is wrong');
+  return unless(seals, 'not authorized by the bridge: the seal is invalid');
 }
 
 function unless(seals: readonly SealState[], message: string): NotSealed | undefined {
   const unknown = seals.find((seal) => seal.kind === 'unknownKey');
-  // The key may be newer than the worker's ring.
+  // The key may be newer than the worker's keyring.
   if (unknown !== undefined)
-    throw ApplicationFailure.retryable(`no key "${unknown.keyId}" here yet`, 'SealKeyUnknown');
+    throw ApplicationFailure.retryable(`this worker does not have seal key "${unknown.keyId}" yet`, 'SealKeyUnknown');
   return seals.every((seal) => seal.kind === 'sealed') ? undefined : notSealed(message);
 }
 
 /**
- * Refuses all but the chain of runs that the bridge has recorded on the object: seals can be copied out of a history. Of an
- * object that is gone only the retirement goes on.
+ * Rejects every caller except the chain of runs that the bridge recorded on the object, because seals can be copied out
+ * of a workflow history. Once the object is deleted, only its retirement may continue.
  *
- * @throws ApplicationFailure, which is tried again, while the object does not show this epoch yet
+ * @throws ApplicationFailure (retryable) if this epoch is not recorded on the object yet
  */
 export async function refuseOutdated(
   { firstRunOf }: Pick<PlacementDeps, 'firstRunOf'>,
   { entity, desired, retire }: PlacementAuthority<unknown>,
   object: Pick<DRPlacementControl, 'metadata'> | undefined,
 ): Promise<NotSealed | undefined> {
-  if (object === undefined) return retire === undefined ? notSealed(`${entity.name} is gone`) : undefined;
+  if (object === undefined) return retire === undefined ? notSealed(`${entity.name} no longer exists`) : undefined;
   if (object.metadata.uid !== entity.uid)
-    return notSealed(`${entity.name} is another object by now: uid ${object.metadata.uid ?? ''}`);
+    return notSealed(`${entity.name} was replaced by another object with uid ${object.metadata.uid ?? ''}`);
   const recorded = annotatedEpoch(object.metadata);
   if (recorded === undefined || recorded.epoch < entity.epoch)
     throw ApplicationFailure.retryable(
@@ -77,30 +81,30 @@ export async function refuseOutdated(
     (await firstRunOf(asking)) !== recorded.firstRunId
   )
     return notSealed(
-      `${entity.name} is looked after by run ${recorded.firstRunId} of "${recorded.workflowId}"`,
+      `${entity.name} is managed by run ${recorded.firstRunId} of "${recorded.workflowId}"`,
     );
   const plan = planOf(object);
-  // One of a generation that the object has not reached is invented.
+  // A plan for a generation that the object has not reached is forged.
   const isNewer =
     plan?.uid === entity.uid &&
     plan.generation > desired.generation &&
     plan.generation <= (object.metadata.generation ?? 0);
   return isNewer
-    ? notSealed(`the recorded plan is of generation ${plan.generation}, what asks of ${desired.generation}`)
+    ? notSealed(`the recorded plan is for generation ${plan.generation}, but the caller is at ${desired.generation}`)
     : undefined;
 }
 
-/** Whether the bridge has said this word of a person. A local activity. */
+/** Verifies that the bridge sealed a user's resolve request. Runs as the local activity `placement.vouchResolve`. */
 export async function vouchResolve(
   { sealer }: Pick<PlacementDeps, 'sealer'>,
   { entity, resolve }: { entity: EntityIdentity; resolve: Resolve },
 ): Promise<{ kind: 'vouched' } | { kind: 'refused'; message: string }> {
   if (activityInfo().workflowExecution?.workflowId !== entity.workflowId)
-    return { kind: 'refused', message: `it is not for the workflow that looks after ${entity.name}` };
+    return { kind: 'refused', message: `the request is not for the workflow that manages ${entity.name}` };
   const seals = [
     await sealer.verify('entity', sealedEntity(entity), entity.seal),
     await sealer.verify('resolve', sealedResolve(entity, resolve), resolve.seal),
   ];
-  const refused = unless(seals, 'the bridge has not said so: the seal is wrong');
+  const refused = unless(seals, 'not authorized by the bridge: the seal is invalid');
   return refused === undefined ? { kind: 'vouched' } : { kind: 'refused', message: refused.message };
 }

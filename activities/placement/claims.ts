@@ -1,4 +1,6 @@
-/** Claims on MaintenanceModes: who needs the storage of a cluster in mode Failover (P14.3). */
+/**
+ * Claims on MaintenanceModes. A claim records that an application needs a cluster's storage in Failover mode (P14.3).
+ */
 import {
   OCM_APIS,
   PLACEMENT_ANNOTATIONS,
@@ -17,7 +19,6 @@ import { ensureView } from './views.js';
 
 const claimOf = (uid: string): string => `${PLACEMENT_ANNOTATIONS.claimPrefix}${uid}`;
 
-/** The MaintenanceMode in a ManifestWork. */
 export function modeIn(work: ManifestWork): { targetID: string; storageProvisioner: string } | undefined {
   const mode = work.spec.workload?.manifests?.find(({ kind }) => kind === 'MaintenanceMode') as
     | { spec?: { targetID?: string; storageProvisioner?: string } }
@@ -26,25 +27,24 @@ export function modeIn(work: ManifestWork): { targetID: string; storageProvision
   return targetID === undefined ? undefined : { targetID, storageProvisioner };
 }
 
-/** The ManifestWorks of MaintenanceModes of a cluster. */
 export async function maintenanceWorks(hub: Hub, cluster: string): Promise<ManifestWork[]> {
   return (await hub.modeWorks(cluster)).filter((work) => modeIn(work) !== undefined);
 }
 
-/** Uids of DRPlacementControls that claim a mode. */
+/** Returns the UIDs of the DRPlacementControls that claim a mode. */
 export const claimantsOf = ({ metadata }: ManifestWork): string[] =>
   Object.keys(metadata.annotations ?? {})
     .filter((name) => name.startsWith(PLACEMENT_ANNOTATIONS.claimPrefix))
     .map((name) => name.slice(PLACEMENT_ANNOTATIONS.claimPrefix.length))
     .sort();
 
-/** Which modes somebody claims. */
+/** Returns the target IDs of the modes that the given DRPlacementControl claims. */
 export const claimsIn = (works: readonly ManifestWork[], uid: string): string[] =>
   works
     .filter((work) => work.metadata.deletionTimestamp === undefined && claimantsOf(work).includes(uid))
     .flatMap((work) => modeIn(work)?.targetID ?? []);
 
-/** Claims a mode: its ManifestWork is made where there is none. */
+/** Claims a mode, creating its ManifestWork if necessary. */
 export async function claim(
   hub: Hub,
   { cluster, uid, replicationId, storageProvisioner }: { cluster: string; uid: string } & ReplicationId,
@@ -59,7 +59,7 @@ export async function claim(
     }
     if (found.metadata.deletionTimestamp !== undefined)
       return { kind: 'Deleting', message: `ManifestWork ${cluster}/${name} is being deleted` };
-    // Without a version: in a disaster all applications claim the same mode at once.
+    // No resourceVersion precondition, because in a disaster all applications claim the same mode at once.
     const { metadata } = await hub.kube.patch<ManifestWork>(
       KEYS.work(cluster, name),
       { metadata: { labels: { [RAMEN_LABELS.maintenanceModes]: '' }, annotations: { [claimOf(uid)]: '' } } },
@@ -69,7 +69,10 @@ export async function claim(
   });
 }
 
-/** Takes claims off all modes of some clusters. The last one deletes the mode; one that nobody claimed is another's. */
+/**
+ * Removes claims from all modes of the given clusters. Removing the last claim deletes the mode. A mode that never had
+ * a claim does not belong to Drover and is left alone.
+ */
 export async function releaseClaims(
   hub: Hub,
   { clusters, uids }: { clusters: readonly string[]; uids: readonly string[] },
@@ -95,7 +98,7 @@ async function releaseOne(
   if (own.length === 0) return { kind: 'Unchanged' };
   const { resourceVersion, uid } = found.metadata;
   if (own.length === claimants.length) {
-    // With the version: a claim that comes in between keeps it.
+    // The resourceVersion precondition keeps the mode if a new claim arrives in the meantime.
     await hub.kube.delete(KEYS.work(cluster, name), {
       ...(resourceVersion !== undefined && { resourceVersion }),
       ...(uid !== undefined && { uid }),
@@ -112,7 +115,7 @@ async function releaseOne(
   return { kind: 'Written' };
 }
 
-/** The view by which a DRCluster sees a mode. */
+/** Builds the view through which a DRCluster observes a MaintenanceMode. */
 export const modeView = (cluster: string, replicationId: string): KubeObject => ({
   apiVersion: OCM_APIS.view,
   kind: 'ManagedClusterView',

@@ -1,4 +1,4 @@
-/** What a managed cluster says of a VRG, read from its view: Found, Absent or Unknown (P3.3). Pure. */
+/** Derives the state of a VRG on a managed cluster from its view: Found, Absent or Unknown (P3.3). Pure. */
 import { isHeard, isVrg, viewState } from '../../api/placement/managed-objects.js';
 import { compareTokens } from '../../api/placement/token.js';
 import type { ManagedCluster, ManagedClusterView } from '../../api/placement/types.js';
@@ -6,10 +6,10 @@ import type { ClusterAnswer } from '../../workflows/placement/contract-activitie
 import { vrgFacts } from './vrg-facts.js';
 
 /**
- * The answer of a cluster.
+ * Interprets a cluster's view of the VRG.
  *
- * @param options.isNew whether the view was made after the question
- * @param options.awaited token that makes a result fresh
+ * @param options.isNew whether the view was created after the caller asked
+ * @param options.awaited the token at or above which a result counts as fresh
  */
 export function answerOf(
   cluster: ManagedCluster | undefined,
@@ -30,23 +30,23 @@ export function answerOf(
     ...(vrg !== undefined && { last: vrg }),
     ...when,
   });
-  if (cluster === undefined) return unknown('NoManagedCluster', 'there is no such ManagedCluster');
+  if (cluster === undefined) return unknown('NoManagedCluster', 'the ManagedCluster does not exist');
   if (!isHeard(cluster))
-    return unknown('NotAvailable', 'ManagedClusterConditionAvailable is not True: its agent is not heard');
+    return unknown('NotAvailable', 'ManagedClusterConditionAvailable is not True: its agent is not reporting');
   if (view === undefined) return unknown('NoAnswer', 'its view was removed');
   const state = viewState(view);
   const message = view.status?.conditions?.[0]?.message ?? '';
   switch (state) {
     case 'processing':
-      return unknown('NoAnswer', 'its view has no answer yet');
+      return unknown('NoAnswer', 'its view has no result yet');
     case 'failed':
       return unknown('Failed', `its view failed: ${message.slice(0, 300)}`);
     case 'malformed':
-      return unknown('Malformed', 'its view has not exactly one condition of type Processing');
+      return unknown('Malformed', 'its view does not have exactly one condition of type Processing');
     case 'absent':
       return { kind: 'Absent', fresh: options.isNew, ...when };
     case 'found': {
-      if (vrg === undefined) return unknown('Malformed', 'its view shows no VolumeReplicationGroup');
+      if (vrg === undefined) return unknown('Malformed', 'its view does not contain a VolumeReplicationGroup');
       const { awaited } = options;
       const isAwaited = awaited !== undefined && compareTokens(vrg.token, awaited) >= 0;
       return { kind: 'Found', fresh: options.isNew || isAwaited, vrg, ...when };

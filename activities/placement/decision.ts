@@ -1,4 +1,4 @@
-/** The decision of a Placement: where the workload is put (P3.2, I3). */
+/** The PlacementDecision, which determines where the workload runs (P3.2, I3). */
 import { canonicalJson } from '../../api/core/json.js';
 import {
   DECISION_MANAGER,
@@ -15,15 +15,15 @@ import type { HubFacts, WriteResult } from '../../workflows/placement/contract-a
 import { KEYS, type Hub } from './hub.js';
 import { retried } from './retried.js';
 
-/** What the decisions of a Placement are to be. */
+/** The desired decisions of a Placement. */
 export interface WantedDecision {
   current: string | null;
   retained: readonly string[];
 }
 
 /**
- * Writes the decisions, whole: first the token, then what it is of. Who holds an older token cannot come in between: the
- * version of the object has changed.
+ * Replaces all decisions, writing the token first and then the decisions. A writer with an older token cannot get in
+ * between, because the resourceVersion has changed.
  */
 export function writeDecision(
   hub: Hub,
@@ -84,7 +84,7 @@ async function writeOwn(
     const { resourceVersion } = own.metadata;
     own = await patch({ metadata: { resourceVersion }, status: { decisions } }, 'status');
   }
-  // A second object with decisions of its own would place the workload twice.
+  // A second PlacementDecision with its own decisions would place the workload twice.
   for (const stray of strays.filter(decides))
     await hub.kube.patch(
       { ...key, name: stray.metadata.name },
@@ -96,7 +96,7 @@ async function writeOwn(
 
 const decides = ({ status }: PlacementDecision): boolean => (status?.decisions ?? []).length > 0;
 
-/** The decisions of all PlacementDecisions together. */
+/** Merges the decisions of all PlacementDecisions. */
 export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts['decision'] {
   const all = decisions.flatMap(({ status }) => status?.decisions ?? []);
   const current = all.filter(({ reason }) => reason !== RETAINED);
@@ -113,7 +113,6 @@ export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts
   };
 }
 
-/** The decisions as they stand in status. */
 export const decisionsOf = ({
   current,
   retained,
@@ -127,7 +126,7 @@ export const decisionsOf = ({
 async function ownFirst(hub: Hub, place: { namespace: string; name: string }): Promise<PlacementDecision[]> {
   const own = decisionName(place.name);
   const all = await hub.decisions(place);
-  // Ours is not listed where somebody has taken its label off.
+  // Drover's own PlacementDecision is missing from the list if its label was removed.
   const first =
     all.find(({ metadata }) => metadata.name === own) ??
     (await hub.get<PlacementDecision>(KEYS.decision(place))) ??

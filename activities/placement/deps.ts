@@ -5,24 +5,26 @@ import type { SharedRead } from './shared-reads.js';
 import type { ConfirmIdentity } from '../core/identity.js';
 import type { RecentRead } from './recent-reads.js';
 
-/** What activities of placements are made with. */
 export interface PlacementDeps {
-  /** The hub, as the controller. */
+  /** Client for the hub, with the controller's identity. */
   kube: KubeClient;
-  /** Whom they act as on the hub (P1.7). Absent: the controller, where that is allowed. */
+  /**
+   * The service account that activities impersonate on the hub (P1.7). If unset, they use the controller's identity,
+   * where that is allowed.
+   */
   account?: { namespace: string; name: string };
-  /** Whether they may act as the controller (S1.5). */
+  /** Whether activities may use the controller's identity (S1.5). */
   controllerIdentity: boolean;
   confirmIdentity: ConfirmIdentity;
-  /** Namespace of the original's settings and Lease. */
+  /** Namespace of Ramen's ConfigMap and Lease. */
   ramenNamespace: string;
-  /** Namespaces whose ApplicationSets may have another namespace protected (P1.6). */
+  /** Namespaces whose ApplicationSets may request protection of a different namespace (P1.6). */
   gitopsNamespaces: readonly string[];
-  /** Verifies what comes by way of Temporal. */
+  /** Verifies payloads that arrive through Temporal. */
   sealer: Pick<Sealer, 'verify'>;
-  /** The run that a workflow's chain of runs began with, as Temporal states it. */
+  /** Asks Temporal for the ID of the first run in a workflow's chain of runs. */
   firstRunOf: (run: { workflowId: string; runId: string }) => Promise<string | undefined>;
-  /** For what all placements read: in a disaster they move at once. */
+  /** Coalesces reads of objects that all placements need, because in a disaster they all move at once. */
   share: SharedRead;
   recent: RecentRead;
   log: Logger;

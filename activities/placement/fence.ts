@@ -1,4 +1,4 @@
-/** Fencing of a DRCluster, and its own ManifestWork (P14.2). */
+/** Fencing of a DRCluster, and the DRCluster's own ManifestWork (P14.2). */
 import { canonicalJson } from '../../api/core/json.js';
 import {
   CLUSTER_WORK,
@@ -19,7 +19,7 @@ import { ensureView } from './views.js';
 const FENCE_API = 'csiaddons.openshift.io/v1alpha1';
 const STORAGE = 'drcluster.ramendr.openshift.io';
 
-/** What a NetworkFence needs of its DRCluster; or what is missing. */
+/** Builds the NetworkFence spec from a DRCluster, or reports which fields are missing. */
 export function fenceSpec(
   { metadata, spec }: DRCluster,
   fenceState: 'Fenced' | 'Unfenced',
@@ -53,7 +53,7 @@ export function fenceSpec(
   };
 }
 
-/** The state that a NetworkFence's manifest asks for. */
+/** Returns the desired state in the NetworkFence manifest. */
 export const fenceStateIn = (work: ManifestWork): string =>
   (
     work.spec.workload?.manifests?.find(({ kind }) => kind === 'NetworkFence') as
@@ -61,7 +61,7 @@ export const fenceStateIn = (work: ManifestWork): string =>
       | undefined
   )?.spec?.fenceState ?? '';
 
-/** Writes the NetworkFence of a cluster on its peer. */
+/** Writes a cluster's NetworkFence to its peer. */
 export async function writeFence(
   hub: Hub,
   drCluster: DRCluster,
@@ -97,7 +97,10 @@ export async function writeFence(
   return putWork(hub, { namespace: peer, name: fenceWorkName(cluster, peer), manifests: [manifest] });
 }
 
-/** Makes the ManifestWork of a DRCluster where it is missing: rights of the work agent on what Drover sends it. */
+/**
+ * Creates the DRCluster's ManifestWork if it is missing. It grants the work agent permissions on the resources that
+ * Drover sends.
+ */
 export const writeClusterWork = (hub: Hub, cluster: string): Promise<WriteResult> =>
   putWork(hub, {
     namespace: cluster,
@@ -132,7 +135,7 @@ function putWork(
     namespace: string;
     name: string;
     manifests: object[];
-    /** What is there stays. */ isKept?: boolean;
+    /** Leave an existing ManifestWork unchanged. */ isKept?: boolean;
   },
 ): Promise<WriteResult> {
   const { namespace, name, manifests, isKept = false } = options;

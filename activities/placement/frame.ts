@@ -1,4 +1,7 @@
-/** What stands around every activity of placements: authority, the Lease, heartbeats, and what errors mean (P1.4, P16). */
+/**
+ * The wrapper around every placement activity: authorization, the Lease check, heartbeats and error classification
+ * (P1.4, P16).
+ */
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { DRPC } from '../../api/placement/names.js';
@@ -16,13 +19,13 @@ interface Asked {
 }
 type Refused = NotSealed | { kind: 'Forbidden'; message: string };
 
-/** Answers of an API server that no further attempt changes. All other errors are tried again. */
+/** API server status codes that a retry cannot change. All other errors are retried. */
 const REFUSALS: ReadonlySet<number> = new Set([400, 401, 403, 422]);
 
 /**
- * Reads for a workflow that the bridge has sealed.
+ * Runs a read for a workflow that the bridge has sealed.
  *
- * @throws ApplicationFailure `NotSealed` or `Forbidden`, both final
+ * @throws ApplicationFailure `NotSealed` or `Forbidden`, both non-retryable
  */
 export async function reading<T>(
   deps: PlacementDeps,
@@ -37,7 +40,7 @@ export async function reading<T>(
   return result.value;
 }
 
-/** Writes for the workflow that looks after the object now, unless the original runs. */
+/** Runs a write for the workflow that currently manages the object, unless Ramen's hub operator is running. */
 export const writing = <T>(
   deps: PlacementDeps,
   asked: Asked,

@@ -1,4 +1,4 @@
-/** The hub, as the account of placements: its objects by their names (P1.5, P1.6). */
+/** Typed access to hub objects, using the placement service account (P1.5, P1.6). */
 import { accountUser } from '../../api/core/service-account.js';
 import { isHeld, leaseKey, type Lease } from '../../api/placement/lease.js';
 import { isFencedNow } from '../../api/placement/fenced.js';
@@ -28,36 +28,35 @@ import type { ObjectKey } from '../../kube/object.js';
 import { confirmed } from '../core/identity.js';
 import type { PlacementDeps } from './deps.js';
 
-/** Objects of the hub; what is not there is undefined. Errors of the API server are thrown. */
+/** Reads hub objects. A missing object is undefined; API server errors are thrown. */
 export interface Hub {
   kube: KubeClient;
-  /** Namespace of the original's settings and Lease. */
+  /** Namespace of Ramen's ConfigMap and Lease. */
   ramenNamespace: string;
-  /** Namespaces whose ApplicationSets may have another namespace protected (P1.6). */
+  /** Namespaces whose ApplicationSets may request protection of a different namespace (P1.6). */
   gitopsNamespaces: readonly string[];
   get<T>(key: ObjectKey): Promise<T | undefined>;
-  /** Of a kind that may not be installed: then there are none. */
+  /** Returns an empty list if the CRD is not installed. */
   list<T>(
     type: { apiVersion: string; kind: string },
     options?: { namespace?: string; labelSelector?: string; fieldSelector?: string },
   ): Promise<T[]>;
-  /** Read once for each activity. */
+  /** Cached for the duration of the activity. */
   drpc(place: { namespace: string; name: string }): Promise<DRPlacementControl | undefined>;
   policy(name: string): Promise<DRPolicy | undefined>;
   drCluster(name: string): Promise<DRCluster | undefined>;
   placement(place: { namespace: string; name: string }): Promise<Placement | undefined>;
-  /** Of a Placement, by name. */
+  /** Lists a Placement's decisions, sorted by name. */
   decisions(place: { namespace: string; name: string }): Promise<PlacementDecision[]>;
   managedCluster(name: string): Promise<ManagedCluster | undefined>;
   work(cluster: string, name: string): Promise<ManifestWork | undefined>;
   view(cluster: string, name: string): Promise<ManagedClusterView | undefined>;
-  /** The ManifestWorks of a cluster that are labelled as those of MaintenanceModes. */
+  /** Lists a cluster's ManifestWorks that have the MaintenanceMode label. */
   modeWorks(cluster: string): Promise<ManifestWork[]>;
-  /** Whether the original holds its Lease, and when it last did (P1.4). */
+  /** Returns whether Ramen's hub operator holds its Lease, and when it last renewed it (P1.4). */
   lease(): Promise<{ isHeld: boolean; renewedAt: string | undefined }>;
 }
 
-/** Keys of hub objects. */
 export const KEYS = {
   drpc: (place: { namespace: string; name: string }): ObjectKey => ({
     apiVersion: RAMEN_API,
@@ -89,7 +88,7 @@ export const KEYS = {
   }),
 };
 
-/** Where the objects of one DRPlacementControl are. */
+/** Names of the hub objects that belong to one DRPlacementControl. */
 export interface Names {
   drpc: { namespace: string; name: string };
   vrgNamespace: string;
@@ -98,7 +97,7 @@ export interface Names {
   view: string;
 }
 
-/** The names of the hub objects of a DRPlacementControl (P1.6). */
+/** Derives the names of a DRPlacementControl's hub objects (P1.6). */
 export const namesOf = (drpc: { namespace: string; name: string }, vrgNamespace: string): Names => ({
   drpc,
   vrgNamespace,
@@ -107,14 +106,13 @@ export const namesOf = (drpc: { namespace: string; name: string }, vrgNamespace:
   view: viewName(drpc.name, vrgNamespace),
 });
 
-/** Longest wait for one answer of the hub, in milliseconds. */
 const CALL_MS = 5000;
 
 /**
- * Opens the hub.
+ * Creates the hub client for one activity.
  *
- * @param options.mayRecall what all placements read may be two seconds old (P3.9)
- * @throws KubeError `NoServiceAccount` where there is nobody to act as
+ * @param options.mayRecall allow objects that all placements read to come from a two-second cache (P3.9)
+ * @throws KubeError `NoServiceAccount` if there is no identity to use
  */
 export function openHub(
   deps: PlacementDeps,
@@ -122,7 +120,7 @@ export function openHub(
   { mayRecall = false }: { mayRecall?: boolean | undefined } = {},
 ): Hub {
   const { kube, get, list } = readsOf(deps, signal);
-  // A read that others share does not end with the activity that began it.
+  // A shared read must not be canceled with the activity that started it.
   const common = readsOf(deps, new AbortController().signal);
   const getCommon = <T>(
     object: ObjectKey,
@@ -153,7 +151,8 @@ export function openHub(
       ),
     placement: (place) => get(KEYS.placement(place)),
     async decisions(place) {
-      // A list of the very newest waits for etcd's next word of progress, up to 100 ms. One as new as our own decision does not.
+      // A consistent list waits up to 100 ms for etcd's next progress notification. A list that is only as recent as
+      // our own decision does not.
       const resourceVersion = (await get<PlacementDecision>(KEYS.decision(place)))?.metadata.resourceVersion;
       const all = await list<PlacementDecision>(
         { apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
@@ -204,7 +203,7 @@ function actingKube(
   if (account === undefined) {
     if (controllerIdentity) return kube;
     throw new KubeError(
-      'placements have no account to act as; start the worker with --placement-service-account',
+      'no service account is configured for placements; start the worker with --placement-service-account',
       { code: 403, reason: 'NoServiceAccount' },
     );
   }

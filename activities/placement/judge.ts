@@ -1,4 +1,4 @@
-/** Judges a DRPlacementControl by what the hub holds (P2). */
+/** Validates a DRPlacementControl against the objects on the hub (P2). */
 import { DRPC, RAMEN_API } from '../../api/placement/names.js';
 import { judgeSpec, neighboursOf, type Neighbour } from '../../api/placement/judge.js';
 import type {
@@ -13,7 +13,7 @@ import type { Hub } from './hub.js';
 import type { Scene } from './scene.js';
 import { readSettings } from './settings.js';
 
-/** What has been read of the hub already. */
+/** The hub objects that have already been read. */
 export interface JudgeFacts {
   scene: Scene;
   placement: Placement | undefined;
@@ -22,7 +22,7 @@ export interface JudgeFacts {
   answers: Record<string, ClusterAnswer>;
 }
 
-/** Refusals after which what the clusters hold under its name must not be touched. */
+/** Rejection reasons that forbid touching the objects that exist under this name on the clusters. */
 const NOT_OURS: ReadonlySet<string> = new Set([
   'VrgConflict',
   'UnsupportedField',
@@ -30,7 +30,10 @@ const NOT_OURS: ReadonlySet<string> = new Set([
   'ForeignNamespace',
 ]);
 
-/** Judges it; undefined where it is gone. Of several reasons the first is said, in the order of P2. */
+/**
+ * Returns undefined if the DRPlacementControl no longer exists. If there are several problems, reports the first in the
+ * order of P2.
+ */
 export async function judge(
   hub: Hub,
   { deployed, home }: NonNullable<ObserveTask['judge']>,
@@ -40,7 +43,7 @@ export async function judge(
   if (drpc === undefined) return undefined;
   const [hasPlacementRule, neighbours, opsNamespace] = await Promise.all([
     placement === undefined && isPlacementRule(hub, drpc),
-    // The name of a VRG that is ours cannot come into conflict any more.
+    // Once the VRG is ours, its name can no longer conflict.
     deployed && drpc.spec.protectedNamespaces === undefined
       ? []
       : readNeighbours(hub, drpc, names.vrgNamespace),
@@ -103,13 +106,17 @@ async function opsNamespaceOf(
   return { kind: 'read', ...(opsNamespace !== undefined && { name: opsNamespace }) };
 }
 
-/** Those that it may be in conflict with. Anybody can write a namespace into a new one: it counts where an ApplicationSet would. */
+/**
+ * Lists the DRPlacementControls that may conflict with this one. Any user can annotate a new one with any namespace, so
+ * the annotation is trusted only where an ApplicationSet would be.
+ */
 async function readNeighbours(
   hub: Hub,
   self: DRPlacementControl,
   vrgNamespace: string,
 ): Promise<Neighbour[]> {
-  // All of a hub are many. Only one whose name begins like that of our ManifestWork can have the same.
+  // A hub can have many. Only one whose name is a prefix of our ManifestWork's name can produce the same ManifestWork
+  // name.
   const parts = `${self.metadata.name}-${vrgNamespace}`.split('-');
   const selections =
     self.spec.protectedNamespaces === undefined

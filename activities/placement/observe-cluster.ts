@@ -1,4 +1,4 @@
-/** `placement.observeCluster`: what the hub holds of a DRCluster (P14.2, P14.3). */
+/** `placement.observeCluster`: reads the hub's state of a DRCluster (P14.2, P14.3). */
 import { isFencedNow } from '../../api/placement/fenced.js';
 import { isHeard, viewState } from '../../api/placement/managed-objects.js';
 import {
@@ -27,7 +27,6 @@ import { ensureView } from './views.js';
 import { readSettings } from './settings.js';
 import { withProfile, type Stores } from './store.js';
 
-/** Reads all of it. */
 export async function observeCluster(
   stores: Stores,
   { name, listsStore }: { name: string; listsStore: boolean },
@@ -46,7 +45,8 @@ export async function observeCluster(
   const work = await hub.work(name, CLUSTER_WORK);
   const fenceable = drCluster === undefined ? undefined : fenceSpec(drCluster, 'Fenced');
   const fence = await fenceOf(hub, name, peers);
-  // Claims first: a plan is recorded before it claims, so none of these is taken for one without a plan.
+  // Read the claims first. A plan is recorded before it makes a claim, so none of these claims can be mistaken for one
+  // without a plan.
   const modes = await maintenanceWorks(hub, name);
   const drpcs = modes.length > 0 || fence !== undefined ? await hub.list<DRPlacementControl>(DRPC) : [];
   const heldBy = fence === undefined ? undefined : await holderOf(hub, name, drpcs);
@@ -92,7 +92,7 @@ async function listStore(
   if (profile === undefined)
     return {
       kind: 'UnknownProfile',
-      message: `spec.s3ProfileName: the settings have no profile ${spec.s3ProfileName}; they have ${read.settings.profiles.map(({ s3ProfileName }) => s3ProfileName).join(', ') || 'none'}`,
+      message: `spec.s3ProfileName: the Ramen config has no profile ${spec.s3ProfileName}; available: ${read.settings.profiles.map(({ s3ProfileName }) => s3ProfileName).join(', ') || 'none'}`,
     };
   const listed = await withProfile(stores, profile, (store, signal) => store.list(signal));
   if ('kind' in listed) return { kind: 'Failed', message: listed.message };
@@ -123,7 +123,10 @@ async function fenceOf(
   return undefined;
 }
 
-/** What became of the state that the manifest asks for. A NetworkFence has no observedGeneration: its message tells which. */
+/**
+ * Returns the result for the state that the manifest requests. A NetworkFence has no observedGeneration, so its message
+ * is used to determine which state the result is for.
+ */
 function shownFence(
   view: ManagedClusterView | undefined,
   state: string,
@@ -137,7 +140,7 @@ function shownFence(
   return fence?.spec?.fenceState !== state || isOfOtherState ? {} : { result, message };
 }
 
-/** The DRPlacementControl for which a fence is kept: two clusters would write (P14.2). */
+/** Finds the DRPlacementControl that still needs the fence because two clusters would otherwise write (P14.2). */
 async function holderOf(
   hub: Hub,
   name: string,
@@ -176,7 +179,7 @@ async function modesOf(
   return Promise.all(
     works.map(async (work) => {
       const { targetID = '', storageProvisioner = '' } = modeIn(work) ?? {};
-      // The last claim takes the view with it, and a new one may have come in between.
+      // Releasing the last claim deletes the view, and a new claim may have arrived in the meantime.
       const isGoing = work.metadata.deletionTimestamp !== undefined;
       const view = isGoing ? undefined : await ensureView(hub, modeView(name, targetID));
       const isShown = isHeard(managed) && view !== undefined && viewState(view) === 'found';

@@ -1,4 +1,4 @@
-/** `placement.observe`: what the hub holds of a DRPlacementControl, and what its clusters answer (P3). */
+/** `placement.observe`: reads the hub's state of a DRPlacementControl and the VRGs on its clusters (P3). */
 import { conditionOf } from '../../api/placement/control.js';
 import { isFencedNow } from '../../api/placement/fenced.js';
 import { schedulingIntervalMs } from '../../api/placement/policy.js';
@@ -31,10 +31,10 @@ import { bringAbout, renewView, vrgView } from './views.js';
 import { isSameManifest, rebuilt, usedClassesIn } from './vrg-current.js';
 import { workFacts } from './work-facts.js';
 
-/** How long a new view's answer is awaited, in milliseconds (P3.4). */
+/** How long to wait for the result of a new view (P3.4). */
 const FRESH_MS = 5000;
 
-/** Reads all of it. Views are made, or made anew, where the task wants it. */
+/** Also creates or recreates views, as the task requests. */
 export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal): Promise<Observation> {
   const { namespace, name, uid } = task.authority.entity;
   const scene = await readScene(hub, { namespace, name }, task.site, { isBrief: task.isBrief });
@@ -57,7 +57,7 @@ export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal):
   const clusters = Object.fromEntries(answers);
   return {
     at: new Date(hub.kube.now()).toISOString(),
-    // After the answers, so that no view is newer than the manifest that it is compared with.
+    // Read after the views, so that no view is newer than the manifest it is compared with.
     hub: await hubFacts(hub, scene, task, { answers: clusters, claims }),
     clusters,
   };
@@ -76,18 +76,19 @@ async function ask(
     ...(awaited !== undefined && { awaited }),
   };
   if (managed === undefined) return answerOf(undefined, undefined, reading);
-  // Until something is placed its names may turn out to be another's, whose view is not to be touched (P2.9).
+  // Until the first placement, the names may turn out to belong to another DRPlacementControl, whose view must not be
+  // touched (P2.9).
   const other =
     task.site.vrgNamespace === undefined
       ? otherOwnerOf(await hub.work(cluster, scene.names.work), scene.names.drpc)
       : undefined;
   if (other !== undefined)
-    return { kind: 'Unknown', reason: 'NoAnswer', message: `its view is that of ${other}` };
+    return { kind: 'Unknown', reason: 'NoAnswer', message: `its view belongs to ${other}` };
   const view = (isFast: boolean) => vrgView(cluster, scene.names, isFast ? 'fast' : 'slow');
-  // A cluster that is not heard answers nobody: its old view is kept, for people to see.
+  // An unavailable cluster would not answer a new view, so keep the old one for users to inspect.
   if (isNew && isHeard(managed)) {
     const renewed = await renewView(hub, view(task.pace === 'fast'), { waitMs: FRESH_MS, signal });
-    // It may have gone silent meanwhile.
+    // The cluster may have become unavailable in the meantime.
     return answerOf(await hub.managedCluster(cluster), renewed, reading);
   }
   const asItIs = { ...reading, isNew: false };
@@ -176,7 +177,7 @@ async function clusterFacts(
   return {
     ...(work !== undefined && {
       work: workFacts(work, (vrg) => {
-        // Manifests follow the spec only at rest.
+        // Manifests are synced with the spec only while the placement is idle.
         if (isBrief) return true;
         const usedClasses = usedClassesIn(answers[cluster]);
         const built = rebuilt({ scene, cluster, before: vrg, peer: vrgInWork(peer), usedClasses });
@@ -260,7 +261,6 @@ function drpcFacts({ metadata, status }: DRPlacementControl): DrpcFacts {
   };
 }
 
-/** Without the fields that are undefined. */
 function defined<T extends Record<string, unknown>>(fields: T): { [K in keyof T]?: NonNullable<T[K]> } {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
     [K in keyof T]?: NonNullable<T[K]>;

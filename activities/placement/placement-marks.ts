@@ -4,7 +4,10 @@ import { KEYS, type Hub } from './hub.js';
 import { markOf } from './marks.js';
 import { retried } from './retried.js';
 
-/** Puts finalizer and annotations on a Placement (P1.5). One that is another's is refused. */
+/**
+ * Adds the finalizer and owner annotations to a Placement (P1.5). Rejects a Placement that belongs to another
+ * DRPlacementControl.
+ */
 export function markPlacement(
   hub: Hub,
   place: { namespace: string; name: string },
@@ -21,7 +24,7 @@ export function markPlacement(
     if (name !== undefined && (name !== drpc.name || namespace !== drpc.namespace))
       return {
         kind: 'Invalid',
-        message: `${where} is that of DRPlacementControl ${namespace ?? ''}/${name}`,
+        message: `${where} belongs to DRPlacementControl ${namespace ?? ''}/${name}`,
       };
     if (finalizers.includes(RAMEN_FINALIZERS.drpc) && name !== undefined) return { kind: 'Unchanged' };
     if (deletionTimestamp !== undefined) return { kind: 'Deleting', message: `${where} is being deleted` };

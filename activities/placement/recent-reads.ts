@@ -1,24 +1,23 @@
-/** What all placements of a hub read again and again, kept for a moment (P3.9). */
+/** A short-lived cache of the objects that all placements on a hub read repeatedly (P3.9). */
 import { LRUCache } from 'lru-cache';
 
-/** No longer than the first poll of a wait, and well below the time in which a Lease runs out. */
+/** No longer than the first poll interval of a wait, and well below the Lease duration. */
 const KEPT_MS = 2000;
 const MAX_KEPT = 1000;
 
-/** One read of an object. */
 export interface Read<T> {
   key: string;
   read: () => Promise<T>;
-  /** Whether an answer may be kept: not one that holds a plan up, nor a fence that a plan relies on. */
+  /** Whether a result may be cached. A result that blocks a plan, or a fence that a plan relies on, may not. */
   isUsual: (answer: T) => boolean;
-  /** Whether a kept answer will do. */
+  /** Whether a cached result is acceptable. */
   mayRecall: boolean;
 }
 
-/** Reads an object, or recalls it. All who get an answer get the same value, and must not change it. */
+/** Reads an object or returns it from the cache. Callers share the returned value and must not modify it. */
 export type RecentRead = <T>(read: Read<T>) => Promise<T>;
 
-/** Makes the memory. An answer is as old as its question. */
+/** Creates the cache. An entry's age is measured from the start of its read. */
 export function createRecentReads(now: () => number = () => performance.now()): RecentRead {
   const kept = new LRUCache<string, { answer: unknown; askedAt: number }>({ max: MAX_KEPT });
   return async <T>({ key, read, isUsual, mayRecall }: Read<T>) => {

@@ -1,4 +1,4 @@
-/** `placement.remove`: what Drover has made is asked to go, by uid (P12). */
+/** `placement.remove`: requests deletion, by UID, of objects that Drover created (P12). */
 import {
   CLUSTER_WORK,
   RAMEN_ANNOTATIONS,
@@ -11,7 +11,6 @@ import type { ObjectKey } from '../../kube/object.js';
 import type { RemoveResult, RemoveTask } from '../../workflows/placement/contract-activities.js';
 import { KEYS, type Hub, type Names } from './hub.js';
 
-/** Removes what the task names. */
 export async function remove(
   hub: Hub,
   target: RemoveTask['target'],
@@ -43,13 +42,13 @@ async function removeObject(hub: Hub, key: ObjectKey, uid: string): Promise<Remo
   try {
     return { kind: (await hub.kube.delete(key, { uid })) ? 'Requested' : 'Gone' };
   } catch (error) {
-    // Another of that name: what was meant is gone.
+    // A different object now has this name, so the intended one is already gone.
     if (isConflict(error)) return { kind: 'Gone' };
     throw error;
   }
 }
 
-/** Takes finalizer and annotations off a Placement. */
+/** Removes the finalizer and owner annotations from a Placement. */
 async function unmark(
   hub: Hub,
   place: { namespace: string; name: string },

@@ -3,7 +3,10 @@ import type { WriteResult } from '../../workflows/placement/contract-activities.
 
 const TRIES = 5;
 
-/** Reads and writes anew while somebody else writes, or makes the object, at the same time (P3.1). `again`: it must be read again. */
+/**
+ * Repeats a read-modify-write after an update conflict or a concurrent create (P3.1). `write` returns `again` to
+ * request another attempt.
+ */
 export async function retried(write: () => Promise<WriteResult | 'again'>): Promise<WriteResult> {
   for (let n = 0; n < TRIES; n += 1) {
     try {
@@ -13,5 +16,5 @@ export async function retried(write: () => Promise<WriteResult | 'again'>): Prom
       if (!isConflict(error) && !isAlreadyExists(error)) throw error;
     }
   }
-  return { kind: 'Conflict', message: `somebody else writes at the same time: ${TRIES} attempts were lost` };
+  return { kind: 'Conflict', message: `update conflict after ${TRIES} attempts` };
 }

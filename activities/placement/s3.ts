@@ -1,4 +1,7 @@
-/** A store of a profile, over S3. The addresses are the installation's, not a user's: no egress policy stands between. */
+/**
+ * Client for the S3 store of a profile. Endpoints are configured by the installation, not by users, so no egress policy
+ * applies.
+ */
 import { isVrg } from '../../api/placement/managed-objects.js';
 import { createGunzip } from 'node:zlib';
 import { Agent as HttpAgent } from 'node:http';
@@ -8,33 +11,31 @@ import type { S3Client } from '@aws-sdk/client-s3';
 import { isObject, parseJson } from '../../api/core/json.js';
 import type { S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
 
-/** Of an object as it is stored, in bytes (P3.7). */
+/** Size limit of a stored (compressed) object (P3.7). */
 export const MAX_STORED_BYTES = 1 << 20;
-/** Of what it unpacks to. */
+/** Size limit after decompression. */
 export const MAX_UNPACKED_BYTES = 8 << 20;
 
-/** Keys of a profile's Secret. */
 export interface S3Credentials {
   accessKeyId: string;
   secretAccessKey: string;
 }
 
-/** What a store has of a VRG. */
+/** The result of reading a VRG from an S3 store. */
 export type StoredVrg =
   | { kind: 'found'; vrg: VolumeReplicationGroup }
   | { kind: 'none' }
   | { kind: 'unknown'; message: string };
 
-/** A store. Expected failures are values. */
+/** An S3 store. Expected failures are returned, not thrown. */
 export interface S3Store {
-  /** The VRG under a key. */
   read(key: string, signal: AbortSignal): Promise<StoredVrg>;
-  /** Whether the bucket can be listed; the text says why not. */
+  /** Checks that the bucket can be listed. */
   list(signal: AbortSignal): Promise<{ ok: true } | { ok: false; message: string }>;
   close(): void;
 }
 
-/** Opens the store of a profile. The library is loaded only where there are stores. */
+/** Opens a profile's store. The AWS SDK is imported lazily, so that installations without stores do not load it. */
 export async function openS3(profile: S3Profile, credentials: S3Credentials): Promise<S3Store> {
   const { S3Client, GetObjectCommand, ListObjectsV2Command } = await import('@aws-sdk/client-s3');
   const endpoint = profile.s3CompatibleEndpoint;
@@ -48,7 +49,7 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
     forcePathStyle: true,
     maxAttempts: 1,
     region: profile.s3Region || 'us-east-1',
-    // Stores of other makes know none of the newer checksums.
+    // Many S3-compatible stores do not support the newer checksums.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: {
@@ -65,7 +66,7 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
         });
         if ((ContentLength ?? 0) > MAX_STORED_BYTES) {
           (Body as Readable | undefined)?.destroy();
-          return unknown(`${key} has ${ContentLength} bytes; at most ${MAX_STORED_BYTES} are read`);
+          return unknown(`${key} is ${ContentLength} bytes; the limit is ${MAX_STORED_BYTES}`);
         }
         return await unpack(key, Body as Readable);
       } catch (error) {
@@ -89,10 +90,10 @@ const unknown = (message: string): StoredVrg => ({ kind: 'unknown', message });
 
 function textOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.name === 'AbortError' ? 'no answer in time' : `${error.name}: ${error.message}`.slice(0, 300);
+  return error.name === 'AbortError' ? 'request timed out' : `${error.name}: ${error.message}`.slice(0, 300);
 }
 
-/** Unpacks what was stored, with a bound on both sides. */
+/** Decompresses a stored object, limiting both its compressed and its decompressed size. */
 async function unpack(key: string, body: Readable): Promise<StoredVrg> {
   const chunks: Buffer[] = [];
   let [stored, size] = [0, 0];
@@ -110,11 +111,11 @@ async function unpack(key: string, body: Readable): Promise<StoredVrg> {
       chunks.push(chunk as Buffer);
     }
   } catch (error) {
-    return unknown(`${key} is no gzip that can be read: ${textOf(error)}`);
+    return unknown(`${key} is not valid gzip: ${textOf(error)}`);
   } finally {
     body.destroy();
   }
   const value = parseJson(Buffer.concat(chunks).toString('utf8'));
-  if (value === undefined) return unknown(`${key} is no JSON`);
-  return isVrg(value) ? { kind: 'found', vrg: value } : unknown(`${key} is no VolumeReplicationGroup`);
+  if (value === undefined) return unknown(`${key} is not valid JSON`);
+  return isVrg(value) ? { kind: 'found', vrg: value } : unknown(`${key} is not a VolumeReplicationGroup`);
 }

@@ -1,4 +1,4 @@
-/** What a DRPlacementControl stands among: its policy, clusters, Placement and names. Read once for each activity. */
+/** The context of a DRPlacementControl: its policy, clusters, Placement and object names. Read once per activity. */
 import { vrgNamespaceOf } from '../../api/placement/control.js';
 import { isMetro } from '../../api/placement/policy.js';
 import { vrgInWork } from '../../api/placement/managed-objects.js';
@@ -8,25 +8,24 @@ import type { Site } from '../../workflows/placement/contract-activities.js';
 import { namesOf, type Hub, type Names } from './hub.js';
 import { planOf } from '../../api/placement/recorded-plan.js';
 
-/** What was found. */
 export interface Scene {
-  /** Undefined: gone. */
+  /** Undefined if it was deleted. */
   drpc: DRPlacementControl | undefined;
   policy: DRPolicy | undefined;
-  /** Of both clusters, as far as they are there and were asked for. */
+  /** The DRClusters that were requested and exist. */
   drClusters: DRCluster[];
-  /** Names of both clusters; fewer where nobody says which. */
+  /** Names of both clusters, or fewer if they cannot be determined. */
   clusters: string[];
   names: Names;
   isMetro: boolean;
-  /** Another namespace that its ApplicationSet deploys to, where that is not taken on trust. */
+  /** Set if the ApplicationSet deploys to a different namespace and is not trusted to do so. */
   untrustedDestination?: string;
 }
 
 /**
- * Reads the scene. What the caller knows of it holds (P1.6, P4.1).
+ * Reads the context. Values that the caller already has in `site` take precedence (P1.6, P4.1).
  *
- * @param options.isBrief DRClusters are read for Metro alone
+ * @param options.isBrief read DRClusters only for Metro DR
  */
 export async function readScene(
   hub: Hub,
@@ -66,8 +65,9 @@ interface ApplicationSet {
 }
 
 /**
- * Namespace of the VRG (P1.6). What an annotation says counts only where the original has already made a manifest there for
- * this very object: else who writes the annotation could demote the volumes of any namespace.
+ * Determines the VRG's namespace (P1.6). The annotation is trusted only if Ramen has already created a manifest in that
+ * namespace for this exact object. Otherwise, any user who can set the annotation could demote the volumes of any
+ * namespace.
  */
 async function findNamespace(
   hub: Hub,
@@ -95,13 +95,16 @@ async function findNamespace(
     : { vrgNamespace: own, untrustedDestination: destination };
 }
 
-/** The clusters of its recorded plan, which whoever creates it can invent. */
+/**
+ * Returns the clusters of the recorded plan. The object's creator can forge the plan, so an existing manifest must
+ * confirm it.
+ */
 async function recordedClusters(hub: Hub, drpc: DRPlacementControl | undefined): Promise<readonly string[]> {
   const clusters = planOf(drpc)?.clusters ?? [];
   return drpc !== undefined && (await hasOwnWork(hub, drpc, clusters)) ? clusters : [];
 }
 
-/** Whether one of the clusters has a manifest for this very object, in the namespace that it tells of. */
+/** Whether one of the clusters has a manifest for this exact object in the namespace that the object declares. */
 async function hasOwnWork(hub: Hub, drpc: DRPlacementControl, clusters: readonly string[]): Promise<boolean> {
   const { name, uid } = drpc.metadata;
   const works = await Promise.all(
