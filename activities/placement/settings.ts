@@ -1,4 +1,4 @@
-/** The original's settings (P1.7), as far as Drover reads them. */
+/** The parts of Ramen's configuration that Drover reads (P1.7). */
 import { isObject } from '../../api/core/json.js';
 import { readYaml } from '../../api/core/yaml.js';
 import { RAMEN_SETTINGS } from '../../api/placement/names.js';
@@ -6,10 +6,9 @@ import type { RamenSettings, S3Profile } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Hub } from './hub.js';
 
-/** Settings, or what is wrong with them. */
 export type ReadSettings = { kind: 'read'; settings: RamenSettings } | { kind: 'bad'; message: string };
 
-/** Reads the ConfigMap. One that is missing, or that cannot be read, is said, not guessed at. */
+/** Reads the ConfigMap. A missing or unparsable ConfigMap is reported; there are no defaults. */
 export async function readSettings(hub: Hub): Promise<ReadSettings> {
   const { ramenNamespace: namespace } = hub;
   const where = `ConfigMap ${namespace}/${RAMEN_SETTINGS.configMap}`;
@@ -28,13 +27,12 @@ export async function readSettings(hub: Hub): Promise<ReadSettings> {
     : settings;
 }
 
-/** Reads the text of the settings. Pure. */
 export function parseSettings(text: string): ReadSettings {
   const read = readYaml(text);
   if (!read.ok) return { kind: 'bad', message: read.problem };
-  if (!isObject(read.value)) return { kind: 'bad', message: 'is no mapping' };
+  if (!isObject(read.value)) return { kind: 'bad', message: 'is not a mapping' };
   const { s3StoreProfiles = [], ramenOpsNamespace, multiNamespace, volSync } = read.value;
-  if (!Array.isArray(s3StoreProfiles)) return { kind: 'bad', message: 's3StoreProfiles is no list' };
+  if (!Array.isArray(s3StoreProfiles)) return { kind: 'bad', message: 's3StoreProfiles is not a list' };
   const profiles: S3Profile[] = [];
   for (const [index, profile] of (s3StoreProfiles as unknown[]).entries()) {
     const problem = profileProblem(profile);
@@ -46,7 +44,7 @@ export function parseSettings(text: string): ReadSettings {
     settings: {
       profiles,
       ...(typeof ramenOpsNamespace === 'string' && { opsNamespace: ramenOpsNamespace }),
-      // The original spells it with a capital letter.
+      // Ramen capitalizes this key.
       multiNamespace: isObject(multiNamespace) && multiNamespace['FeatureEnabled'] === true,
       volSyncDisabled: isObject(volSync) && volSync['disabled'] === true,
     },
@@ -54,12 +52,12 @@ export function parseSettings(text: string): ReadSettings {
 }
 
 function profileProblem(profile: unknown): string | undefined {
-  if (!isObject(profile)) return ' is no mapping';
+  if (!isObject(profile)) return ' is not a mapping';
   for (const field of ['s3ProfileName', 's3Bucket', 's3CompatibleEndpoint']) {
-    if (typeof profile[field] !== 'string' || profile[field] === '') return `.${field} is no text`;
+    if (typeof profile[field] !== 'string' || profile[field] === '') return `.${field} must be a non-empty string`;
   }
   const { s3SecretRef } = profile;
   if (!isObject(s3SecretRef) || typeof s3SecretRef['name'] !== 'string')
-    return '.s3SecretRef.name is no text';
+    return '.s3SecretRef.name must be a string';
   return undefined;
 }

@@ -1,9 +1,13 @@
-/** Reads of one thing by many at once, made into few. No answer is older than its question. */
+/**
+ * Coalesces concurrent reads of the same object. A caller never gets the result of a read that started before its call.
+ */
 
-/** Reads what `key` names. All who share a read get the same value, and must not change it. */
+/** Reads the object that `key` identifies. Callers share the returned value and must not modify it. */
 export type SharedRead = <T>(key: string, read: () => Promise<T>) => Promise<T>;
 
-/** Whoever asks while a read of the same key is under way shares the next one, which begins when that has ended. */
+/**
+ * Callers that arrive while a read of the same key is in flight share the next read, which starts when that one ends.
+ */
 export function createSharedReads(): SharedRead {
   const reads = new Map<string, { ended: Promise<void>; next?: Promise<unknown> }>();
 

@@ -1,4 +1,7 @@
-/** Stores of profiles: credentials, all of them at once, and the newest primary that any of them knows (P3.7). */
+/**
+ * Access to the S3 stores of profiles: loads credentials, queries all stores in parallel and finds the newest primary
+ * VRG (P3.7).
+ */
 import { NO_S3, storeKey } from '../../api/placement/names.js';
 import type { DRCluster, S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -7,22 +10,20 @@ import type { Hub } from './hub.js';
 import { openS3, type S3Store, type StoredVrg } from './s3.js';
 import { readSettings } from './settings.js';
 
-/** Longest wait for one store, in milliseconds. */
 const STORE_MS = 10_000;
 
-/** The newest primary of all stores. */
+/** The newest primary VRG across all stores. */
 export type NewestPrimary =
   | { kind: 'found'; vrg: VolumeReplicationGroup; profile: string }
   | { kind: 'none' }
   | { kind: 'unknown'; message: string };
 
-/** What stores are asked with. */
 export interface Stores {
   hub: Hub;
   signal: AbortSignal;
 }
 
-/** Opens the store of a profile, with the keys of its Secret; or says why it cannot be. */
+/** Opens a profile's store with the credentials in its Secret, or reports why it cannot. */
 export async function openProfile(
   { hub }: Stores,
   profile: S3Profile,
@@ -44,7 +45,7 @@ export async function openProfile(
   return { kind: 'open', store: await openS3(profile, { accessKeyId, secretAccessKey }) };
 }
 
-/** Runs something with the store of a profile, and closes it. */
+/** Calls `run` with a profile's store, then closes the store. */
 export async function withProfile<T>(
   stores: Stores,
   profile: S3Profile,
@@ -59,7 +60,10 @@ export async function withProfile<T>(
   }
 }
 
-/** Asks the stores of both clusters at once. Any copy suffices; that there is none is known only when all say so. */
+/**
+ * Queries the stores of both clusters in parallel. Any copy is enough, but `none` requires every store to report that
+ * it has none.
+ */
 export async function newestPrimary(
   stores: Stores,
   drpc: { name: string; vrgNamespace: string },
@@ -77,7 +81,7 @@ export async function newestPrimary(
     names.map(async (name): Promise<{ name: string; answer: StoredVrg }> => {
       const profile = read.settings.profiles.find(({ s3ProfileName }) => s3ProfileName === name);
       if (profile === undefined)
-        return { name, answer: { kind: 'unknown', message: `the settings have no profile ${name}` } };
+        return { name, answer: { kind: 'unknown', message: `the Ramen config has no profile ${name}` } };
       const answer = await withProfile(stores, profile, (store, signal) => store.read(key, signal));
       return {
         name,
@@ -88,7 +92,6 @@ export async function newestPrimary(
   return newestOf(answers);
 }
 
-/** The newest primary among answers. Pure. */
 export function newestOf(answers: readonly { name: string; answer: StoredVrg }[]): NewestPrimary {
   const primaries = answers
     .flatMap(({ name, answer }) => (answer.kind === 'found' ? [{ profile: name, vrg: answer.vrg }] : []))

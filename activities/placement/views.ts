@@ -1,4 +1,4 @@
-/** Views of VRGs: made, made anew, and waited for (P3.4, P3.6). */
+/** Creates, recreates and waits for ManagedClusterViews of VRGs (P3.4, P3.6). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../api/core/backoff.js';
 import { viewState } from '../../api/placement/managed-objects.js';
@@ -9,14 +9,13 @@ import type { KubeObject } from '../../kube/object.js';
 import { KEYS, type Hub, type Names } from './hub.js';
 import { markOf } from './marks.js';
 
-/** Between two looks at a new view: an agent that is well answers within the first. */
+/** Backoff for polling a new view. A healthy agent responds within the first interval. */
 const LOOK = { minMs: 40, maxMs: 500 };
 const UPDATE_SECONDS = { fast: 1, slow: 30 } as const;
 
-/** How often an agent looks again: while a step waits, or else. */
+/** How often the agent refreshes a view: `fast` while a step is waiting, otherwise `slow`. */
 export type Pace = keyof typeof UPDATE_SECONDS;
 
-/** A view of the VRG of a DRPlacementControl. */
 export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject => ({
   apiVersion: OCM_APIS.view,
   kind: 'ManagedClusterView',
@@ -38,13 +37,13 @@ export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject =
   },
 });
 
-/** Makes sure of a view, and of its pace. @returns it as it is now */
+/** Ensures that a view exists with the given update interval, and returns its current state. */
 export async function ensureView(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
   return bringAbout(hub, view, await hub.view(namespace, name));
 }
 
-/** The same, where it was just read. */
+/** Like {@link ensureView}, for a view that the caller has just read. */
 export async function bringAbout(
   hub: Hub,
   view: KubeObject & { spec?: unknown },
@@ -58,7 +57,8 @@ export async function bringAbout(
     ([key, value]) => found.spec.scope[key as keyof typeof scope] === value,
   );
   if (isAsWanted) return found;
-  // Without a resourceVersion: a conflict with its agent's answer would leave it fast for as long as the placement rests.
+  // No resourceVersion precondition: a conflict with the agent's status update would leave the view fast for as long as
+  // the placement is idle.
   return hub.kube.patch(KEYS.view(namespace, name), { spec: { scope } }, { kind: 'merge' });
 }
 
@@ -72,8 +72,8 @@ async function create(hub: Hub, view: KubeObject): Promise<ManagedClusterView | 
 }
 
 /**
- * Makes a view anew, and waits for what the agent answers to it. What comes back is the new view, or undefined where the old
- * one could not be replaced in time.
+ * Recreates a view and waits for the agent's result. Returns the new view, or undefined if the old one could not be
+ * replaced in time.
  */
 export async function renewView(
   hub: Hub,
@@ -86,11 +86,11 @@ export async function renewView(
   let uid: string | undefined;
   let newest: ManagedClusterView | undefined;
   for (let looks = 1; !signal.aborted; looks += 1) {
-    // Held by a finalizer of somebody else, the old one is still there: it proves nothing.
+    // A third-party finalizer can keep the old view around, and its result proves nothing.
     const made = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
     if (made !== undefined && made.metadata.deletionTimestamp === undefined) {
       uid ??= made.metadata.uid;
-      // Another has replaced it meanwhile: that one is newer than the question, too.
+      // If another writer has replaced the view in the meantime, that one is also newer than this call.
       newest = made;
       if (viewState(made) !== 'processing') return made;
     } else uid = undefined;

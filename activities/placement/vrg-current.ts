@@ -1,4 +1,4 @@
-/** Whether a manifest is what would be written now with the same state. Pure. */
+/** Checks whether a manifest matches what would be written now for the same replication state. Pure. */
 import { canonicalJson } from '../../api/core/json.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { VolumeReplicationGroup } from '../../api/placement/types.js';
@@ -6,7 +6,7 @@ import type { ClusterAnswer, VrgWant } from '../../workflows/placement/contract-
 import type { Scene } from './scene.js';
 import { buildVrg } from './vrg-manifest.js';
 
-/** Storage classes that the volumes of an answer use; what a cluster showed last counts too. */
+/** Returns the storage classes that a cluster's volumes use, falling back to its last known VRG. */
 export function usedClassesIn(answer: ClusterAnswer | undefined): string[] {
   if (answer === undefined) return [];
   switch (answer.kind) {
@@ -21,7 +21,7 @@ export function usedClassesIn(answer: ClusterAnswer | undefined): string[] {
   }
 }
 
-/** What a manifest says of its state: what a step would want to leave it as it is. */
+/** Extracts the desired state from a manifest, that is, the `VrgWant` that would leave it unchanged. */
 export const wantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
   const test = metadata.annotations?.[RAMEN_ANNOTATIONS.testFailover];
   return {
@@ -34,7 +34,7 @@ export const wantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
   };
 };
 
-/** The manifest as it would be written now; undefined where it cannot be built. */
+/** Returns the manifest as it would be written now, or undefined if it cannot be built. */
 export function rebuilt(options: {
   scene: Scene;
   cluster: string;
@@ -61,7 +61,7 @@ export function rebuilt(options: {
   return built.kind === 'built' ? built.vrg : undefined;
 }
 
-/** Whether two manifests have the same content; what others have added to metadata counts. */
+/** Whether two manifests have the same content, including labels and annotations that others added. */
 export const isSameManifest = (a: VolumeReplicationGroup, b: VolumeReplicationGroup): boolean =>
   canonicalJson(contentOf(a)) === canonicalJson(contentOf(b));
 

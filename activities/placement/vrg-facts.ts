@@ -1,4 +1,4 @@
-/** What steps read of a VolumeReplicationGroup: pure. */
+/** Extracts the fields of a VolumeReplicationGroup that steps read. Pure. */
 import { listOf } from '../../api/placement/managed-objects.js';
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../../api/core/json.js';
@@ -11,7 +11,7 @@ const MAX_MESSAGE = 300;
 const MAX_PVCS = 10;
 const READ_CONDITIONS = ['DataReady', 'DataProtected', 'ClusterDataReady', 'ClusterDataProtected'];
 
-/** The facts of a VRG. Unknown strings pass as they are: they equal nothing that is awaited. */
+/** Unknown string values are passed through unchanged; they match nothing that a step waits for. */
 export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFacts {
   const { metadata, spec, status = {} } = vrg;
   const annotations = metadata.annotations ?? {};
@@ -59,7 +59,7 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
 
 const pvcsOf = ({ status }: VolumeReplicationGroup): ProtectedPvc[] => listOf(status?.protectedPVCs);
 
-/** Replications whose storage is to be put into mode Failover before a failover (F3). */
+/** Returns the replications whose storage must be put into Failover mode before a failover (F3). */
 export function failoverIdsOf(vrg: VolumeReplicationGroup): ReplicationId[] {
   const byId = new Map<string, ReplicationId>();
   for (const { replicationID, csiProvisioner = '' } of pvcsOf(vrg)) {
@@ -70,7 +70,7 @@ export function failoverIdsOf(vrg: VolumeReplicationGroup): ReplicationId[] {
   return [...byId.values()].sort((a, b) => a.replicationId.localeCompare(b.replicationId));
 }
 
-/** What a volume says while it is not deleted, or in use: it keeps the VRG from being Secondary. */
+/** Matches the condition of a volume that is in use or not yet deleted, which keeps the VRG from becoming Secondary. */
 const HOLDS = /not deleted|in use|is being used|PVCsInUse|unable to transition to Secondary/i;
 
 function holdingPvcsOf(vrg: VolumeReplicationGroup): string[] {
@@ -92,7 +92,7 @@ function unsupportedIn(vrg: VolumeReplicationGroup): string | undefined {
   return pvc === undefined ? undefined : `PVC ${pvc.name ?? ''} is protected by VolSync`;
 }
 
-/** The peerClasses of a VRG, wherever its kind of replication keeps them. */
+/** Returns a VRG's peerClasses from `async` or `sync`, whichever is set. */
 export const peerClassesOf = ({ async: regional, sync }: VrgSpec): PeerClass[] =>
   listOf(regional?.peerClasses ?? sync?.peerClasses);
 

@@ -1,4 +1,7 @@
-/** The content of a VRG's manifest: what a step wants, and all else from DRPlacementControl, DRPolicy, DRClusters and settings. Pure. */
+/**
+ * Builds a VRG manifest from the state that a step wants, plus the DRPlacementControl, DRPolicy, DRClusters and
+ * settings. Pure.
+ */
 import { isMetro } from '../../api/placement/policy.js';
 import {
   COPIED_ANNOTATIONS,
@@ -18,35 +21,32 @@ import type {
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
 import { peerClassesOf } from './vrg-facts.js';
 
-/** What a manifest is built from. */
 export interface ManifestSources {
   drpc: DRPlacementControl;
   vrgNamespace: string;
   cluster: string;
-  /** Undefined: gone. What it said stays as the manifest before has it. */
+  /** Undefined if it was deleted. Its values are then taken from the existing manifest. */
   policy: DRPolicy | undefined;
   drClusters: readonly DRCluster[];
-  /** The manifest as it is. */
+  /** The existing manifest. */
   before?: VolumeReplicationGroup;
-  /** That of the other cluster. */
+  /** The other cluster's manifest. */
   peer?: VolumeReplicationGroup;
   /** Storage classes that the application's volumes use. */
   usedClasses: readonly string[];
 }
 
-/** Built, or why it cannot be. */
 export type BuiltManifest =
   | { kind: 'built'; vrg: VolumeReplicationGroup }
   | { kind: 'invalid'; message: string };
 
-/** Builds the manifest. */
 export function buildVrg(sources: ManifestSources, want: VrgWant, token: string): BuiltManifest {
   const { drpc, before, cluster, vrgNamespace } = sources;
   const spec = specOf(sources, want);
   if (spec === undefined)
     return {
       kind: 'invalid',
-      message: `DRPolicy ${drpc.spec.drPolicyRef.name ?? ''} is gone, and there is no manifest for ${cluster} yet that its values could be taken from; create the DRPolicy again`,
+      message: `DRPolicy ${drpc.spec.drPolicyRef.name ?? ''} no longer exists, and there is no manifest for ${cluster} yet to take its values from; recreate the DRPolicy`,
     };
   const test = want.test ?? before?.metadata.annotations?.[RAMEN_ANNOTATIONS.testFailover];
   const copied = COPIED_ANNOTATIONS.flatMap((name) => {
@@ -99,7 +99,7 @@ function specOf(sources: ManifestSources, want: VrgWant): VrgSpec | undefined {
   };
 }
 
-/** `async` or `sync`, with the peerClasses that the application's volumes need. */
+/** Builds `async` or `sync`, with the peerClasses that the application's volumes need. */
 function replicationOf(sources: ManifestSources, want: VrgWant): Pick<VrgSpec, 'async' | 'sync'> {
   const { policy, before, peer } = sources;
   const kept = before?.spec ?? peer?.spec;
@@ -126,13 +126,15 @@ function replicationOf(sources: ManifestSources, want: VrgWant): Pick<VrgSpec, '
   };
 }
 
-/** Losing a class can end the protection of a volume: none is taken away, and only those that volumes use are added. */
+/**
+ * Losing a class can leave a volume unprotected, so classes are never removed. Only classes that volumes use are added.
+ */
 function classesFor(
   { before, peer, usedClasses }: ManifestSources,
   want: VrgWant,
   offered: PeerClass[],
 ): PeerClass[] {
-  // The list of a primary rules; who becomes one keeps what both had.
+  // The primary's list is authoritative. A VRG that becomes primary keeps what both had.
   const ruling = [before, peer].find((vrg) => vrg?.spec.replicationState === 'primary') ?? before ?? peer;
   if (ruling === undefined) return offered;
   const kept = peerClassesOf(ruling.spec);

@@ -1,14 +1,10 @@
-/** What a ManifestWork of a VRG says. Pure. */
+/** Extracts the state of a VRG's ManifestWork. Pure. */
 import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { WorkFacts } from '../../workflows/placement/contract-activities.js';
 
-/**
- * The facts of a ManifestWork.
- *
- * @param isCurrent whether its content is what would be written now
- */
+/** @param isCurrent checks whether the manifest matches what would be written now */
 export function workFacts(
   work: ManifestWork,
   isCurrent: (vrg: VolumeReplicationGroup) => boolean,

@@ -1,4 +1,4 @@
-/** ManifestWorks: of the application's namespace, and of the VRG (P3.1, P3.2). */
+/** Writes the ManifestWorks for the application's namespace and for the VRG (P3.1, P3.2). */
 import { isHeard, isVrg, otherOwnerOf, viewState, vrgInWork } from '../../api/placement/managed-objects.js';
 import {
   OCM_APIS,
@@ -18,7 +18,6 @@ import { readSettings } from './settings.js';
 import { isSameManifest } from './vrg-current.js';
 import { buildVrg } from './vrg-manifest.js';
 
-/** A ManifestWork of ours. */
 const workOf = (options: {
   cluster: string;
   name: string;
@@ -45,7 +44,7 @@ const deleting = (cluster: string, name: string): WriteResult => ({
   message: `ManifestWork ${cluster}/${name} is being deleted`,
 });
 
-/** Makes sure of the application's namespaces on a cluster; they stay when the ManifestWork goes. */
+/** Ensures that the application's namespaces exist on a cluster. They are kept when the ManifestWork is deleted. */
 export async function writeNamespace(hub: Hub, scene: Scene, cluster: string): Promise<WriteResult> {
   const { names } = scene;
   const name = names.namespaceWork;
@@ -53,7 +52,7 @@ export async function writeNamespace(hub: Hub, scene: Scene, cluster: string): P
   return retried(async () => {
     const found = await hub.work(cluster, name);
     if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, name);
-    // What it holds of labels and annotations beside may be another's.
+    // Keep existing Namespace manifests unchanged, because others may have added labels and annotations.
     const kept = (found?.spec.workload?.manifests ?? []).filter(({ kind }) => kind === 'Namespace');
     const missing = wanted
       .filter(
@@ -71,7 +70,10 @@ export async function writeNamespace(hub: Hub, scene: Scene, cluster: string): P
   });
 }
 
-/** Those of a discovered application: its claims are restored before anything else could create them (P2.7). */
+/**
+ * Returns the namespaces of a discovered application. Its PVCs are restored before anything else could create the
+ * namespaces (P2.7).
+ */
 async function protectedNamespacesOf(hub: Hub, { drpc }: Scene): Promise<string[]> {
   if (drpc?.spec.protectedNamespaces === undefined) return [];
   const read = await readSettings(hub);
@@ -80,7 +82,7 @@ async function protectedNamespacesOf(hub: Hub, { drpc }: Scene): Promise<string[
     : [];
 }
 
-/** Writes the manifest of a VRG as a step wants it. */
+/** Writes the VRG manifest with the state that a step wants. */
 export async function writeVrg(
   hub: Hub,
   scene: Scene,
@@ -88,7 +90,7 @@ export async function writeVrg(
 ): Promise<WriteResult> {
   const { cluster, want, token } = options;
   const { names, drpc } = scene;
-  if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl is gone' };
+  if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl no longer exists' };
   const peerName = scene.clusters.find((each) => each !== cluster);
   return retried(async () => {
     const [view, found, peerWork] = await Promise.all([
@@ -123,14 +125,17 @@ export async function writeVrg(
   });
 }
 
-/** Makes a manifest from the VRG that a cluster has, its spec unchanged: agents delete what has none (P13.3). */
+/**
+ * Creates a manifest from the VRG that exists on a cluster, with its spec unchanged. Agents delete a VRG that has no
+ * manifest (P13.3).
+ */
 export async function adoptVrg(
   hub: Hub,
   scene: Scene,
   { cluster, token }: { cluster: string; token: string },
 ): Promise<WriteResult> {
   const { names, drpc } = scene;
-  if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl is gone' };
+  if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl no longer exists' };
   const view = await hub.view(cluster, names.view);
   const vrg = view?.status?.result;
   if (
@@ -140,7 +145,7 @@ export async function adoptVrg(
     vrg.metadata.name !== drpc.metadata.name ||
     !isHeard(await hub.managedCluster(cluster))
   )
-    return { kind: 'Missing', message: `${cluster} shows no VolumeReplicationGroup that could be adopted` };
+    return { kind: 'Missing', message: `${cluster} reports no VolumeReplicationGroup to adopt` };
   const late = refuseOlder(vrg, token);
   if (late !== undefined) return late;
   const { name, namespace, labels, annotations } = vrg.metadata;
@@ -164,7 +169,7 @@ export async function adoptVrg(
     if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, names.work);
     const other = otherOwnerOf(found, names.drpc);
     if (other !== undefined)
-      return { kind: 'Invalid', message: `ManifestWork ${cluster}/${names.work} is that of ${other}` };
+      return { kind: 'Invalid', message: `ManifestWork ${cluster}/${names.work} belongs to ${other}` };
     const before = vrgInWork(found);
     const refused = refuseOlder(before, token);
     if (refused !== undefined) return refused;
@@ -185,14 +190,14 @@ function refuseWrite(
   return refuseOlder(vrg, token);
 }
 
-/** The fence: nothing is written over a higher token (P3.2). */
+/** Fencing: a manifest with a higher token is never overwritten (P3.2). */
 function refuseOlder(vrg: VolumeReplicationGroup | undefined, token: string): WriteResult | undefined {
   const there = vrg?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
   if (there !== undefined && compareTokens(there, token) > 0) return { kind: 'Superseded', token: there };
   return undefined;
 }
 
-/** Creates it, or replaces its content in the version that was read. */
+/** Creates the ManifestWork, or replaces its content on condition of the resourceVersion that was read. */
 async function put(hub: Hub, work: KubeObject, found: ManifestWork | undefined): Promise<WriteResult> {
   const { namespace = '', name, annotations, labels } = work.metadata;
   if (found === undefined) {
@@ -203,7 +208,7 @@ async function put(hub: Hub, work: KubeObject, found: ManifestWork | undefined):
     KEYS.work(namespace, name),
     {
       metadata: { resourceVersion: found.metadata.resourceVersion, annotations, labels },
-      // A merge would keep what a list no longer has; lists are replaced whole.
+      // A merge patch replaces lists as a whole, so removed manifests do not linger.
       spec: work['spec'],
     },
     { kind: 'merge' },

@@ -1,27 +1,30 @@
-/** What a DRPlacementControl says of itself. Pure. */
+/** Accessors for a DRPlacementControl. Pure. */
 import { RAMEN_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl, RamenCondition } from './types.js';
 
-/** A condition of any of Ramen's objects. */
+/** Finds a condition on any Ramen object. */
 export const conditionOf = (
   object: { status?: { conditions?: RamenCondition[] } } | undefined,
   type: string,
 ): RamenCondition | undefined => object?.status?.conditions?.find((condition) => condition.type === type);
 
-/** The cluster on which the application was last placed, tests aside. */
+/** The cluster where the application was last placed, not counting test failovers. */
 export const homeOf = ({ metadata }: DRPlacementControl): string | undefined =>
   metadata.annotations?.[RAMEN_ANNOTATIONS.lastCluster];
 
-/** The namespace of its VolumeReplicationGroup, as it is recorded (P1.6). */
+/** The recorded namespace of the VolumeReplicationGroup (P1.6). */
 export const vrgNamespaceOf = ({ metadata }: DRPlacementControl): string =>
   metadata.annotations?.[RAMEN_ANNOTATIONS.appNamespace] ?? metadata.namespace ?? '';
 
-/** Whether its newest spec is carried out, and nothing is under way. */
+/** Whether the latest spec has been applied and no operation is in progress. */
 export const isAtRest = (control: DRPlacementControl): boolean =>
   control.status?.observedGeneration === control.metadata.generation &&
   control.status?.progression === 'Completed' &&
   conditionOf(control, 'Progressing')?.reason === 'Idle' &&
   conditionOf(control, 'Available')?.status === 'True';
 
-/** In the message of Progressing, before the reason why a spec was refused while a plan runs: Available is that plan's (P2). */
+/**
+ * Separator in the Progressing message, followed by the reason why a spec was rejected while a plan is running. The
+ * Available condition still describes that plan (P2).
+ */
 export const REFUSED_MEANWHILE = '; the newest spec is refused: ';

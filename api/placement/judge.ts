@@ -1,4 +1,6 @@
-/** Whether what a DRPlacementControl asks for can be taken up at all (P2). Pure: admission may say the same as the run. */
+/**
+ * Validates the spec of a DRPlacementControl (P2). Pure, so that admission and the workflow can report the same result.
+ */
 import { vrgNamespaceOf } from './control.js';
 import { otherOwnerOf } from './managed-objects.js';
 import { RAMEN_ANNOTATIONS, RETAINED, namespaceWorkName, viewName, workName } from './names.js';
@@ -11,46 +13,44 @@ import type {
   PlacementDecision,
 } from './types.js';
 
-/** Another DRPlacementControl of the hub. */
+/** Another DRPlacementControl on the same hub. */
 export interface Neighbour {
   namespace: string;
   name: string;
   /** Namespace of its VRG on the managed clusters. */
   vrgNamespace: string;
-  /** Names of its clusters. */
   clusters: readonly string[];
   protectedNamespaces: readonly string[];
 }
 
-/** What a DRPlacementControl stands among. */
+/** The objects and state that a DRPlacementControl is validated against. */
 export interface Surroundings {
-  /** Whether it was deployed before: then policy and clusters only have to exist (P2.2). */
+  /** Whether it has been deployed before. If so, the policy and clusters only need to exist (P2.2). */
   isDeployed: boolean;
-  /** The cluster last proven primary. */
+  /** The last confirmed primary cluster. */
   home?: string;
   /** Namespace of the VRG on the managed clusters (P1.6). */
   vrgNamespace: string;
-  /** Another namespace that its ApplicationSet deploys to, where that is not taken on trust. */
+  /** Set if the ApplicationSet deploys to a different namespace and is not trusted to do so. */
   untrustedDestination?: string;
-  /** Undefined: missing. */
+  /** Undefined if it does not exist. */
   policy?: DRPolicy;
   isMetro: boolean;
   drClusters: readonly DRCluster[];
-  /** Undefined: missing. */
+  /** Undefined if it does not exist. */
   placement?: Placement;
-  /** Whether there is a PlacementRule of the name. */
+  /** Whether a PlacementRule with the referenced name exists. */
   hasPlacementRule: boolean;
   decisions: readonly PlacementDecision[];
-  /** ManifestWorks of the VRG's name, of both clusters. */
+  /** The ManifestWorks with the VRG's name on both clusters. */
   works: readonly ManifestWork[];
   neighbours: readonly Neighbour[];
-  /** `ramenOpsNamespace` of the settings; `unread`: they cannot be read. */
+  /** `ramenOpsNamespace` from the Ramen config; `unread` if the config cannot be read. */
   opsNamespace: { kind: 'read'; name?: string } | { kind: 'unread'; message: string };
-  /** Of each cluster: what of its VRG nobody here can look after (P2.8). */
+  /** By cluster, the feature of its VRG that Drover does not support (P2.8). */
   unsupported: Readonly<Record<string, string>>;
 }
 
-/** Why a spec is refused, in a word. */
 export type RefusalReason =
   | 'Invalid'
   | 'UnsupportedField'
@@ -59,7 +59,7 @@ export type RefusalReason =
   | 'ForeignNamespace'
   | 'LeftBehind';
 
-/** What was found. `message` names path, value and what is allowed. */
+/** A validation result. `message` gives the field path, the value and the allowed values. */
 export type Finding =
   | { kind: 'refused'; reason: RefusalReason; message: string }
   | { kind: 'awaited'; message: string }
@@ -68,9 +68,9 @@ export type Finding =
 const LONGEST_NAME = 253;
 
 /**
- * Judges a DRPlacementControl.
+ * Validates a DRPlacementControl.
  *
- * @returns all that was found, in the order of P2; nothing refused and nothing awaited: it may be taken up
+ * @returns all findings, in the order of P2. The spec is accepted if none is `refused` or `awaited`.
  */
 export function judgeSpec(drpc: DRPlacementControl, around: Surroundings): Finding[] {
   const asked = askedOf(drpc, around);
@@ -88,13 +88,16 @@ export function judgeSpec(drpc: DRPlacementControl, around: Surroundings): Findi
   ];
 }
 
-/** What no other object can mend: the cluster that is asked for, and `dryRun` (P2.3, P2.4, P2.6). */
+/** Validates only what a change to another object cannot fix: the requested cluster and `dryRun` (P2.3, P2.4, P2.6). */
 export const judgeRequest = (drpc: DRPlacementControl, around: Surroundings): Finding[] => [
   ...clusterOf(askedOf(drpc, around)),
   ...dryRun(drpc, around),
 ];
 
-/** The DRPlacementControls that were there first. A later one that conflicts is refused, and never holds up an earlier one. */
+/**
+ * Returns the DRPlacementControls that are older than `self`. In a conflict the newer one is rejected, so it never
+ * blocks an older one.
+ */
 export function neighboursOf(
   self: DRPlacementControl,
   controls: readonly DRPlacementControl[],
@@ -163,12 +166,12 @@ function placementItself(
         'PlacementConflict',
       ),
     ];
-  // An empty one places nothing, and must not hold up a failover.
+  // An empty PlacementDecision places nothing and must not block a failover.
   const counted = decisions.filter(({ status }) => !isDeployed || (status?.decisions ?? []).length > 0);
   if (counted.length > 1)
     return [
       refused(
-        `Placement "${metadata.name}" has ${counted.length} PlacementDecisions: one is allowed; delete all but one of ${counted.map((one) => one.metadata.name).join(', ')}`,
+        `Placement "${metadata.name}" has ${counted.length} PlacementDecisions: only one is allowed; delete all but one of ${counted.map((one) => one.metadata.name).join(', ')}`,
         'PlacementConflict',
       ),
     ];
@@ -176,7 +179,7 @@ function placementItself(
   return selected.length > 1
     ? [
         refused(
-          `Placement "${metadata.name}" selects ${selected.join(' and ')}: one cluster is allowed`,
+          `Placement "${metadata.name}" selects ${selected.join(' and ')}: only one cluster is allowed`,
           'PlacementConflict',
         ),
       ]
@@ -217,11 +220,11 @@ interface Asked {
   path: 'spec.preferredCluster' | 'spec.failoverCluster';
   value: string;
   for: string;
-  /** Undefined: unknown. */
+  /** Undefined if unknown. */
   allowed: readonly string[] | undefined;
 }
 
-/** The cluster that the spec asks for; undefined where it asks for nothing. */
+/** Returns the cluster that the spec requests, if any. */
 function askedOf({ spec }: DRPlacementControl, { policy, isDeployed }: Surroundings): Asked | undefined {
   const allowed = policy?.spec.drClusters;
   switch (spec.action) {
@@ -251,7 +254,7 @@ function clusterOf(asked: Asked | undefined): Finding[] {
     refused(
       value === ''
         ? `${path} is empty: ${asked.for} needs ${choice}`
-        : `${path} "${value}": ${choice} is allowed`,
+        : `${path} "${value}": must be ${choice}`,
     ),
   ];
 }
@@ -264,7 +267,7 @@ function firstDeploy(drpc: DRPlacementControl, around: Surroundings): Finding[] 
   if (!drpc.spec.action && selected !== undefined && selected !== preferredCluster)
     return [
       refused(
-        `spec.preferredCluster "${preferredCluster}": the Placement selects "${selected}" already; set it to that`,
+        `spec.preferredCluster "${preferredCluster}": the Placement already selects "${selected}"; set it to that cluster`,
         'PlacementConflict',
       ),
     ];
@@ -277,7 +280,7 @@ function foreignNamespace(drpc: DRPlacementControl, around: Surroundings): Findi
   if (around.untrustedDestination !== undefined)
     return [
       refused(
-        `its ApplicationSet deploys to "${around.untrustedDestination}": another namespace than its own is allowed only where --gitops-namespaces of the worker names "${ownNamespace(drpc)}"`,
+        `its ApplicationSet deploys to "${around.untrustedDestination}": a different namespace is allowed only if the worker's --gitops-namespaces includes "${ownNamespace(drpc)}"`,
         'ForeignNamespace',
       ),
     ];
@@ -296,11 +299,11 @@ function foreignNamespace(drpc: DRPlacementControl, around: Surroundings): Findi
 function dryRun({ spec }: DRPlacementControl, { home, isMetro }: Surroundings): Finding[] {
   if (spec.dryRun !== true) return [];
   if (spec.action !== 'Failover')
-    return [refused(`spec.dryRun is for action Failover alone, not for "${spec.action ?? ''}"`)];
+    return [refused(`spec.dryRun is only valid with action Failover, not "${spec.action ?? ''}"`)];
   if (home !== undefined && spec.failoverCluster === home)
-    return [refused(`spec.failoverCluster "${home}" is where it runs: a test needs the other cluster`)];
+    return [refused(`spec.failoverCluster "${home}" is the primary cluster: a test failover must target the other cluster`)];
   return isMetro
-    ? [refused('spec.dryRun: both clusters are on one storage, a test would be a second writer')]
+    ? [refused('spec.dryRun: both clusters share the same storage, so a test failover would add a second writer')]
     : [];
 }
 
@@ -316,12 +319,12 @@ function protectedNamespaces(drpc: DRPlacementControl, around: Surroundings): Fi
       ? []
       : [
           refused(
-            `spec.protectedNamespaces: only in ramenOpsNamespace${ops === undefined ? ', which is not set' : ` "${ops}"`}, not in "${own}"`,
+            `spec.protectedNamespaces: only allowed in ramenOpsNamespace${ops === undefined ? ', which is not set' : ` "${ops}"`}, not in "${own}"`,
           ),
         ];
   if (wanted.length === 0)
-    return [refused(`spec.protectedNamespaces is empty: in "${own}" it names what is protected`)];
-  if (wanted.includes(own)) return [refused(`spec.protectedNamespaces "${own}" is ramenOpsNamespace itself`)];
+    return [refused(`spec.protectedNamespaces is empty: in "${own}" it must list the namespaces to protect`)];
+  if (wanted.includes(own)) return [refused(`spec.protectedNamespaces must not include ramenOpsNamespace "${own}"`)];
   const shared = around.neighbours.find(
     (other) =>
       other.namespace === ops &&
@@ -332,7 +335,7 @@ function protectedNamespaces(drpc: DRPlacementControl, around: Surroundings): Fi
     ? []
     : [
         refused(
-          `spec.protectedNamespaces: "${shared.namespace}/${shared.name}" protects ${shared.protectedNamespaces.filter((each) => wanted.includes(each)).join(', ')} already`,
+          `spec.protectedNamespaces: "${shared.namespace}/${shared.name}" already protects ${shared.protectedNamespaces.filter((each) => wanted.includes(each)).join(', ')}`,
         ),
       ];
 }
@@ -346,7 +349,7 @@ function unsupported({ spec }: DRPlacementControl, around: Surroundings): Findin
   return [
     ...Object.entries(around.unsupported).map(([cluster, what]) =>
       refused(
-        `the VolumeReplicationGroup on ${cluster} has ${what}, which is not looked after here`,
+        `the VolumeReplicationGroup on ${cluster} uses a feature that Drover does not support: ${what}`,
         'UnsupportedField',
       ),
     ),
@@ -356,7 +359,7 @@ function unsupported({ spec }: DRPlacementControl, around: Surroundings): Findin
           {
             kind: 'warning' as const,
             reason: 'RecipeNotChecked' as const,
-            message: `Recipe "${recipe}" must be on both clusters: nobody checks that it is`,
+            message: `Recipe "${recipe}" must exist on both clusters; Drover does not check this`,
           },
         ]),
   ];
@@ -372,10 +375,10 @@ function names(drpc: DRPlacementControl, around: Surroundings): Finding[] {
   if (long !== undefined)
     return [
       refused(
-        `metadata.name: its ManifestWork would be called by ${long.length} characters, ${LONGEST_NAME} are allowed`,
+        `metadata.name: its ManifestWork name would be ${long.length} characters long; the limit is ${LONGEST_NAME}`,
       ),
     ];
-  // `shop/db-prod` and `prod-shop/db` have ManifestWorks of one name.
+  // `shop/db-prod` and `prod-shop/db` produce the same ManifestWork name.
   const [twin] = [
     ...around.works.flatMap((work) => otherOwnerOf(work, drpc.metadata) ?? []),
     ...around.neighbours
@@ -389,7 +392,7 @@ function names(drpc: DRPlacementControl, around: Surroundings): Finding[] {
   if (twin !== undefined && !around.isDeployed)
     return [
       refused(
-        `"${twin}" has the ManifestWork of VolumeReplicationGroup "${vrgNamespace}/${name}" already; use another name`,
+        `"${twin}" already owns the ManifestWork for VolumeReplicationGroup "${vrgNamespace}/${name}"; use another name`,
         'VrgConflict',
       ),
     ];
@@ -398,7 +401,7 @@ function names(drpc: DRPlacementControl, around: Surroundings): Finding[] {
     ? []
     : [
         refused(
-          `ManifestWork "${left.metadata.namespace ?? ''}/${left.metadata.name}" of a former one is still being deleted: when its cluster returns it would empty the copies of this one; wait for it, or use another name`,
+          `ManifestWork "${left.metadata.namespace ?? ''}/${left.metadata.name}" of an earlier DRPlacementControl is still being deleted: when its cluster returns, it would wipe this one's replicas; wait for the deletion, or use another name`,
           'LeftBehind',
         ),
       ];
@@ -412,7 +415,7 @@ function isLeftBehind({ metadata, spec }: ManifestWork, uid: string | undefined)
   return !owners.some((annotations) => annotations?.[RAMEN_ANNOTATIONS.drpcUid] === uid);
 }
 
-/** P2.3: a wish that is none. */
+/** P2.3: warns about a `preferredCluster` that has no effect. */
 function ignored({ spec, status }: DRPlacementControl, { isDeployed }: Surroundings): Finding[] {
   const was = status?.preferredDecision?.clusterName;
   const { preferredCluster = '' } = spec;
@@ -422,7 +425,7 @@ function ignored({ spec, status }: DRPlacementControl, { isDeployed }: Surroundi
     {
       kind: 'warning',
       reason: 'PreferredClusterIgnored',
-      message: `spec.preferredCluster "${preferredCluster}" moves nothing without an action; set action: Relocate`,
+      message: `spec.preferredCluster "${preferredCluster}" has no effect without an action; set action: Relocate`,
     },
   ];
 }

@@ -1,4 +1,4 @@
-/** The kinds of Ramen's hub (P1.1, P1.2). */
+/** Descriptors of Ramen's hub CRDs (P1.1, P1.2). */
 import { ANNOTATIONS } from '../core/group.js';
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_GROUP, RECORDED_ANNOTATIONS } from './names.js';
@@ -22,7 +22,7 @@ const AGE: PrinterColumn = {
 const VALIDATED = column(
   'Validated',
   '.status.conditions[?(@.type=="Validated")].status',
-  'Whether it can be used',
+  'Whether the resource is valid and ready for use',
 );
 
 const ACCESS: readonly Access[] = [
@@ -33,7 +33,6 @@ const ACCESS: readonly Access[] = [
 ];
 const SHARED = { group: RAMEN_GROUP, version: 'v1alpha1', foreign: { system: 'placement' }, selectable: [] };
 
-/** The kinds of placements. */
 export const PLACEMENT_KINDS = [
   {
     ...SHARED,
@@ -50,11 +49,11 @@ export const PLACEMENT_KINDS = [
       AGE,
       column('preferredCluster', '.spec.preferredCluster', 'Target of deploy and Relocate'),
       column('failoverCluster', '.spec.failoverCluster', 'Target of Failover'),
-      column('desiredState', '.spec.action', 'The action'),
-      column('currentState', '.status.phase', 'The phase'),
-      wide('progression', '.status.progression', 'The step'),
-      wide('start time', '.status.actionStartTime', 'When the action began'),
-      wide('duration', '.status.actionDuration', 'How long it took'),
+      column('desiredState', '.spec.action', 'Requested action'),
+      column('currentState', '.status.phase', 'Current phase'),
+      wide('progression', '.status.progression', 'Current step'),
+      wide('start time', '.status.actionStartTime', 'Start time of the action'),
+      wide('duration', '.status.actionDuration', 'Duration of the action'),
       wide('peer ready', '.status.conditions[1].status', 'Whether the peer can take over'),
     ],
     reviewed: true,
@@ -64,7 +63,7 @@ export const PLACEMENT_KINDS = [
     },
     access: [
       ...ACCESS,
-      { role: 'bridge', verbs: ['delete'], why: 'It goes with its Placement.' },
+      { role: 'bridge', verbs: ['delete'], why: 'A DRPlacementControl is deleted together with its Placement.' },
       { role: 'operator', verbs: ['patch', 'update', 'resolve', 'abandon'] },
     ],
   },
@@ -98,7 +97,10 @@ export const PLACEMENT_KINDS = [
   },
 ] as const satisfies readonly KindDescriptor[];
 
-/** The kinds on managed clusters. The hub writes them inside ManifestWorks and sees them through views, so no bridge serves them. */
+/**
+ * The CRDs on managed clusters. The hub writes these resources inside ManifestWorks and reads them through views, so
+ * the bridge does not reconcile them.
+ */
 export const MANAGED_KINDS: readonly KindDescriptor[] = [
   {
     ...SHARED,
@@ -109,12 +111,12 @@ export const MANAGED_KINDS: readonly KindDescriptor[] = [
     words: 'replication-groups',
     scope: 'Namespaced',
     description:
-      "The volumes of an application on a managed cluster. Drover writes its spec, Ramen's cluster operator its status.",
+      'The volumes of an application on a managed cluster. Drover writes the spec, and Ramen\'s cluster operator writes the status.',
     spec: groupSpecSchema,
     status: groupStatusSchema,
     columns: [
-      column('desiredState', '.spec.replicationState', 'What the hub wants'),
-      column('currentState', '.status.state', 'What the volumes are'),
+      column('desiredState', '.spec.replicationState', 'Replication state that the hub requests'),
+      column('currentState', '.status.state', 'Current state of the volumes'),
     ],
     reviewed: false,
     access: [],
@@ -127,7 +129,7 @@ export const MANAGED_KINDS: readonly KindDescriptor[] = [
     words: 'maintenance-modes',
     scope: 'Cluster',
     description:
-      'Gets the storage of a managed cluster ready for a failover. Drover writes its spec, the storage its status.',
+      'Prepares the storage of a managed cluster for a failover. Drover writes the spec, and the storage provider writes the status.',
     spec: modeSpecSchema,
     status: modeStatusSchema,
     columns: [AGE],

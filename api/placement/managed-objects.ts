@@ -1,4 +1,7 @@
-/** Reads what passes between the hub and its managed clusters, whatever shape it has (P3.3). Pure. */
+/**
+ * Defensive readers for the objects exchanged between the hub and its managed clusters, which may be malformed (P3.3).
+ * Pure.
+ */
 import { RAMEN_ANNOTATIONS } from './names.js';
 import type {
   ManagedCluster,
@@ -8,14 +11,16 @@ import type {
   VolumeReplicationGroup,
 } from './types.js';
 
-/** The ends of a message by which an agent says that there is no such object. */
+/** Message suffixes with which an agent reports that the object does not exist. */
 const ABSENT = [/not found$/, /could not find the requested resource$/];
 const AVAILABLE = 'ManagedClusterConditionAvailable';
 
-/** What a view's one condition says. */
 export type ViewState = 'processing' | 'found' | 'absent' | 'failed' | 'malformed';
 
-/** Reads the one condition of a view. None yet: `processing`. More than one, or another: `malformed`. */
+/**
+ * Interprets a view's single condition. No condition yet means `processing`. Several conditions, or one of another
+ * type, mean `malformed`.
+ */
 export function viewState({ status }: ManagedClusterView): ViewState {
   const conditions: unknown = status?.conditions ?? [];
   if (!Array.isArray(conditions)) return 'malformed';
@@ -30,13 +35,13 @@ export function viewState({ status }: ManagedClusterView): ViewState {
   return isAbsent ? 'absent' : 'failed';
 }
 
-/** Whether a managed cluster's agent is heard; what it last said stays in its views when it is not (P3.4). */
+/** Whether a managed cluster's agent is reporting. When it is not, its views keep their last results (P3.4). */
 export function isHeard(cluster: ManagedCluster | undefined): boolean {
   const conditions = cluster?.status?.conditions ?? [];
   return conditions.some(({ type, status }) => type === AVAILABLE && status === 'True');
 }
 
-/** Whether a value from a view, a store or a manifest is a VRG that can be read. */
+/** Whether a value from a view, an S3 store or a manifest is a well-formed VRG. */
 export function isVrg(value: unknown): value is VolumeReplicationGroup {
   const { metadata, spec } = (value ?? {}) as Partial<VolumeReplicationGroup>;
   return (
@@ -50,11 +55,11 @@ export function isVrg(value: unknown): value is VolumeReplicationGroup {
   );
 }
 
-/** What a managed cluster has written may have any shape. */
+/** Returns only the objects in a list, because data written by a managed cluster may have any shape. */
 export const listOf = <T>(value: readonly T[] | undefined): T[] =>
   Array.isArray(value) ? (value as T[]).filter((item) => typeof item === 'object' && item !== null) : [];
 
-/** The VRG in a ManifestWork; undefined where it holds none that can be read. */
+/** Returns the VRG in a ManifestWork, or undefined if it contains no well-formed one. */
 export function vrgInWork(work: ManifestWork | undefined): VolumeReplicationGroup | undefined {
   const manifests: unknown = work?.spec?.workload?.manifests;
   if (!Array.isArray(manifests)) return undefined;
@@ -65,7 +70,7 @@ export function vrgInWork(work: ManifestWork | undefined): VolumeReplicationGrou
   return vrg;
 }
 
-/** The DRPlacementControl that a ManifestWork is marked for, as `namespace/name`, unless that is this one. */
+/** Returns the DRPlacementControl that owns a ManifestWork, as `namespace/name`, or undefined if that is `own`. */
 export function otherOwnerOf(
   work: ManifestWork | undefined,
   own: { namespace?: string; name: string },

@@ -1,33 +1,30 @@
-/** Asking a DRPlacementControl to move, and reading what has come of it. The command line and actions of plans share this. Pure. */
+/** Requests a move of a DRPlacementControl and reads its progress. Shared by the CLI and plan actions. Pure. */
 import { conditionOf, homeOf, isAtRest, REFUSED_MEANWHILE } from './control.js';
 import { RAMEN_ANNOTATIONS } from './names.js';
 import { planOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec } from './types.js';
 
-/** What a spec asks for. Without an action: to stay as it was deployed. */
+/** The move that a spec requests. Without an action, the application stays where it was deployed. */
 export interface Move {
   action?: PlacementAction;
   cluster: string;
   dryRun: boolean;
 }
 
-/** How far a move is waited for: until the application runs on its target, or until the peer protects it again. */
+/** What to wait for: the application runs on its target (`Available`), or the peer protects it again (`Completed`). */
 export type Until = 'Available' | 'Completed';
 
-/** What has come of a move so far. */
 export type MoveState =
   | { kind: 'done' }
   | { kind: 'moving'; message: string; isStuck: boolean }
   | { kind: 'failed'; reason: 'Refused' | 'WaitForUser' | 'Superseded'; message: string };
 
-/** The move that a spec asks for. */
 export const moveOf = ({ action, failoverCluster, preferredCluster, dryRun = false }: DrpcSpec): Move => ({
   ...(action !== undefined && action !== '' && { action }),
   cluster: (action === 'Failover' ? failoverCluster : preferredCluster) ?? '',
   dryRun,
 });
 
-/** Whether a spec asks for this move. */
 export function asksFor(spec: DrpcSpec, { action, cluster, dryRun }: Move): boolean {
   const asked = moveOf(spec);
   return (
@@ -35,7 +32,7 @@ export function asksFor(spec: DrpcSpec, { action, cluster, dryRun }: Move): bool
   );
 }
 
-/** The merge patch of a spec that asks for a move. */
+/** Builds the merge patch for `spec` that requests a move. */
 export const specFor = ({ action, cluster, dryRun }: Move): Record<string, string | boolean | null> => ({
   action: action ?? null,
   dryRun: dryRun || null,
@@ -43,7 +40,7 @@ export const specFor = ({ action, cluster, dryRun }: Move): Record<string, strin
   ...(action === 'Relocate' && { preferredCluster: cluster }),
 });
 
-/** The move that was last carried out: asking for it again ends a test (P8.3). */
+/** Returns the last completed move. Requesting it again ends a test failover (P8.3). */
 export function lastMoveOf(control: DRPlacementControl): Move {
   const action = control.metadata.annotations?.[RAMEN_ANNOTATIONS.lastAction];
   return {
@@ -53,15 +50,15 @@ export function lastMoveOf(control: DRPlacementControl): Move {
   };
 }
 
-/** A move in words, such as `Failover to west`. */
+/** Formats a move, such as `Failover to west`. */
 export const wordsOf = ({ action, cluster, dryRun }: Move): string =>
   action === undefined ? 'no action' : `${dryRun ? 'a test failover' : action} to ${cluster}`;
 
-/** Reads how far a move is. A test is done once its copy runs. */
+/** Determines the progress of a move. A test failover is done once its copy is running. */
 export function stateOf(control: DRPlacementControl, move: Move, until: Until): MoveState {
   const { metadata, spec, status } = control;
   if (!asksFor(spec, move))
-    return { kind: 'failed', reason: 'Superseded', message: `it now asks for ${wordsOf(moveOf(spec))}` };
+    return { kind: 'failed', reason: 'Superseded', message: `the spec now requests ${wordsOf(moveOf(spec))}` };
   const available = conditionOf(control, 'Available');
   const stuck = conditionOf(control, 'Stuck');
   const progressing = conditionOf(control, 'Progressing')?.message ?? '';
@@ -71,7 +68,7 @@ export function stateOf(control: DRPlacementControl, move: Move, until: Until): 
     isStuck,
     message:
       (isStuck ? `${stuck.reason}: ${stuck.message ?? ''}` : progressing) ||
-      (metadata.deletionTimestamp === undefined ? 'the request is not taken up yet' : 'it is being deleted'),
+      (metadata.deletionTimestamp === undefined ? 'the request has not been processed yet' : 'it is being deleted'),
   };
   if (status === undefined || status.observedGeneration !== metadata.generation) return moving;
   if (status.phase === 'Deleting') return moving;

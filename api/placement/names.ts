@@ -1,11 +1,12 @@
-/** Names, annotations and words of the kinds of placements: the original's, and what Drover adds (P1). No schema: workflows read it too. */
+/**
+ * Names, annotations and status values of the placement CRDs: Ramen's, plus Drover's additions (P1). Workflows import
+ * this file, so it contains no schemas.
+ */
 import { GROUP } from '../core/group.js';
 
-/** API group of the original's kinds. */
 export const RAMEN_GROUP = 'ramendr.openshift.io';
-/** `apiVersion` of the original's kinds. */
 export const RAMEN_API = `${RAMEN_GROUP}/v1alpha1`;
-/** `apiVersion`s of the hub's kinds. */
+/** `apiVersion`s of the Open Cluster Management resources on the hub. */
 export const OCM_APIS = {
   work: 'work.open-cluster-management.io/v1',
   view: 'view.open-cluster-management.io/v1beta1',
@@ -15,23 +16,22 @@ export const OCM_APIS = {
 
 const OWN = 'drplacementcontrol.ramendr.openshift.io';
 
-/** Annotations of the original. */
 export const RAMEN_ANNOTATIONS = {
-  /** On ManifestWorks, views and Placements: whose they are. Key of wakes. */
+  /** On ManifestWorks, views and Placements: the owning DRPlacementControl, which watch handlers enqueue. */
   drpcName: `${OWN}/drpc-name`,
   drpcNamespace: `${OWN}/drpc-namespace`,
-  /** On the VRG: uid of its DRPlacementControl. */
+  /** On the VRG: the UID of its DRPlacementControl. */
   drpcUid: `${OWN}/drpc-uid`,
   /** On the VRG: the cluster it is for. */
   destinationCluster: `${OWN}/destination-cluster`,
-  /** On the DRPlacementControl: where the application was deployed last, and by which action. */
+  /** On the DRPlacementControl: where the application was last deployed, and by which action. */
   lastCluster: `${OWN}/last-app-deployment-cluster`,
   lastAction: `${OWN}/last-action`,
   /** On the DRPlacementControl: namespace of the application. */
   appNamespace: `${OWN}/app-namespace`,
   /** On the DRPlacementControl and the VRG: a test failover. */
   testFailover: `${OWN}/test-failover-dryrun`,
-  /** On the Placement: its decisions are not the scheduler's. */
+  /** On the Placement: stops the scheduler from writing its decisions. */
   schedulingDisabled: 'cluster.open-cluster-management.io/experimental-scheduling-disable',
 } as const;
 
@@ -49,14 +49,16 @@ export const PLACEMENT_ANNOTATIONS = {
   plan: `${GROUP}/plan`,
   /** On VRGs and PlacementDecisions: `<fence>.<plan>.<write>` (P3.2). */
   token: `${GROUP}/token`,
-  /** Requests of people. */
+  /** Manual requests from users. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,
-  /** By admission: those requests with who made them, sealed, until the workflow has them. */
+  /**
+   * Written by the admission webhook: the sealed requests and their authors, kept until the workflow has received them.
+   */
   requests: `${GROUP}/requests`,
-  /** Lets the object go although its workflow cannot be reached (P12.4). */
+  /** Allows deletion of the object even if its workflow is unreachable (P12.4). */
   forceDelete: `${GROUP}/force-delete`,
-  /** On MaintenanceMode ManifestWorks, followed by the uid of a DRPlacementControl: it needs the mode (P14.3). */
+  /** On MaintenanceMode ManifestWorks, followed by the UID of a DRPlacementControl that needs the mode (P14.3). */
   claimPrefix: `${GROUP}/claim.`,
 } as const;
 
@@ -69,27 +71,23 @@ export const RECORDED_ANNOTATIONS: readonly string[] = [
   RAMEN_ANNOTATIONS.testFailover,
 ];
 
-/** The kind that protects an application. */
 export const DRPC = { apiVersion: RAMEN_API, kind: 'DRPlacementControl' } as const;
 
-/** States of a MaintenanceMode. */
 export const MODE_STATES = ['Unknown', 'Error', 'Progressing', 'Completed'] as const;
 
-/** Labels of the original. */
 export const RAMEN_LABELS = {
-  /** Hub backups take what has it. */
+  /** Includes the object in hub backups. */
   backup: 'cluster.open-cluster-management.io/backup',
   /** On PlacementDecisions: the Placement. */
   placement: 'cluster.open-cluster-management.io/placement',
-  /** Hub backups leave out what has it. */
+  /** Excludes the object from hub backups. */
   excludeFromBackup: 'velero.io/exclude-from-backup',
   createdByRamen: 'ramendr.openshift.io/created-by-ramen',
   maintenanceModes: 'ramendr.openshift.io/maintenancemodes',
-  /** On VRGs: in a group that spans applications. */
+  /** On VRGs: marks a member of a group that spans applications. */
   globalVgr: 'ramendr.openshift.io/global-vgr',
 } as const;
 
-/** Finalizers of the original. */
 export const RAMEN_FINALIZERS = {
   /** On the DRPlacementControl, and on its Placement. */
   drpc: 'drpc.ramendr.openshift.io/finalizer',
@@ -97,39 +95,37 @@ export const RAMEN_FINALIZERS = {
   drPolicy: 'drpolicies.ramendr.openshift.io/ramen',
 } as const;
 
-/** Lease that the original's hub operator holds (P1.4). */
+/** The Lease that Ramen's hub operator holds (P1.4). */
 export const RAMEN_LEASE = 'hub.ramendr.openshift.io';
-/** ConfigMap of the original's settings, and the key in it (P1.7). */
+/** The ConfigMap and key that hold Ramen's configuration (P1.7). */
 export const RAMEN_SETTINGS = {
   configMap: 'ramen-hub-operator-config',
   key: 'ramen_manager_config.yaml',
 } as const;
-/** Profile of a cluster that stores nothing. */
+/** The S3 profile name of a cluster that has no store. */
 export const NO_S3 = 'NoS3';
-/** Reason of the decision that keeps the old home's copy. */
+/** Reason on the decision that retains the workload on the previous primary cluster. */
 export const RETAINED = 'RetainedForFailover';
 
-/** Names of hub objects of a DRPlacementControl (P1.6). Upper bound of a name: 253 characters (P2.9). */
+/** Names of a DRPlacementControl's hub objects (P1.6). A name may have at most 253 characters (P2.9). */
 export const workName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mw`;
 export const namespaceWorkName = (drpc: string, vrgNamespace: string): string =>
   `${drpc}-${vrgNamespace}-ns-mw`;
 export const viewName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mcv`;
-/** Of a PlacementDecision; Drover uses the first. */
+/** Drover uses the first PlacementDecision. */
 export const decisionName = (placement: string, n = 1): string => `${placement}-decision-${n}`;
-/** Of a MaintenanceMode, by the replicationID. */
 export const maintenanceWorkName = (replicationId: string): string => `${replicationId}-mmode-mw`;
 export const maintenanceViewName = (replicationId: string): string => `${replicationId}-mmode-mcv`;
-/** Of a NetworkFence of a cluster, which stands in the namespace of its peer. */
+/** Names for a cluster's NetworkFence, whose hub objects are in the namespace of its peer. */
 export const fenceName = (cluster: string): string => `network-fence-${cluster}`;
 export const fenceWorkName = (cluster: string, peer: string): string => `${cluster}-${peer}-nf-mw`;
 export const fenceViewName = (cluster: string): string => `network-fence-${cluster}-nf-mcv`;
-/** ManifestWork of a DRCluster. */
 export const CLUSTER_WORK = 'ramen-dr-cluster';
-/** Key of a VRG in a store. */
+/** The key of a VRG in an S3 store. */
 export const storeKey = (vrgNamespace: string, drpc: string): string =>
   `${vrgNamespace}/${drpc}/v1alpha1.VolumeReplicationGroup/a`;
 
-/** Phases of a DRPlacementControl, in the original's words. */
+/** Phases of a DRPlacementControl, as Ramen defines them. */
 export const DRPC_PHASES = [
   'WaitForUser',
   'Initiating',
@@ -143,7 +139,7 @@ export const DRPC_PHASES = [
 ] as const;
 export type DrpcPhase = (typeof DRPC_PHASES)[number];
 
-/** Progressions of a DRPlacementControl, in the original's words. */
+/** Progressions of a DRPlacementControl, as Ramen defines them. */
 export const DRPC_PROGRESSIONS = [
   'Completed',
   'CreatingMW',
@@ -173,7 +169,10 @@ export const DRPC_PROGRESSIONS = [
 ] as const;
 export type DrpcProgression = (typeof DRPC_PROGRESSIONS)[number];
 
-/** Conditions of a DRPlacementControl, in their order: a column of the original reads the second (P1.2). */
+/**
+ * Conditions of a DRPlacementControl. The order matters, because one of Ramen's printer columns reads the second
+ * (P1.2).
+ */
 export const DRPC_CONDITIONS = ['Available', 'PeerReady', 'Protected', 'Stuck', 'Progressing'] as const;
 export type DrpcCondition = (typeof DRPC_CONDITIONS)[number];
 

@@ -1,16 +1,19 @@
-/** Whether what a VRG looks after is protected: the original's checks in their order (P10.5). Pure: bridge and activities agree on it. */
+/**
+ * Evaluates whether a VRG's application is protected, using Ramen's checks in Ramen's order (P10.5). Pure, so that the
+ * bridge and activities agree.
+ */
 import { listOf } from './managed-objects.js';
 import type { RamenCondition, VolumeReplicationGroup } from './types.js';
 
-/** What condition Protected says of a VRG. */
+/** The Protected condition derived from a VRG. */
 export interface Protection {
   ok: boolean;
   reason: 'Protected' | 'Progressing' | 'Error' | 'Unknown';
-  /** Of the first check that fails. */
+  /** The message of the first failing check. */
   message: string;
 }
 
-/** Reasons of a condition that tell of a fault, not of work under way. */
+/** Condition reasons that indicate an error rather than work in progress. */
 const FAULTS = new Set([
   'Error',
   'UnknownError',
@@ -23,9 +26,10 @@ const FAULTS = new Set([
 ]);
 
 /**
- * Goes through the checks; the first one that fails gives reason and message.
+ * Runs the checks in order. The first failure supplies the reason and message.
  *
- * @param options.isAsync whether volumes are replicated at an interval (Regional): then a time of a group sync is awaited
+ * @param options.isAsync whether volumes are replicated on a schedule (Regional DR), in which case a group sync time is
+ *   required
  */
 export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync: boolean }): Protection {
   const { metadata, spec, status } = vrg;
@@ -33,22 +37,22 @@ export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync:
   const conditions = listOf(status.conditions);
   const check = (type: string, isNeeded = true): Protection | undefined => {
     const found = conditions.find((condition) => condition.type === type);
-    if (found === undefined) return isNeeded ? waiting(`the VRG does not say ${type} yet`) : undefined;
+    if (found === undefined) return isNeeded ? waiting(`the VRG has no ${type} condition yet`) : undefined;
     if (found.observedGeneration !== undefined && found.observedGeneration !== metadata.generation)
-      return waiting(`${type} is of generation ${found.observedGeneration}`);
+      return waiting(`${type} is for generation ${found.observedGeneration}`);
     return found.status === 'True' ? undefined : failing(found);
   };
   const isPrimary = status.state === 'Primary';
   return (
     check('HooksReady', false) ??
     check('ClusterDataReady') ??
-    // A primary's data must be there; a secondary's must be a copy.
+    // A primary's data must be ready; a secondary's must be replicated.
     check(isPrimary ? 'DataReady' : 'DataProtected') ??
     check('DestinationInfoAvailable', false) ??
     check('NoClusterDataConflict', false) ??
     atGeneration(vrg) ??
     (spec.replicationState === 'primary' && isAsync && hasVolumes(vrg) && !status.lastGroupSyncTime
-      ? waiting('no group of volumes has been synchronized yet')
+      ? waiting('no volume group has been synchronized yet')
       : undefined) ??
     (isPrimary ? check('ClusterDataProtected') : undefined) ?? {
       ok: true,
@@ -68,7 +72,7 @@ function failing({ type, reason, message, status }: RamenCondition): Protection 
 
 function atGeneration({ metadata, spec, status }: VolumeReplicationGroup): Protection | undefined {
   if (status?.observedGeneration !== metadata.generation)
-    return waiting('the VRG has not looked at its newest spec yet');
+    return waiting('the VRG has not observed its latest spec yet');
   const awaited = spec.replicationState === 'primary' ? 'Primary' : 'Secondary';
   return status?.state === awaited
     ? undefined
