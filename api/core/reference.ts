@@ -2,23 +2,23 @@ import { kindSchema } from './crd.js';
 import type { KindDescriptor } from './kind-descriptor.js';
 import type { StructuralSchema } from './structural.js';
 
-/** A named object of the reference: one heading with one table. */
+/** An object type in the field reference, rendered as one heading and one table. */
 interface Section {
   name: string;
   schema: StructuralSchema;
 }
 
-/** The reference of all fields, in Markdown: one section a kind, one table an object. */
-export function reference(rows: readonly KindDescriptor[], title = 'Reference of all fields'): string {
+/** Renders the field reference as Markdown, with one section per kind and one table per object type. */
+export function reference(rows: readonly KindDescriptor[], title = 'Field reference'): string {
   const book = new Book();
   const parts = rows.map((row) => kindPart(row, book));
   return [
     `# ${title}`,
     '',
-    '<!-- Generated from the schemas of the kinds. Do not edit. -->',
+    '<!-- Generated from the CRD schemas. Do not edit. -->',
     '',
-    'For authors of plans and administrators: every field of every kind, with its type, its default and its bounds. `kubectl explain` shows',
-    'the same texts. Only controllers write fields under `status`.',
+    'This page lists every field of every kind with its type, default and limits. `kubectl explain` shows',
+    'the same descriptions. Only controllers write the fields under `status`.',
     ...(rows.some(({ foreign }) => foreign !== undefined)
       ? []
       : ['All kinds belong to the category `dr` (`kubectl get dr`).']),
@@ -29,14 +29,14 @@ export function reference(rows: readonly KindDescriptor[], title = 'Reference of
   ].join('\n');
 }
 
-/** Gives every distinct object one name, so that a shared one is described once. */
+/** Assigns one name to each distinct object type, so that a shared type is documented once. */
 class Book {
   readonly #byContent = new Map<string, string>();
   readonly #names = new Set<string>();
 
-  /** Name of the object, and whether it is met for the first time. */
+  /** Returns the type's name and whether this is its first occurrence. */
   enter(schema: StructuralSchema, wanted: string, owner: string): { name: string; isNew: boolean } {
-    // Two uses of one object differ in the text of the field only.
+    // Two uses of the same type differ only in the field's description.
     const content = JSON.stringify({ ...schema, description: undefined });
     const known = this.#byContent.get(content);
     if (known !== undefined) return { name: known, isNew: false };
@@ -59,9 +59,9 @@ function kindPart(row: KindDescriptor, book: Book): string {
   const lines = [
     `## ${row.kind}`,
     '',
-    `${row.description} \`kubectl get ${row.shortName ?? `${row.plural}.${row.group}`}\` (\`${row.plural}\`, \`${row.group}/${row.version}\`, ${row.scope === 'Cluster' ? 'cluster-wide' : 'namespaced'}).`,
+    `${row.description} \`kubectl get ${row.shortName ?? `${row.plural}.${row.group}`}\` (\`${row.plural}\`, \`${row.group}/${row.version}\`, ${row.scope === 'Cluster' ? 'cluster-scoped' : 'namespaced'}).`,
     '',
-    `| Field | Type | Required | Default | Meaning |`,
+    `| Field | Type | Required | Default | Description |`,
     `| --- | --- | --- | --- | --- |`,
     ...queue.map(({ name, schema: child }) =>
       tableRow(
@@ -89,7 +89,7 @@ function sectionPart(section: Section, book: Book, queue: Section[]): string[] {
     '',
     `${schema.description ?? ''}`,
     '',
-    '| Field | Type | Required | Default | Meaning |',
+    '| Field | Type | Required | Default | Description |',
     '| --- | --- | --- | --- | --- |',
     ...fields.map(([field, child]) =>
       tableRow(
@@ -101,7 +101,7 @@ function sectionPart(section: Section, book: Book, queue: Section[]): string[] {
       ),
     ),
     '',
-    ...(rules.length === 0 ? [] : [...rules.map((rule) => `- Rule: ${rule.message}.`), '']),
+    ...(rules.length === 0 ? [] : [...rules.map((rule) => `- Validation: ${rule.message}.`), '']),
   ];
 }
 
@@ -132,14 +132,14 @@ function typeOf(
   return schema.type;
 }
 
-/** The values that a field takes; those of alternatives without what else is let through, and without the empty one. */
+/** Lists a field's non-empty enum values. For `anyOf`, only the first alternative counts. */
 function valuesOf({ enum: own, anyOf }: StructuralSchema): string[] | undefined {
   const [first] = Array.isArray(anyOf) ? (anyOf as StructuralSchema[]) : [];
   const values = own ?? first?.enum;
   return Array.isArray(values) ? values.map(String).filter((value) => value !== '') : undefined;
 }
 
-/** The texts name their defaults in two ways: `(default 5m)` and `Native (default)`. */
+/** Extracts the default from a description, which states it as `(default 5m)` or `Native (default)`. */
 function defaultOf(text: string): string {
   const match = /\(default:? ([^)]+)\)/.exec(text) ?? /\b([\w.]+) \(default\)/.exec(text);
   return match?.[1] ?? '';

@@ -5,20 +5,20 @@ import { ALL_KINDS } from '../../api/kinds.js';
 const CHART = 'deploy/chart';
 const NAMESPACE = 'drover-system';
 
-/** Objects that are there only where a value asks for them; the others follow from the file. */
+/** Objects that have a Helm condition of their own, in addition to their file's condition. */
 const CONDITIONS: Readonly<Record<string, string>> = {
   'drover-codec': '.Values.bridge.codec.enabled',
   'drover-worker-clusternet': '.Values.clusternet.enabled',
 };
 
-/** What the chart has as it is, by where it stands, and the folder among the files of the chart. */
+/** Files that are copied into the chart unchanged: source path prefix, and destination under the chart's `files/`. */
 const COPIED: Readonly<Record<string, string>> = {
   'deploy/crds/': 'crds/',
   'deploy/observability/dashboards/': 'dashboards/',
   'deploy/observability/alerts.yaml': '',
 };
 
-/** Files with rights, and when the chart has them. */
+/** RBAC files and the Helm condition that enables each. */
 const RIGHTS: Readonly<Record<string, string>> = {
   'deploy/rbac/bridge.yaml': '.Values.rbac.create',
   'deploy/rbac/worker.yaml': '.Values.rbac.create',
@@ -28,17 +28,17 @@ const RIGHTS: Readonly<Record<string, string>> = {
 };
 
 /**
- * What the chart does not take over: it keeps the webhook configurations itself, so the bridge need not make any, and Helm
- * makes the namespace. Accounts are made with their programs.
+ * Documents that are omitted from the chart. Helm creates the namespace, each component's template creates its
+ * ServiceAccount, and the chart manages the webhook configurations, so the bridge needs no permission to create them.
  */
 const LEFT_OUT = /^kind: (Namespace|ServiceAccount)$|^ {2}name: drover-webhook-registration$/m;
 
 /**
- * The files of the chart that are made of what stands elsewhere, so that an installation by Helm and one by hand have the
- * same definitions, rights, webhooks, alerts and dashboards.
+ * Generates chart files from the plain manifests, so that Helm and manual installations get the same CRDs, RBAC,
+ * webhooks, alerts and dashboards.
  *
- * @param sources - definitions, rights, alerts and dashboards by path, as they are installed by hand
- * @param webhooks - the webhook configurations in namespace `drover-system`
+ * @param sources - the plain CRDs, RBAC, alerts and dashboards, keyed by path
+ * @param webhooks - the webhook configurations for namespace `drover-system`
  */
 export function chartFiles(
   sources: ReadonlyMap<string, string>,
@@ -51,7 +51,7 @@ export function chartFiles(
   }
   for (const [path, condition] of Object.entries(RIGHTS)) {
     const text = sources.get(path);
-    if (text === undefined) throw new Error(`no ${path} to make the rights of the chart of`);
+    if (text === undefined) throw new Error(`cannot generate the chart's RBAC: ${path} is missing`);
     const name = path.replace('deploy/', '').replaceAll('/', '-');
     files.set(
       `${CHART}/templates/generated/${name}`,
@@ -67,7 +67,7 @@ export function chartFiles(
   );
   files.set(
     `${CHART}/templates/generated/webhook-configurations.yaml`,
-    template('what the bridge registers', '.Values.webhook.enabled', documents),
+    template('the bridge\'s webhook definitions', '.Values.webhook.enabled', documents),
   );
   return files;
 }
@@ -76,13 +76,13 @@ const isServed = (system: string): string =>
   `(contains "${system}" ($.Values.bridge.settings.systems | default ""))`;
 const WEBHOOK = /^ {2}- (?:.*\n {4})*?name: (.+)\n(?: {4}.*\n)+/gm;
 
-/** The webhook of another project's kind is there only where its system is served. */
+/** Installs the webhook for another project's kind only if its system is enabled. */
 function whereServed(webhook: string, name: string): string {
   const system = ALL_KINDS.find(({ group }) => name.endsWith(`.${group}`))?.foreign?.system;
   return system === undefined ? webhook : `{{- if ${isServed(system)} }}\n${webhook}{{- end }}\n`;
 }
 
-/** Path and text of the template with the accounts and rights of a system that is off unless it is named. */
+/** Returns the path and text of the template with the ServiceAccounts and RBAC of an optional system. */
 export function systemRights(system: string, rights: string): [string, string] {
   const documents = rights
     .replaceAll(
@@ -97,7 +97,7 @@ export function systemRights(system: string, rights: string): [string, string] {
   ];
 }
 
-/** Documents as a template: in the namespace of the release, with the labels of the chart. */
+/** Turns YAML documents into a Helm template that uses the release's namespace and the chart's labels. */
 function template(source: string, condition: string, documents: readonly string[]): string {
   const body = documents.map((document) => {
     const text = withLabels(document).replaceAll(NAMESPACE, '{{ .Release.Namespace }}');
@@ -111,11 +111,11 @@ const NAME = /^metadata:\n {2}name: (.+)\n/m;
 
 function nameOf(document: string): string {
   const name = NAME.exec(document)?.[1];
-  if (name === undefined) throw new Error(`a document without a name: ${document.slice(0, 200)}`);
+  if (name === undefined) throw new Error(`YAML document has no metadata.name: ${document.slice(0, 200)}`);
   return name;
 }
 
-/** Labels that stand there already stay, but for those that the chart has anyway. */
+/** Adds the chart's labels. Existing labels are kept unless the chart sets them too. */
 function withLabels(document: string): string {
   const all = '    {{- include "drover.labels" $ | nindent 4 }}\n';
   const own = document.replace(/^ {4}app\.kubernetes\.io\/name: drover\n/m, '');

@@ -1,4 +1,4 @@
-/** `docs/reference/limits.md`: what fits, what is not promised, and what nobody has tried. Figures come from the code that keeps them. */
+/** Generates `docs/reference/limits.md`. The figures are imported from the code that enforces them. */
 import { STOP_WAIT_MS } from '../../activities/plan/actions/job/job-pods.js';
 import { MAX_BODY_BYTES } from '../../activities/core/http-body.js';
 import { KEPT_CHARACTERS, MAX_REDIRECTS } from '../../activities/plan/actions/http/http.js';
@@ -24,20 +24,17 @@ import { MAX_CLUSTERS_AT_ONCE } from '../../workflows/plan/cluster-part.js';
 import { HEARTBEAT_TIMEOUT_MS } from '../../workflows/plan/options.js';
 import { WORKER } from '../../worker/config.js';
 
-/** Where the page is kept. */
 export const LIMITS_PAGE = 'docs/reference/limits.md';
 
-/** What, how much, and what happens beyond. */
-type Row = readonly [what: string, bound: string, beyond: string];
+type Row = readonly [subject: string, limit: string, whenExceeded: string];
 
-/** The page as Markdown. */
 export const limitsPage = (): string =>
   [
     HEAD,
     '## Sizes and counts\n',
-    table(['A plan and its run', 'At most', 'Beyond that'], RUN),
-    table(['An action', 'At most', 'Beyond that'], ACTION),
-    table(['The programs', 'At most', 'Beyond that'], PROGRAMS),
+    table(['Plans and runs', 'Limit', 'When exceeded'], RUN),
+    table(['Actions', 'Limit', 'When exceeded'], ACTION),
+    table(['Components', 'Limit', 'When exceeded'], PROGRAMS),
     TEXT,
   ].join('\n');
 
@@ -45,7 +42,7 @@ const number = (value: number): string => value.toLocaleString('en');
 const bytes = (value: number): string =>
   value >= 1024 ** 2 ? `${(value / 1024 ** 2).toFixed(2).replace(/\.?0+$/, '')} MiB` : `${value / 1024} KiB`;
 
-/** In the longest unit that gives a whole number; else in seconds. */
+/** Uses the largest unit that gives a whole number, or else seconds. */
 function time(ms: number): string {
   const units = [
     ['days', 86_400_000],
@@ -57,91 +54,91 @@ function time(ms: number): string {
 }
 
 const RUN: readonly Row[] = [
-  ['stages', number(MAX_STAGES), 'the plan is refused'],
+  ['stages', number(MAX_STAGES), 'the plan is rejected'],
   [
-    'actions, each cluster of a `PerCluster` action counted',
+    'actions (a `PerCluster` action counts once per cluster)',
     number(MAX_ACTIONS),
-    'the plan is refused, `PlanTooLarge`; clusters are counted in the run: `TooManyClusters`, before anything is touched',
+    'the plan is rejected with `PlanTooLarge`; clusters are counted at run time, and the run fails with `TooManyClusters` before it changes anything',
   ],
   [
-    'clusters of one `PerCluster` action; worked on at once',
+    'clusters of one `PerCluster` action: in total; concurrently',
     `${MAX_CLUSTERS}; ${MAX_CLUSTERS_AT_ONCE}`,
-    'the action fails; the rest waits its turn',
+    'the action fails; the remaining clusters wait',
   ],
   [
-    'what Temporal gets to start a run',
+    'workflow input sent to Temporal to start a run',
     bytes(MAX_INPUT_BYTES),
-    'refused at admission, `PlanTooLarge`, with the figure',
+    'rejected at admission with `PlanTooLarge` and the actual size',
   ],
   [
-    'snapshot: plan, workflows and parameters as they were',
+    'snapshot of the plan, its workflows and its parameters',
     bytes(MAX_SNAPSHOT_BYTES),
-    'refused at the start, `SnapshotTooLarge`',
+    'the execution fails to start with `SnapshotTooLarge`',
   ],
   [
     'status of an execution',
-    `${bytes(MAX_STATUS_BYTES)}; ${bytes(MAX_STATUS_BYTES_WITH_OUTPUTS)} with what a revert needs`,
-    'answers are left out first, then the ends of messages, then messages; never phases and effects',
+    `${bytes(MAX_STATUS_BYTES)}; ${bytes(MAX_STATUS_BYTES_WITH_OUTPUTS)} including the outputs that a revert needs`,
+    'responses are dropped first, then messages are truncated, then dropped; phases and effects are always kept',
   ],
-  ['plans nested below the executed one', number(MAX_NESTING), 'the plan is Invalid, `NestingTooDeep`'],
-  ['rows of `executionHistory` in a plan', number(MAX_HISTORY), 'the oldest goes'],
+  ['nesting depth of plans', number(MAX_NESTING), 'the plan is Invalid with `NestingTooDeep`'],
+  ["entries in a plan's `executionHistory`", number(MAX_HISTORY), 'the oldest entry is removed'],
   [
     'start deadline',
-    `${time(MAX_START_DEADLINE_SECONDS * 1000)}; ${time(START_DEADLINE_SECONDS * 1000)} where none is written`,
-    'refused',
+    `${time(MAX_START_DEADLINE_SECONDS * 1000)}; ${time(START_DEADLINE_SECONDS * 1000)} by default`,
+    'rejected',
   ],
-  ['runs on one plan at a time', '1', 'Failed, `PlanBusy`: nothing queues'],
+  ['concurrent runs of one plan', '1', 'the new execution fails with `PlanBusy`; it is not queued'],
 ];
 
 const ACTION: readonly Row[] = [
   [
-    'timeout of an attempt, and a `Wait`',
-    `${time(MAX_TIMEOUT_MS)}; ${time(DEFAULT_TIMEOUT_MS)} where none is written`,
-    'refused',
+    'timeout of an attempt, or duration of a `Wait`',
+    `${time(MAX_TIMEOUT_MS)}; ${time(DEFAULT_TIMEOUT_MS)} by default`,
+    'rejected',
   ],
-  ['length of a condition', `${number(MAX_CONDITION_LENGTH)} characters`, 'refused'],
+  ['length of a condition', `${number(MAX_CONDITION_LENGTH)} characters`, 'rejected'],
   ['objects in one manifest', number(MAX_OBJECTS), 'the action fails before the first write'],
   [
-    'state kept before an action, for its revert',
+    'prior state saved for reverting an action',
     bytes(MAX_PRIOR_BYTES),
-    'the action fails before it acts, `PriorStateTooLarge`',
+    'the action fails with `PriorStateTooLarge` before it changes anything',
   ],
   [
-    'answer of an HTTP action that is read; that is kept',
+    'HTTP response body: read; stored',
     `${bytes(MAX_BODY_BYTES)}; ${number(KEPT_CHARACTERS)} characters`,
-    'the rest is not read; not kept',
+    'the rest is not read; the rest is not stored',
   ],
-  ['redirects', number(MAX_REDIRECTS), 'the action fails, `TooManyRedirects`'],
-  ['text of a message', `${number(TEXT_CHARACTERS)} characters`, 'it is cut'],
-  ['value that `valueFrom` finds', `${number(MAX_VALUE_CHARACTERS)} characters`, 'the start is refused'],
-  ['comment of an approval', `${number(MAX_COMMENT)} characters`, 'it is cut'],
+  ['redirects', number(MAX_REDIRECTS), 'the action fails with `TooManyRedirects`'],
+  ['message text', `${number(TEXT_CHARACTERS)} characters`, 'truncated'],
+  ['value resolved by `valueFrom`', `${number(MAX_VALUE_CHARACTERS)} characters`, 'the execution fails to start'],
+  ['approval comment', `${number(MAX_COMMENT)} characters`, 'truncated'],
   [
-    'wait for pods of a stopped Job beyond their grace',
+    'wait for the pods of a stopped Job, after their grace period',
     `${time(STOP_WAIT_MS)}, \`--stop-wait\``,
-    'the run goes on with `StopUnconfirmed`',
+    'the run continues with `StopUnconfirmed`',
   ],
 ];
 
 const PROGRAMS: readonly Row[] = [
   [
-    'actions that one worker carries out at once',
+    'concurrent actions per worker',
     `${WORKER.options['max-activities'].absentText}, \`--max-activities\``,
-    'the rest waits: `WorkersBusy`',
+    'further actions wait with `WorkersBusy`',
   ],
   [
-    'waits for objects in one worker',
+    'concurrent waits for objects per worker',
     `${number(Number(WORKER.options['max-waits'].absentText))}, \`--max-waits\``,
-    'the rest waits: `WorkersBusy`',
+    'further waits are queued with `WorkersBusy`',
   ],
   [
-    'time until a worker that died is noticed',
+    'time to detect a crashed worker',
     time(HEARTBEAT_TIMEOUT_MS),
-    'another one makes the attempt again',
+    'another worker retries the attempt',
   ],
   [
-    'request to the admission webhook',
+    'admission request: size, duration',
     `${bytes(MAX_REVIEW_BYTES)}, ${time(ANSWER_MS)}`,
-    'no answer: the API server refuses the object',
+    'the webhook does not respond, and the API server rejects the object',
   ],
 ];
 
@@ -154,54 +151,35 @@ const HEAD = `<!-- Generated by \`npm run generate\` from scripts/generate/limit
 
 # Limits
 
-For whoever decides whether Drover is enough: what fits into a plan, what is not promised, what nobody has tried, and what Drover does not
-do. Figures of the first part are those of the code.
+This page lists the size limits of DR plans, what Drover does not guarantee, and what it does not support. For untested environments and
+integrations, see [What has been tested](../start/tested.md).
 `;
 
-const TEXT = `Input that is strange rather than large has [bounds of its own](admission.md#strange-input). How much a machine carries is measured:
-[Performance](performance.md), [Sizing](sizing.md).
+const TEXT = `The admission webhook applies further [input limits](../plans/admission.md#input-limits). For measured capacity, see
+[Performance](../operate/performance.md) and [Sizing](../operate/sizing.md).
 
-## What is not promised
+## What is not guaranteed
 
-- **An HTTP call happens at least once**, and exactly once only at an endpoint that honours \`Idempotency-Key\`. E-mail may arrive twice.
-  [Guarantees](guarantees.md) has the whole list, [with what is not promised](guarantees.md#what-is-not-promised).
-- **A revert is no restore.** It undoes what the run did, and only where nobody has changed it since. An HTTP action has no
-  inverse but the \`rollback\` that you write, and deleting a Job does not undo what it did. Drover makes no backup of data and compares no
-  replicas.
-- **Nothing queues.** An execution of a plan that is in use, or one that comes too late, fails. Whoever asked has to ask again.
-- **No clock starts a plan.** There are no schedules; the annotation \`trigger\` of the original starts nothing, and an Event says so.
-- **Nobody watches sites.** Drover does not notice that a site is gone, and decides nothing: a person or a pipeline creates the execution.
-- **Drover does not survive its own cluster.** Bridge and worker have to run where the failed site does not take them along, and Temporal and
-  its database too. [What comes back after a restore](operating.md#after-a-restore) is described; a second region that takes over by
-  itself is not there.
-- **What Temporal is told can be read there**, unless you switch [encryption](encryption.md) on. [Security](security.md#what-is-not-defended)
-  says what is not defended.
-- **Speed.** One short run at a time takes longer than with a controller that keeps nothing: [measured](performance.md#in-one-run-with-other-controllers).
+- **An HTTP call happens at least once.** It takes effect exactly once only if the endpoint honors \`Idempotency-Key\`. An email may arrive
+  twice. [Guarantees](../plans/guarantees.md#what-is-not-guaranteed) has the full list.
+- **A revert is not a restore.** It undoes the run's changes, and only those that have not been modified since. An HTTP action is undone
+  only by the \`rollback\` that you write, and deleting a Job does not undo its work. Drover does not back up data or compare replicas.
+- **Executions are not queued.** An execution fails if its plan is in use or its start deadline has passed. Create a new one to try again.
+- **Plans have no schedules.** The \`trigger\` annotation of bcs-drplan-controller starts nothing, and Drover emits an Event when it is set.
+- **Drover does not monitor sites.** It does not detect an outage or decide to fail over. A user or a pipeline creates the execution.
+- **Drover does not survive the loss of its own cluster.** Run the bridge, the worker, Temporal and its database outside the site that
+  they protect. You can [restore from a backup](../operate/backup.md), but there is no automatic takeover by a second region.
+- **Payloads are readable in Temporal** unless you enable [encryption](../operate/encryption.md). See
+  [what access to Temporal allows](../operate/security.md#what-access-to-temporal-allows).
+- **A single short run is slower** than with a controller that does not persist its progress. See the
+  [comparison](../operate/performance.md#comparison-with-other-controllers).
 
-## What was not proved
+## Unsupported features
 
-| What | What was done instead |
-| --- | --- |
-| the container image on its real base images, in a container runtime | built with buildah on stand-in bases, and run in a chroot: [Releases](releasing.md#what-is-not-proven) |
-| \`docker-compose.yml\`, started | validated by Docker Compose, and its scripts on a real PostgreSQL and Temporal |
-| pods on real nodes | a real API server, scheduler and controllers; [kwok](https://kwok.sigs.k8s.io) moves the pods, so no container ran and no image was pulled |
-| a managed Kubernetes (TKE, EKS, GKE, …) | etcd and kube-apiserver as released, 1.36.3, parts of the tests on 1.30.14 |
-| Clusternet's own programs, on every commit | a simulator, [compared](clusternet.md#how-it-is-tested-here) once with v0.18.1; \`drover check clusternet\` looks at yours |
-| Temporal Cloud, and a Temporal of several machines | one server, embedded, and one on PostgreSQL |
-| more than one machine, a network between, real disks that fail | processes on one machine, killed and cut off at every boundary: [the fault harness](guarantees.md#the-fault-harness) |
-| OpenTofu as the engine of Terraform runs, on every commit | Terraform 1.11.4; OpenTofu 1.12.6 every night: [Terraform runs](terraform.md) |
-| Terraform providers of clouds | the built-in provider, and a plugin of ours |
-| run tasks of others, such as those made for HCP Terraform | a task service of ours, and once the public scaffolding for Go, which took our signature, fetched the plan and answered: [Run tasks](run-tasks.md) |
-| the dashboards in Grafana | their queries on a real Prometheus, [drawn by a test](observability.md#dashboards-and-alerts) |
-| macOS, and any arm64 | Linux on amd64 |
-| months of operation | sessions of hours |
-
-## What Drover does not do
-
-- **Argo Workflows.** \`executor.type: Argo\` is accepted with a warning and carried out by Drover itself.
-- **JSON patches of objects.** \`Patch\` merges; lists of named items by \`patchType: strategic\`.
-- **Secrets as parameters.** \`valueFrom\` refuses them: parameters are in snapshots and histories. Headers and addresses come from Secrets by
-  reference.
-- **A console of its own.** There are \`kubectl\`, \`drover\`, Temporal's Web UI and dashboards for Grafana.
+- **Argo Workflows.** \`executor.type: Argo\` is accepted with a warning, and Drover runs the workflow itself.
+- **JSON Patch.** \`Patch\` is a merge patch. Use \`patchType: strategic\` to merge lists of named items.
+- **Secrets as parameters.** \`valueFrom\` rejects Secrets, because parameters are stored in snapshots and workflow histories. Headers and
+  URLs can reference Secrets.
+- **A web console.** Use \`kubectl\`, \`drover\`, the Temporal Web UI and the Grafana dashboards.
 - **Windows.** \`drover up\` needs Linux or macOS.
 `;

@@ -1,20 +1,21 @@
 import type { AccessRole, KindDescriptor } from '../../api/core/kind-descriptor.js';
 
-/** Files of `deploy/rbac` with rules that are made from the kinds; everything else in them is written by hand. */
+/** The files in `deploy/rbac` that contain generated rules. The rest of each file is hand-written. */
 export const RBAC_FILES = ['bridge', 'users', 'worker'].map((name) => `deploy/rbac/${name}.yaml`);
 
 const BLOCK = /^( *)# kinds of (\w+), by `npm run generate`\n[^]*?^\1# end of kinds\n/gm;
 const WIDTH = 118;
 
 /**
- * The text of a file with the rules about our kinds brought up to date: they stand between two comments that name a role.
+ * Regenerates the RBAC rules for Drover's kinds in a file. Each generated block is enclosed by two marker comments, the
+ * first of which names a role.
  *
- * @throws Error where a block names no role
+ * @throws Error if no kind grants access to a block's role
  */
 export function withKindRules(text: string, kinds: readonly KindDescriptor[]): string {
   return text.replaceAll(BLOCK, (_, indent: string, role: string) => {
     const rules = rulesOf(role as AccessRole, kinds);
-    if (rules.length === 0) throw new Error(`no kind says what role "${role}" may do`);
+    if (rules.length === 0) throw new Error(`no kind defines permissions for role "${role}"`);
     const lines = rules.flatMap(({ why, group, resources, verbs }) => [
       ...(why === undefined ? [] : comment(why, WIDTH - indent.length)),
       `- apiGroups: [${group}]`,
@@ -26,7 +27,7 @@ export function withKindRules(text: string, kinds: readonly KindDescriptor[]): s
   });
 }
 
-/** A list in one line, or where that is too long one entry a line. */
+/** Formats a YAML list on one line, or with one entry per line if it is too long. */
 function list(name: string, entries: readonly string[], width: number): string[] {
   const line = `  ${name}: [${entries.join(', ')}]`;
   return line.length <= width ? [line] : [`  ${name}:`, ...entries.map((entry) => `    - ${entry}`)];
@@ -39,7 +40,7 @@ interface Rule {
   verbs: readonly string[];
 }
 
-/** Rules that differ in nothing but the resource are one. */
+/** Lists a role's rules, merging those that differ only in the resource. */
 function rulesOf(role: AccessRole, kinds: readonly KindDescriptor[]): Rule[] {
   const rules = new Map<string, Rule>();
   for (const { group, plural, access } of kinds) {

@@ -5,7 +5,7 @@ import { MANAGED_KINDS } from '../../api/placement/kinds.js';
 import { crdsOf } from '../../components/task-flow/kit/generate/crds.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 
-/** The JSON Schemas of every kind that has a CRD in `deploy`, by path. */
+/** Generates the JSON Schema of every kind that has a CRD in `deploy`, keyed by path. */
 export function generateSchemaFiles(): [string, string][] {
   const crds: object[] = [...[...ALL_KINDS, ...MANAGED_KINDS].map(crd), ...crdsOf(oceanbase)];
   return [...buildSchemaFiles(crds as CrdWithSchemas[])].map(([file, schema]) => [

@@ -1,41 +1,39 @@
-/** Commands that pages show, and what runs each of them. */
+/** Finds the shell blocks in the manual and matches them to the test steps that run them. */
 import { existsSync, readFileSync } from 'node:fs';
 
-/** A block of shell on a page. */
 export interface ShellBlock {
   page: string;
-  /** Of its first command, counted from 1. */
+  /** The 1-based line number of the first command. */
   line: number;
   text: string;
-  /** Why nothing runs it: `<!-- no-run: REASON -->` directly before it. */
+  /** Why no test runs the block, from a `<!-- no-run: REASON -->` comment directly before it. */
   reason?: string;
 }
 
-/** How a block is run, in the order of its page. */
+/** How to run one shell block. Steps are in the same order as the page's blocks. */
 export interface Step {
-  /** What the block begins with, so that a table that has fallen behind is noticed. */
+  /** The start of the block's text, used to detect that the steps no longer match the page. */
   begins: string;
-  /** What a reader would write differently: names that only the run knows, places of this machine. */
+  /** Text substitutions that a reader would make, such as generated names and local paths. */
   with?: Readonly<Record<string, string>>;
-  /** What the page takes for granted at this point. */
+  /** A script that sets up what the page assumes at this point. */
   before?: string;
-  /** kubectl is led to a cluster of the reader's own; else to what `drover up` has brought up. */
+  /** Points kubectl at a separate cluster without Drover, instead of the one that `drover up` starts. */
   ownCluster?: boolean;
-  /** What has to be in its output. */
+  /** Patterns that the output must match. */
   shows?: readonly RegExp[];
-  /** A test that runs the blocks of the page by itself: nothing else is said then. */
+  /** The path of another test that runs this block. If set, only `begins` is used. */
   by?: string;
 }
 
-/** All steps of a page. */
+/** The steps that run one page. */
 export interface Walk {
   page: string;
-  /** Files that the page tells to write: name, and which of its blocks of YAML it is, counted from 0. */
+  /** Files that the page asks the reader to create: the file name and the 0-based index of its YAML block. */
   files?: Readonly<Record<string, number>>;
   steps: readonly Step[];
 }
 
-/** The blocks of shell of a page, in order. */
 export function shellBlocks(page: string, text: string): ShellBlock[] {
   return [...text.matchAll(/^( *)```(?:sh|shell|bash|console)\n([^]*?)^\1```/gm)].map((match) => {
     const [, indent = '', body = ''] = match;
@@ -50,14 +48,13 @@ export function shellBlocks(page: string, text: string): ShellBlock[] {
   });
 }
 
-/** The blocks of YAML of a page, in order. */
 export const yamlBlocks = (text: string): string[] =>
   [...text.matchAll(/^```yaml\n([^]*?)^```/gm)].map(([, body = '']) => body);
 
 /**
- * Blocks that nothing runs and that give no reason, and steps of a table without a block.
+ * Reports blocks that have neither a step nor a no-run reason, and steps that have no block.
  *
- * @param blocks of all pages
+ * @param blocks the shell blocks of all pages
  */
 export function uncovered(blocks: readonly ShellBlock[], walks: readonly Walk[]): string[] {
   const pages = new Set([...blocks.map(({ page }) => page), ...walks.map(({ page }) => page)]);
@@ -67,7 +64,7 @@ export function uncovered(blocks: readonly ShellBlock[], walks: readonly Walk[])
     const faults = shown
       .map(({ line, text }, at) => ({ line, text, step: steps[at] }))
       .filter(({ text, step }) => step === undefined || !text.startsWith(step.begins))
-      .map(({ line, text }) => `${page}:${line}: nothing runs "${text.split('\n', 1)[0]}"`);
+      .map(({ line, text }) => `${page}:${line}: no step runs "${text.split('\n', 1)[0]}"`);
     const left = steps.slice(shown.length).map(({ begins }) => `${page}: has no block "${begins}"`);
     const lost = steps
       .filter(({ by }) => by !== undefined && !(existsSync(by) && readFileSync(by, 'utf8').includes(page)))

@@ -1,38 +1,36 @@
 /**
- * Dashboards in Grafana's own format from what is particular to each: titles, expressions, units. The data source is a
- * variable, so a dashboard works wherever it is imported.
+ * Builds Grafana dashboard JSON from titles, expressions and units. The data source is a variable, so a dashboard can
+ * be imported into any Grafana instance.
  */
 
-/** One line of a panel. */
+/** A PromQL query in a panel. */
 export interface Query {
   expr: string;
-  /** Its name, with labels in double braces. */
+  /** The series name, with labels in double braces. */
   legend: string;
 }
 
-/** Units in Grafana's words. */
+/** Grafana unit IDs. */
 export type Unit = 'short' | 's' | 'bytes' | 'reqps' | 'cps' | 'percentunit' | 'cores';
 
-/** A panel. */
 export interface Panel {
   title: string;
-  /** What it tells, and when to look closer. */
+  /** What the panel shows and when to investigate. */
   description: string;
   unit: Unit;
   queries: Query[];
-  /** A single number instead of lines over time (default lines). */
+  /** The visualization. Defaults to a time series (`lines`). */
   kind?: 'lines' | 'number' | 'table';
-  /** Number: from this value on it is red; `below` means up to it. */
+  /** For a number: it turns red at this value or higher, or with `below`, under this value. */
   alarm?: { at: number; below?: true };
-  /** What it says instead of "No data", where having no line is usual. */
+  /** Replaces "No data" in panels that are normally empty. */
   none?: string;
-  /** Lines: puts them on top of each other. */
+  /** For a time series: stacks the series. */
   stacked?: true;
 }
 
-/** A dashboard: rows of panels. */
 export interface Dashboard {
-  /** Part of its address, and the name of its file. */
+  /** Used in the dashboard's URL and as its file name. */
   uid: string;
   title: string;
   description: string;
@@ -42,10 +40,9 @@ export interface Dashboard {
 const COLUMNS = 24;
 const SIZES = { lines: { w: 8, h: 8 }, number: { w: 4, h: 4 }, table: { w: 16, h: 8 } } as const;
 const SOURCE = { type: 'prometheus', uid: '${datasource}' };
-/** Grafana's name for what it has; a newer one reads it. */
+/** Grafana's dashboard schema version. Newer Grafana releases migrate it on import. */
 const SCHEMA_VERSION = 39;
 
-/** The file of a dashboard. */
 export function dashboardFile(dashboard: Dashboard): string {
   return `${JSON.stringify(dashboardJson(dashboard), undefined, 2)}\n`;
 }
@@ -170,7 +167,7 @@ function optionsOf(kind: NonNullable<Panel['kind']>): object {
   }
 }
 
-/** The quantiles of a histogram over time, by some of its labels. */
+/** Queries the quantiles of a histogram, grouped by the given labels. */
 export function quantiles(
   metric: string,
   { by = [], of = [0.5, 0.99], where = '' }: { by?: string[]; of?: number[]; where?: string } = {},
@@ -183,7 +180,7 @@ export function quantiles(
   }));
 }
 
-/** How long tasks wait until a worker takes them: the slowest hundredth, by task queue. */
+/** Queries the p99 schedule-to-start latency per task queue. */
 export const slotWaits = (): Query[] =>
   ['activity', 'workflow_task'].flatMap((task) =>
     quantiles(`temporal_${task}_schedule_to_start_latency_seconds`, { by: ['task_queue'], of: [0.99] }).map(
@@ -191,13 +188,13 @@ export const slotWaits = (): Query[] =>
     ),
   );
 
-/** How often something is counted a second, by some of its labels. */
+/** Queries the per-second rate of a counter, grouped by the given labels. */
 export const rates = (metric: string, by: string[], where = ''): Query => ({
   expr: `sum by (${by.join(', ')}) (rate(${metric}${where}[$__rate_interval]))`,
   legend: by.map((label) => `{{${label}}}`).join(' '),
 });
 
-/** What each replica tells as a whole. */
+/** Queries a gauge for which every replica reports the cluster-wide value. */
 export const whole = (metric: string, by: string[], where = ''): Query => ({
   expr: `max by (${by.join(', ')}) (${metric}${where})`,
   legend: by.map((label) => `{{${label}}}`).join(' '),

@@ -2,18 +2,17 @@ import { EVENT_LOOP_TICK_MS } from '../../../runtime/program-metrics.js';
 import { quantiles, rates, slotWaits, whole } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 
-/** Whether there are enough replicas, slots and memory. */
 export const CAPACITY: Dashboard = {
   uid: 'drover-capacity',
   title: 'Drover / Capacity',
-  description: 'Whether bridges and workers keep up, and what they take: see the page on sizing.',
+  description: 'Load and resource usage of bridges and workers. See "Sizing" in the Drover manual.',
   rows: [
     {
       title: 'Processes',
       panels: [
         {
           title: 'CPU',
-          description: 'Cores that each process uses. One bridge or worker uses little more than one.',
+          description: 'CPU cores used by each process. A bridge or worker can use little more than one core.',
           unit: 'cores',
           queries: [
             {
@@ -25,7 +24,7 @@ export const CAPACITY: Dashboard = {
         {
           title: 'Memory',
           none: 'No memory limit is set',
-          description: 'Part of the memory limit that is in use.',
+          description: 'Memory usage as a fraction of the limit.',
           unit: 'percentunit',
           queries: [
             {
@@ -35,9 +34,9 @@ export const CAPACITY: Dashboard = {
           ],
         },
         {
-          title: 'Event loop',
+          title: 'Event loop lag',
           description:
-            'How late timers fire in the slowest hundredth. Beyond 100 ms the process has too much to do.',
+            'p99 timer delay. Above 100 ms, the process is overloaded.',
           unit: 's',
           queries: [
             {
@@ -47,8 +46,8 @@ export const CAPACITY: Dashboard = {
           ],
         },
         {
-          title: 'Since the start',
-          description: 'A process that starts again and again is killed, or ends by itself: see its log.',
+          title: 'Uptime',
+          description: 'If the uptime keeps resetting, the process is being killed or is crashing. Check its log.',
           unit: 's',
           queries: [
             {
@@ -59,7 +58,7 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'Builds',
-          description: 'Versions that run.',
+          description: 'Running versions.',
           unit: 'short',
           kind: 'table',
           queries: [{ expr: 'count by (program, version) (drover_build_info)', legend: '' }],
@@ -72,7 +71,7 @@ export const CAPACITY: Dashboard = {
         {
           title: 'Slots in use',
           description:
-            'Part of the slots that is taken. At 1, further actions wait: DROVER_MAX_ACTIVITIES, DROVER_MAX_WAITS.',
+            'Fraction of task slots in use. At 100%, further actions wait. See DROVER_MAX_ACTIVITIES and DROVER_MAX_WAITS.',
           unit: 'percentunit',
           queries: [
             {
@@ -82,14 +81,14 @@ export const CAPACITY: Dashboard = {
           ],
         },
         {
-          title: 'Wait for a slot',
-          description: 'How long tasks wait until a worker takes them. More workers shorten it.',
+          title: 'Schedule-to-start latency',
+          description: 'How long tasks wait for a worker. Add workers to reduce it.',
           unit: 's',
           queries: slotWaits(),
         },
         {
-          title: 'Polls under way',
-          description: 'None means that a worker asks Temporal for nothing.',
+          title: 'Active pollers',
+          description: 'Zero means that no worker is polling the task queue.',
           unit: 'short',
           queries: [
             {
@@ -99,41 +98,41 @@ export const CAPACITY: Dashboard = {
           ],
         },
         {
-          title: 'Polls that brought something',
-          description: 'Activities that were taken, and polls with nothing to do.',
+          title: 'Poll results',
+          description: 'Activity tasks received, and polls that returned no task.',
           unit: 'cps',
           queries: [
             rates('temporal_activity_task_received_total', ['task_queue']),
             {
               expr: 'sum by (task_queue) (rate(temporal_activity_poll_no_task_total[$__rate_interval]))',
-              legend: '{{task_queue}}: nothing to do',
+              legend: '{{task_queue}}: no task',
             },
           ],
         },
         {
-          title: 'Runs in memory',
+          title: 'Cached workflows',
           description:
-            'Runs and stages that workers keep: DROVER_MAX_CACHED_WORKFLOWS is the most of one worker.',
+            'Runs and stages in the workflow cache. DROVER_MAX_CACHED_WORKFLOWS is the limit per worker.',
           unit: 'short',
           queries: [{ expr: 'sum(temporal_sticky_cache_size)', legend: 'cached' }],
         },
         {
-          title: 'Requests to Temporal',
-          description: 'Time of a request in the slowest hundredth.',
+          title: 'Temporal request latency',
+          description: 'p99 latency of requests to Temporal.',
           unit: 's',
           queries: quantiles('temporal_request_latency_seconds', { of: [0.99] }),
         },
         {
-          title: 'Requests to Temporal that failed',
-          none: 'None has failed',
-          description: 'By operation and status. Most are tried again.',
+          title: 'Failed Temporal requests',
+          none: 'No failures',
+          description: 'By operation and status code. Most requests are retried.',
           unit: 'reqps',
           queries: [rates('temporal_request_failure_total', ['operation', 'status_code'])],
         },
         {
-          title: 'Workflow code that fails',
-          none: 'None has failed',
-          description: 'Any is a fault, or code that does not fit a run: see Upgrading.',
+          title: 'Workflow task failures',
+          none: 'No failures',
+          description: 'Any failure indicates a bug, or code that cannot replay a run. See "Upgrading" in the Drover manual.',
           unit: 'cps',
           queries: [
             rates('temporal_workflow_task_execution_failed_total', ['workflow_type', 'failure_reason']),
@@ -145,42 +144,42 @@ export const CAPACITY: Dashboard = {
       title: 'Bridges',
       panels: [
         {
-          title: 'Objects that wait',
-          description: 'Waiting to be looked at, by kind.',
+          title: 'Work queue depth',
+          description: 'Objects waiting to be reconciled, by kind.',
           unit: 'short',
           queries: [{ expr: 'sum by (kind) (drover_bridge_queue_depth)', legend: '{{kind}}' }],
         },
         {
-          title: 'One look',
-          description: 'Time of one look at an object in the slowest hundredth.',
+          title: 'Reconcile duration',
+          description: 'p99 duration of one reconcile.',
           unit: 's',
           queries: quantiles('drover_bridge_reconcile_seconds', { by: ['kind'], of: [0.99] }),
         },
         {
-          title: 'Looks that failed',
-          none: 'None has failed',
-          description: 'By kind. Each is tried again, and the object says why it waits.',
+          title: 'Reconcile errors',
+          none: 'No failures',
+          description: 'By kind. Each is retried, and the object\'s status reports the cause.',
           unit: 'cps',
           queries: [rates('drover_bridge_reconcile_errors_total', ['kind'])],
         },
         {
           title: 'Locks',
-          description: 'Objects that are being written, and work that waits for one of them.',
+          description: 'Objects that are locked for writing, and operations waiting for a lock.',
           unit: 'short',
           queries: [
             { expr: 'sum by (state) (drover_bridge_locks)', legend: '{{state}}' },
-            { expr: 'max(drover_bridge_lock_longest_held_seconds)', legend: 'seconds that one is held' },
+            { expr: 'max(drover_bridge_lock_longest_held_seconds)', legend: 'longest hold (seconds)' },
           ],
         },
         {
-          title: 'Objects in caches',
-          description: 'By kind. An execution that has ended takes about 1.3 KB.',
+          title: 'Cached objects',
+          description: 'By kind. A finished execution uses about 1.3 KB.',
           unit: 'short',
           queries: [whole('drover_bridge_cache_objects', ['kind'])],
         },
         {
-          title: 'Age of what caches know',
-          description: 'Time since the watch of a kind last reported something, and since the last list.',
+          title: 'Cache age',
+          description: 'Time since the last watch event and since the last list, by kind.',
           unit: 's',
           queries: [
             {
@@ -195,8 +194,8 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'Watches',
-          none: 'None has failed',
-          description: 'Lists and watches that failed, and changes that a watch has lost.',
+          none: 'No failures',
+          description: 'Failed lists and watches, and changes that a watch missed.',
           unit: 'cps',
           queries: [
             {
@@ -205,7 +204,7 @@ export const CAPACITY: Dashboard = {
             },
             {
               expr: 'sum by (kind) (rate(drover_bridge_cache_repairs_total[$__rate_interval]))',
-              legend: '{{kind}} lost',
+              legend: '{{kind}} missed',
             },
           ],
         },
@@ -216,45 +215,45 @@ export const CAPACITY: Dashboard = {
           queries: [whole('drover_bridge_plans', ['phase'])],
         },
         {
-          title: 'Removal of ended executions',
-          description: 'Due when the last pass came to them, and removed a second.',
+          title: 'Retention of finished executions',
+          description: 'Executions due for deletion in the last pass, and deletions per second.',
           unit: 'short',
           queries: [
             { expr: 'max(drover_bridge_retention_due)', legend: 'due' },
             {
               expr: 'sum(rate(drover_bridge_retention_removed_total[$__rate_interval]))',
-              legend: 'removed a second',
+              legend: 'deleted per second',
             },
           ],
         },
         {
-          title: 'Writes to the Kubernetes API',
-          description: 'By kind of object and result. Conflicts are usual where several replicas work.',
+          title: 'Kubernetes API writes',
+          description: 'By kind and result. Conflicts are normal with several replicas.',
           unit: 'reqps',
           queries: [rates('drover_bridge_api_writes_total', ['kind', 'verb', 'result'])],
         },
       ],
     },
     {
-      title: 'States of Terraform runs',
+      title: 'Terraform state server',
       panels: [
         {
-          title: 'Requests to the server',
-          none: 'No Terraform run has asked',
-          description: 'What runners, workers and engines ask, and the status of the answers.',
+          title: 'Request rate',
+          none: 'No requests',
+          description: 'Requests from runners, workers and engines, by operation and status code.',
           unit: 'reqps',
           queries: [rates('drover_server_requests_total', ['operation', 'code'])],
         },
         {
-          title: 'One request to the server',
-          none: 'No Terraform run has asked',
-          description: 'Time to the end of the answer. Who waits for an operation waits for up to a minute.',
+          title: 'Request duration',
+          none: 'No requests',
+          description: 'p99 time to the end of the response. Long polls for an operation take up to a minute.',
           unit: 's',
           queries: quantiles('drover_server_request_seconds', { by: ['operation'], of: [0.99] }),
         },
         {
-          title: 'Store of states',
-          description: 'Whether the server reaches its store: 1 or 0.',
+          title: 'State store',
+          description: '1 if the server can reach its state store, otherwise 0.',
           unit: 'short',
           queries: [{ expr: 'min(drover_server_store_available)', legend: 'store' }],
         },

@@ -1,19 +1,18 @@
 import { quantiles, rates, whole } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 
-/** Whether all is well, and where to look if not. */
 export const OVERVIEW: Dashboard = {
   uid: 'drover-overview',
   title: 'Drover / Overview',
-  description: 'Whether Drover works, what runs, and what waits.',
+  description: 'The health of Drover, and the runs that are active or waiting.',
   rows: [
     {
-      title: 'Now',
+      title: 'Health',
       panels: [
         {
           title: 'Bridges ready',
           description:
-            'Bridges whose /readyz says ok. With none, nothing starts and no status moves; runs go on.',
+            'Bridges that pass /readyz. With none, no run starts and status is not updated, but active runs continue.',
           kind: 'number',
           unit: 'short',
           alarm: { at: 1, below: true },
@@ -21,7 +20,7 @@ export const OVERVIEW: Dashboard = {
         },
         {
           title: 'Workers ready',
-          description: 'Workers whose /readyz says ok. With none, runs stand still.',
+          description: 'Workers that pass /readyz. With none, runs stall.',
           kind: 'number',
           unit: 'short',
           alarm: { at: 1, below: true },
@@ -29,7 +28,7 @@ export const OVERVIEW: Dashboard = {
         },
         {
           title: 'Temporal reachable',
-          description: '1 while Temporal answers every bridge.',
+          description: '1 if every bridge can reach Temporal.',
           kind: 'number',
           unit: 'short',
           alarm: { at: 1, below: true },
@@ -37,7 +36,7 @@ export const OVERVIEW: Dashboard = {
         },
         {
           title: 'Stalled',
-          description: 'Executions that cannot go on or start, without waiting for a person.',
+          description: 'Executions that cannot start or make progress, excluding those waiting for a user.',
           kind: 'number',
           unit: 'short',
           alarm: { at: 1 },
@@ -46,8 +45,8 @@ export const OVERVIEW: Dashboard = {
           ],
         },
         {
-          title: 'Wait for a person',
-          description: 'Runs that wait for an approval, or for a decision about a paused stage.',
+          title: 'Waiting for a user',
+          description: 'Runs waiting for an approval or for a decision about a paused stage.',
           kind: 'number',
           unit: 'short',
           queries: [
@@ -58,16 +57,16 @@ export const OVERVIEW: Dashboard = {
           ],
         },
         {
-          title: 'Certificate of admission',
+          title: 'Webhook certificate',
           description:
-            'Time until the certificate runs out that admission is served with; empty without admission.',
+            'Time until the admission webhook\'s serving certificate expires. Empty if the webhook is disabled.',
           kind: 'number',
           unit: 's',
           alarm: { at: 7 * 86_400, below: true },
           queries: [
             {
               expr: 'min((drover_bridge_webhook_certificate_expiry_timestamp_seconds > 0) - time())',
-              legend: 'left',
+              legend: 'remaining',
             },
           ],
         },
@@ -77,15 +76,15 @@ export const OVERVIEW: Dashboard = {
       title: 'Runs',
       panels: [
         {
-          title: 'Executions that are not over',
-          description: 'By how they stand.',
+          title: 'Active executions',
+          description: 'Unfinished executions by phase.',
           unit: 'short',
           stacked: true,
           queries: [whole('drover_bridge_runs', ['phase'])],
         },
         {
-          title: 'Started and ended',
-          description: 'Runs a second.',
+          title: 'Started and finished',
+          description: 'Runs per second.',
           unit: 'cps',
           queries: [
             { expr: 'sum(rate(drover_bridge_runs_started_total[$__rate_interval]))', legend: 'started' },
@@ -95,44 +94,44 @@ export const OVERVIEW: Dashboard = {
         {
           title: 'Stalled, by reason',
           none: 'Nothing is stalled',
-          description: 'What keeps executions from going on. The runbooks say what to do about each reason.',
+          description: 'Why executions are stalled. The runbooks explain how to handle each reason.',
           unit: 'short',
           stacked: true,
           queries: [whole('drover_bridge_runs_stalled', ['reason'])],
         },
         {
-          title: 'Actions that failed',
-          none: 'None has failed',
-          description: 'By type. Each is an Event on its execution.',
+          title: 'Failed actions',
+          none: 'No failures',
+          description: 'By type. Each failure emits an Event on its execution.',
           unit: 'cps',
           queries: [rates('drover_bridge_actions_ended_total', ['type'], '{phase="Failed"}')],
         },
         {
-          title: 'Status behind runs',
-          description: 'Time from when a run says something until its status shows it.',
+          title: 'Status lag',
+          description: 'Time from a run reporting progress until its status is updated.',
           unit: 's',
           queries: quantiles('drover_bridge_mirror_lag_seconds', { by: ['verb'] }),
         },
         {
-          title: 'Wait for their turn',
-          description: 'Executions that start once workers have taken up those before them.',
+          title: 'Waiting to start',
+          description: 'Executions held by the start limiter until workers pick up earlier ones.',
           unit: 'short',
           queries: [{ expr: 'max(drover_bridge_starts_waiting)', legend: 'waiting' }],
         },
       ],
     },
     {
-      title: 'What Drover needs',
+      title: 'Dependencies',
       panels: [
         {
-          title: 'Requests to the Kubernetes API',
-          description: 'By program and answer. 429 means that the API server asks to wait.',
+          title: 'Kubernetes API requests',
+          description: 'By component and status code. 429 means that the API server is throttling requests.',
           unit: 'reqps',
           queries: [rates('drover_api_requests_total', ['program', 'code'])],
         },
         {
-          title: 'Answer times of the Kubernetes API',
-          description: 'In the slowest hundredth; watches left out.',
+          title: 'Kubernetes API latency',
+          description: 'p99 latency, excluding watches.',
           unit: 's',
           queries: quantiles('drover_api_request_seconds', {
             by: ['program', 'verb'],
@@ -142,21 +141,21 @@ export const OVERVIEW: Dashboard = {
         },
         {
           title: 'Admission reviews',
-          description: 'Time of a review. The API server waits five seconds.',
+          description: 'Duration of an admission review. The API server times out after five seconds.',
           unit: 's',
           queries: quantiles('drover_bridge_admission_seconds', { by: ['kind'] }),
         },
         {
-          title: 'Reviews without a response',
-          none: 'All were answered',
+          title: 'Failed admission reviews',
+          none: 'No failures',
           description:
-            'The failure policy decides about these; with the usual one, what was asked is refused.',
+            'Reviews without a response. The failure policy applies, which by default rejects the request.',
           unit: 'cps',
           queries: [rates('drover_bridge_admission_failures_total', ['reason'])],
         },
         {
-          title: 'Polls of the workers',
-          description: 'Polls sent to Temporal, and those that failed.',
+          title: 'Worker polls',
+          description: 'Total and failed polls to Temporal.',
           unit: 'reqps',
           queries: [
             rates('temporal_long_request_total', ['operation']),
@@ -167,8 +166,8 @@ export const OVERVIEW: Dashboard = {
           ],
         },
         {
-          title: 'Keys of seals',
-          description: 'Age of the newest key, and time since the ring was last read.',
+          title: 'Seal keys',
+          description: 'Age of the newest key, and time since the keyring was last read.',
           unit: 's',
           queries: [
             {
@@ -177,7 +176,7 @@ export const OVERVIEW: Dashboard = {
             },
             {
               expr: 'time() - min by (program) (drover_seal_last_read_timestamp_seconds)',
-              legend: '{{program}}: since it was read',
+              legend: '{{program}}: since the last read',
             },
           ],
         },
