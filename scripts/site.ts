@@ -1,6 +1,6 @@
 /**
- * Makes the manual as a site of plain files: `npm run site` writes `site/`, which opens from the disk as well as from any
- * web server. `--to FOLDER` writes elsewhere. A link or an anchor that leads nowhere fails the build.
+ * Builds the manual as a static site in `site/`, or in the folder given by `--to`. The site works from disk and from
+ * any web server. A broken link or anchor fails the build.
  */
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -9,13 +9,13 @@ import { packageRoot } from '../runtime/package-root.js';
 import { buildSite } from './site/build.js';
 
 const { values } = parseArgs({ options: { to: { type: 'string', default: 'site' } } });
-// Paths of the generator are relative to where it runs.
+// Eleventy resolves paths against the working directory.
 process.chdir(packageRoot());
 try {
   const { pages, sections } = await buildSite(values.to);
-  console.log(`${pages} pages, ${sections} sections that search finds: ${join(values.to, 'index.html')}`);
+  console.log(`built ${pages} pages with ${sections} searchable sections: ${join(values.to, 'index.html')}`);
 } catch (error) {
   console.error(`error: ${errorMessage(error)}`);
-  console.error(`${relative('.', values.to)} is not complete`);
+  console.error(`${relative('.', values.to)} is incomplete`);
   process.exitCode = 1;
 }

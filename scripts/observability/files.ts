@@ -1,4 +1,3 @@
-/** The generated files about metrics. */
 import { parse, stringify } from 'yaml';
 import { dashboardFile } from './dashboard.js';
 import { CAPACITY } from './dashboards/capacity.js';
@@ -7,15 +6,14 @@ import { RUNS } from './dashboards/runs.js';
 import { METRICS_PAGE, metricsPage } from './metrics-page.js';
 import { metricTable } from './metric-table.js';
 
-/** The dashboards. */
 export const DASHBOARDS = [OVERVIEW, RUNS, CAPACITY];
 
-/** Alert rules, written by hand: a file of rules as Prometheus reads it. */
+/** The hand-written alert rules, as a Prometheus rule file. */
 export const ALERTS = 'deploy/observability/alerts.yaml';
-/** The same for clusters in which Prometheus' operator collects rules. */
+/** The same rules as a PrometheusRule, for the Prometheus Operator. */
 const RULE_OBJECT = 'deploy/observability/prometheus-rule.yaml';
 
-/** Manual, dashboards and the object with the rules, by path. */
+/** Generates the metrics page, the dashboards and the PrometheusRule, keyed by path. */
 export function observabilityFiles(alerts: string): Map<string, string> {
   return new Map([
     [METRICS_PAGE, metricsPage(metricTable())],

@@ -1,17 +1,20 @@
-/** Metrics that others make, as far as dashboards, alerts and the manual name them. A test finds them on the running programs. */
+/**
+ * The third-party metrics that dashboards, alerts and the manual use. A test checks that the running components export
+ * them.
+ */
 import { EVENT_LOOP_TICK_MS } from '../../runtime/program-metrics.js';
 import type { MetricRow } from './metric-row.js';
 
 const worker = ['worker'] as const;
 const ACTIVITY = ['task_queue', 'activity_type'] as const;
 
-/** Of Temporal's SDK: what tells whether workers poll, keep up and get answers. All carry `namespace` too. */
+/** Temporal SDK metrics for polling, load and request failures. All of them also have a `namespace` label. */
 export const SDK_METRICS: MetricRow[] = [
   {
     name: 'temporal_activity_execution_failed_total',
     type: 'counter',
     labels: ACTIVITY,
-    help: 'Attempts of activities that ended by an error in the worker; not those of actions whose target has failed.',
+    help: 'Activity attempts that failed with an error in the worker. Failures caused by an action\'s target are not counted.',
     programs: worker,
     isRare: true,
   },
@@ -19,28 +22,28 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_activity_execution_latency_seconds',
     type: 'histogram',
     labels: ACTIVITY,
-    help: 'Time of one attempt of an activity, by its type: one for each type of action, and those that serve all.',
+    help: 'Duration of one activity attempt. Each action type has its own activity type, and some activities are shared.',
     programs: worker,
   },
   {
     name: 'temporal_activity_schedule_to_start_latency_seconds',
     type: 'histogram',
     labels: ['task_queue'],
-    help: 'How long activities wait until a worker takes them; long where all slots are taken, or too few workers run.',
+    help: 'How long activities wait for a worker. It rises when all slots are in use or too few workers are running.',
     programs: worker,
   },
   {
     name: 'temporal_activity_task_received_total',
     type: 'counter',
     labels: ['task_queue'],
-    help: 'Polls for activities that brought one.',
+    help: 'Activity polls that returned a task.',
     programs: worker,
   },
   {
     name: 'temporal_activity_poll_no_task_total',
     type: 'counter',
     labels: ['task_queue'],
-    help: 'Polls for activities that Temporal answered with nothing to do.',
+    help: 'Activity polls that returned no task.',
     programs: worker,
     isRare: true,
   },
@@ -48,14 +51,14 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_long_request_total',
     type: 'counter',
     labels: ['operation'],
-    help: 'Polls that were sent to Temporal.',
+    help: 'Polls sent to Temporal.',
     programs: worker,
   },
   {
     name: 'temporal_long_request_failure_total',
     type: 'counter',
     labels: ['operation', 'status_code'],
-    help: 'Polls that failed.',
+    help: 'Failed polls.',
     programs: worker,
     isRare: true,
   },
@@ -63,21 +66,21 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_num_pollers',
     type: 'gauge',
     labels: ['task_queue', 'poller_type'],
-    help: 'Polls under way at this moment.',
+    help: 'Polls in progress.',
     programs: worker,
   },
   {
     name: 'temporal_request_total',
     type: 'counter',
     labels: ['operation'],
-    help: 'Other requests that were sent to Temporal.',
+    help: 'Requests sent to Temporal, excluding polls.',
     programs: worker,
   },
   {
     name: 'temporal_request_failure_total',
     type: 'counter',
     labels: ['operation', 'status_code'],
-    help: 'Other requests to Temporal that failed.',
+    help: 'Failed requests to Temporal, excluding polls.',
     programs: worker,
     isRare: true,
   },
@@ -85,35 +88,35 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_request_latency_seconds',
     type: 'histogram',
     labels: ['operation'],
-    help: 'Time of such a request.',
+    help: 'Latency of requests to Temporal, excluding polls.',
     programs: worker,
   },
   {
     name: 'temporal_sticky_cache_size',
     type: 'gauge',
     labels: [],
-    help: 'Runs and stages that the worker keeps in memory.',
+    help: 'Runs and stages in the worker\'s workflow cache.',
     programs: worker,
   },
   {
     name: 'temporal_worker_task_slots_available',
     type: 'gauge',
     labels: ['task_queue', 'worker_type'],
-    help: 'Tasks of a kind that the worker could take in addition.',
+    help: 'Free task slots.',
     programs: worker,
   },
   {
     name: 'temporal_worker_task_slots_used',
     type: 'gauge',
     labels: ['task_queue', 'worker_type'],
-    help: 'Tasks of a kind that the worker carries out.',
+    help: 'Task slots in use.',
     programs: worker,
   },
   {
     name: 'temporal_workflow_task_execution_failed_total',
     type: 'counter',
     labels: ['task_queue', 'workflow_type', 'failure_reason'],
-    help: 'Tasks of workflow code that failed: the code does not fit a run, or has a fault.',
+    help: 'Failed workflow tasks. The workflow code has a bug or cannot replay a run.',
     programs: worker,
     isRare: true,
   },
@@ -121,41 +124,41 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_workflow_task_schedule_to_start_latency_seconds',
     type: 'histogram',
     labels: ['task_queue'],
-    help: 'How long tasks of workflow code wait until a worker takes them.',
+    help: 'How long workflow tasks wait for a worker.',
     programs: worker,
   },
 ];
 
 const both = ['bridge', 'worker'] as const;
 
-/** Of Node and of the process. There are more. */
+/** A subset of the default Node.js and process metrics. */
 export const PROCESS_METRICS: MetricRow[] = [
   {
     name: 'nodejs_eventloop_lag_p99_seconds',
     type: 'gauge',
     labels: [],
-    help: `How long a timer of ${EVENT_LOOP_TICK_MS} ms takes, in the slowest hundredth.`,
+    help: `p99 duration of a ${EVENT_LOOP_TICK_MS} ms timer.`,
     programs: both,
   },
   {
     name: 'process_cpu_seconds_total',
     type: 'counter',
     labels: [],
-    help: 'CPU time that was used.',
+    help: 'CPU time used.',
     programs: both,
   },
   {
     name: 'process_resident_memory_bytes',
     type: 'gauge',
     labels: [],
-    help: 'Memory that is in use.',
+    help: 'Resident memory.',
     programs: both,
   },
   {
     name: 'process_start_time_seconds',
     type: 'gauge',
     labels: [],
-    help: 'When the program was started.',
+    help: 'Start time of the process.',
     programs: both,
   },
 ];

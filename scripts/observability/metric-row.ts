@@ -1,17 +1,16 @@
 import type { ProgramName } from '../../runtime/program-metrics.js';
 
-/** One metric. */
 export interface MetricRow {
   name: string;
   type: 'counter' | 'gauge' | 'histogram';
   labels: readonly string[];
   help: string;
-  /** Who exports it. */
+  /** The components that export the metric. */
   programs: readonly ProgramName[];
-  /** It is there only after something of its kind has happened. */
+  /** The metric appears only after the first event that it counts. */
   isRare?: true;
 }
 
-/** Names under which the series of a metric are found. */
+/** Returns the names of a metric's time series. */
 export const seriesOf = ({ name, type }: Pick<MetricRow, 'name' | 'type'>): string[] =>
   type === 'histogram' ? [`${name}_bucket`, `${name}_sum`, `${name}_count`] : [name];

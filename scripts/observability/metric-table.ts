@@ -1,4 +1,4 @@
-/** All metrics that the programs export and that people may build on, for the manual and for checks of what is built on them. */
+/** Collects the exported metrics, for the manual and for the tests of dashboards and alerts. */
 import { Registry } from 'prom-client';
 import { createMetrics } from '../../crd-bridge/core/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
@@ -8,17 +8,16 @@ import { createServerMetrics } from '../../components/terraform/server/metrics.j
 import { PROCESS_METRICS, SDK_METRICS } from './foreign-metrics.js';
 import type { MetricRow } from './metric-row.js';
 
-/** Metrics by who makes them. */
 export interface MetricTable {
-  /** Of Drover itself. */
+  /** Drover's own metrics. */
   own: MetricRow[];
-  /** Of Temporal's SDK in the worker. */
+  /** Metrics of the Temporal SDK in the worker. */
   sdk: MetricRow[];
-  /** Of Node and the process, as far as dashboards and alerts use them. */
+  /** The Node.js and process metrics that dashboards and alerts use. */
   process: MetricRow[];
 }
 
-/** What prom-client keeps of a metric beside what it types. */
+/** The fields of a registered prom-client metric, including those that its typings omit. */
 interface Registered {
   name: string;
   help: string;
@@ -26,7 +25,7 @@ interface Registered {
   labelNames: readonly string[];
 }
 
-/** Reads the table from the code that makes the metrics. */
+/** Builds the table by registering each component's metrics. */
 export function metricTable(): MetricTable {
   const all = new Set(
     registryOf('server')

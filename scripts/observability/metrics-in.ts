@@ -1,15 +1,13 @@
-/** What an expression of PromQL reads. */
+/** A series selector in a PromQL expression. */
 export interface Read {
-  /** Name of a series. */
   series: string;
-  /** Labels that it is selected by. */
+  /** The labels that the selector matches on. */
   labels: string[];
 }
 
 const SERIES = /\b((?:drover|temporal|process|nodejs)_[a-z0-9_]+)\b(?:\{([^}]*)\})?/g;
 const LABEL = /([a-zA-Z_]\w*)\s*(?:=~|!~|!=|=)/g;
 
-/** The series that an expression reads, each with the labels of its selector. */
 export const metricsIn = (expression: string): Read[] =>
   [...expression.matchAll(SERIES)].map(([, series = '', selector = '']) => ({
     series,
@@ -18,7 +16,7 @@ export const metricsIn = (expression: string): Read[] =>
 
 const GROUPING = /\b(?:by|on|without|ignoring)\s*\(([^)]*)\)/g;
 
-/** The labels that an expression groups by, except those that scraping adds. */
+/** Lists the labels in an expression's `by`, `on`, `without` and `ignoring` clauses. */
 export const groupingsIn = (expression: string): string[] =>
   [...expression.matchAll(GROUPING)].flatMap(([, labels = '']) =>
     labels

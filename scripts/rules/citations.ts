@@ -1,20 +1,18 @@
-/** What comments and pages cite: ids of rules, and pages of the manual with their headings. */
+/** Checks that the rule IDs, pages and headings cited in source files and pages exist. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryFiles } from './files.js';
 
-/** Kinds of files whose text may cite something. */
+/** The extensions of files that may contain citations. */
 const CITING = ['.ts', '.js', '.md', '.yaml', '.sh'];
-/** What is recorded or copied is not ours to word. */
+/** Recorded, copied and generated files, which are not checked. */
 const NOT_OURS = [/^test\/compat\/releases\//, /^test\/samples\//, /^deploy\/crds\//];
 
-/** A page of Markdown as citations see it. */
 export interface Page {
   path: string;
   text: string;
 }
 
-/** Files of the repository that may cite something. */
 export function citingFiles(root: string): Page[] {
   return repositoryFiles(root)
     .filter((path) => CITING.some((end) => path.endsWith(end)))
@@ -23,10 +21,11 @@ export function citingFiles(root: string): Page[] {
 }
 
 /**
- * What files cite that is not there, as `<file>: <citation>`: a rule `S3.4`, `T9.2` or `SEC5`; in code also a page such as
- * `docs/operate/security.md#seals`. A section sign is a citation of something that is not in the repository.
+ * Lists broken citations as `<file>: <citation>`. A citation is a rule ID such as `S3.4`, `T9.2` or `SEC5`, or, in
+ * code, a page such as `docs/operate/security.md#seals`. A section sign in code is always reported, because it cites a
+ * document outside the repository.
  *
- * @param ids of all rules
+ * @param ids the IDs of all rules
  */
 export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>): string[] {
   const headings = new Map(
@@ -37,7 +36,7 @@ export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>
       .map(([id]) => id)
       .filter((id) => !ids.has(id));
     const isPage = path.endsWith('.md');
-    // Links of pages are checked with the pages.
+    // scripts/pages.test.ts checks the links in Markdown pages.
     const pages = isPage
       ? []
       : [...text.matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([cited]) => cited);
@@ -51,12 +50,12 @@ export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>
   });
 }
 
-/** The names that headings of a page can be led to by. */
+/** Returns the anchors of a page's headings. */
 export function anchorsOf(page: string): Set<string> {
   return new Set([...page.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading)));
 }
 
-/** What a link to a heading has behind its `#`. */
+/** Converts a heading to its anchor, as GitHub does. */
 export const anchorOf = (heading: string): string =>
   heading
     .toLowerCase()

@@ -2,10 +2,10 @@ import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
 const LEFT_OUT = new Set(['node_modules', 'dist', '.git', '.drover', 'coverage']);
-/** What `npm run site` makes; a folder of this name elsewhere is ours. */
+/** The output of `npm run site`. Folders with this name are skipped only at the top level. */
 const MADE = 'site';
 
-/** Paths of all files that belong to the repository, relative to `root`, with slashes. */
+/** Lists the repository's files, relative to `root` and with forward slashes. */
 export function repositoryFiles(root: string): string[] {
   const filesIn = (folder: string): string[] =>
     readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {

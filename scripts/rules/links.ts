@@ -1,19 +1,18 @@
-/** Links between pages, as Markdown has them. */
 import { posix } from 'node:path';
 
-/** Text outside of blocks of code. */
+/** Removes fenced code blocks from Markdown. */
 export const prose = (text: string): string => text.replaceAll(/^( *)(`{3,})[^]*?^\1\2$/gm, '');
 
-/** Where a page leads to, without addresses of the web. */
+/** Lists the link targets in a page, excluding URLs. */
 export const linksOf = (text: string): string[] =>
   [...prose(text).matchAll(/\]\(([^)\s]+)\)/g)]
     .map(([, link = '']) => link)
     .filter((link) => !/^[a-z]+:/.test(link));
 
 /**
- * The file, or folder, that a link of a page leads to.
+ * Resolves a link to the file or folder that it points to.
  *
- * @param page relative to the repository, with slashes
+ * @param page the path of the linking page, relative to the repository and with forward slashes
  */
 export function fileOfLink(page: string, link: string): string {
   const [path = ''] = link.split('#');

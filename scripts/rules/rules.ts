@@ -1,4 +1,4 @@
-/** The rules of the contract, as the pages state them. */
+/** Parses the rules in the contract pages and the threat model. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -12,21 +12,19 @@ export const RULE_PAGES = {
   migration: 'docs/dev/contracts/hub-migration.md',
 } as const;
 
-/** A rule of the contract. */
 export interface Rule {
-  /** Such as `S3.4`; never means anything else, and never comes again. */
+  /** For example `S3.4`. IDs are never reused. */
   id: string;
-  /** What it is called. */
   name: string;
-  /** Heading of the part of the page that it stands in, with those above it. */
+  /** The headings above the rule, outermost first. */
   section: string;
-  /** Rules that keep this one: a test of any of them shows it. */
+  /** Other rules whose tests cover this rule. */
   keptBy: readonly string[];
-  /** Why no test can show it; absent: a test must. */
+  /** Why the rule cannot be tested. If absent, the rule needs a test. */
   untestable?: string;
 }
 
-/** All rules, in the order of the pages. */
+/** Reads all rules in page order. */
 export function readRules(root: string): Rule[] {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');
   return [
@@ -51,8 +49,8 @@ export function comingRules(root: string): string[] {
 }
 
 /**
- * Rules as a page lists them: `- **S3.4 Name.** Text`. At the end of the text stand, if need be, the rules that keep it
- * (`→ S1.2, S4.8`), or why it has no test (`_Untestable: reason._`).
+ * Parses rules of the form `- **S3.4 Name.** Text`. The text may end with the rules that cover this one (`→ S1.2,
+ * S4.8`) or the reason that it has no test (`_Untestable: reason._`).
  */
 export function rulesOf(page: string): Rule[] {
   const rules: Rule[] = [];
@@ -78,7 +76,7 @@ export function rulesOf(page: string): Rule[] {
   return rules;
 }
 
-/** The threats of the security page, which are rows of a table: `| 5 | threat | answer | tests |`. */
+/** Parses the table rows of the threat model: `| 5 | threat | mitigation | tests |`. */
 export function threatsOf(page: string): Rule[] {
   return [...page.matchAll(/^\| (\d+) +\| ([^|]+?) +\|/gm)].map(([, number = '', name = '']) => ({
     id: `SEC${number}`,
@@ -88,9 +86,8 @@ export function threatsOf(page: string): Rule[] {
   }));
 }
 
-/** Ids of rules in a text. */
 export const idsIn = (text: string): string[] => text.match(/\b(?:[FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
 
-/** Ids of rules that a title carries in brackets. */
+/** Returns the rule IDs that a test title contains in square brackets. */
 export const idsOfTitle = (title: string): string[] =>
   [...title.matchAll(/\[([FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);

@@ -5,8 +5,8 @@ import type { SyntaxNode } from '../syntax.js';
 import { repositoryFiles } from './files.js';
 
 /**
- * Titles of all tests below a folder, as `<file> > <describe> > <title>`, read without running anything. A `.suite.ts` has
- * tests that several files run.
+ * Lists the titles of all tests under a folder as `<file> > <describe> > <title>`, by parsing the source. This includes
+ * `.suite.ts` files, which hold tests shared by several test files.
  */
 export function testTitles(root: string): Set<string> {
   const titles = new Set<string>();
@@ -25,7 +25,7 @@ function visit(node: SyntaxNode, at: readonly string[], titles: Set<string>): vo
   for (const child of childrenOf(node)) visit(child, path, titles);
 }
 
-/** The title as it is written; what a template fills in is left open. */
+/** Returns a literal title, with `…` in place of each template expression. */
 function titleOf(node: unknown): string | undefined {
   if (!isNode(node)) return undefined;
   if (node.type === 'Literal' && typeof node.value === 'string') return node.value;
@@ -33,7 +33,10 @@ function titleOf(node: unknown): string | undefined {
   return (node.quasis as { value: { cooked: string } }[]).map(({ value }) => value.cooked).join('…');
 }
 
-/** `it(…)`, `it.skipIf(…)(…)`, `test.each(…)(…)`, `describe(…)`; one that is skipped or to do shows nothing. */
+/**
+ * Recognizes calls such as `it(…)`, `it.skipIf(…)(…)`, `test.each(…)(…)` and `describe(…)`. Tests marked `skip` or
+ * `todo` do not count.
+ */
 function kindOf(callee: SyntaxNode): 'test' | 'describe' | 'skipped' | undefined {
   const [first, ...rest] = wordsOf(callee);
   if (first !== 'it' && first !== 'test' && first !== 'describe') return undefined;
@@ -41,7 +44,7 @@ function kindOf(callee: SyntaxNode): 'test' | 'describe' | 'skipped' | undefined
   return first === 'describe' ? 'describe' : 'test';
 }
 
-/** `it.each(rows)` as `['it', 'each']`. */
+/** Turns `it.each(rows)` into `['it', 'each']`. */
 function wordsOf(node: unknown): string[] {
   if (!isNode(node)) return [];
   switch (node.type) {

@@ -15,22 +15,22 @@ const THEME_FILES = ['style.css', 'search-options.js', 'search.js', 'diagrams.js
 const INDEX_SCRIPT = 'search-index.js';
 
 /**
- * Builds the site. The working directory is the repository.
+ * Builds the site. The working directory must be the repository root.
  *
- * @param to is thrown away first; a folder with anything but a site is refused
- * @returns how many pages it has, and how many sections search finds
- * @throws Error that names every link and anchor that leads nowhere, and pages that the index does not list
+ * @param to the output folder, which is deleted first; it must be empty or contain an earlier build
+ * @returns the number of pages and of searchable sections
+ * @throws Error listing the broken links and anchors, or the pages missing from the index
  */
 export async function buildSite(to: string): Promise<{ pages: number; sections: number }> {
   if (existsSync(to) && readdirSync(to).length > 0 && !existsSync(join(to, INDEX_SCRIPT)))
-    throw new Error(`${to} is no site of this manual; name another folder, or remove it`);
+    throw new Error(`${to} is not empty and does not contain a built site; choose another folder or remove it`);
   const places = findPlaces('.');
   const index = readFileSync(INDEX_PAGE, 'utf8');
   const lost = unlisted(index, pagesBelow('.', 'docs'));
   if (lost.length > 0) throw new Error(`${INDEX_PAGE} does not list ${lost.join(', ')}`);
   rmSync(to, { recursive: true, force: true });
   mkdirSync(to, { recursive: true });
-  // Written last: until then the folder is no site.
+  // Marks the folder as a site, so that the next build may replace it. The content is written last.
   writeFileSync(join(to, INDEX_SCRIPT), '');
   const eleventy = new Eleventy(THEME, relative('.', resolve(to)), {
     configPath: false,
@@ -46,7 +46,7 @@ export async function buildSite(to: string): Promise<{ pages: number; sections: 
     ]),
   );
   const faults = faultsOf(files);
-  if (faults.length > 0) throw new Error(`links that lead nowhere:\n  ${faults.join('\n  ')}`);
+  if (faults.length > 0) throw new Error(`broken links:\n  ${faults.join('\n  ')}`);
   const pages = [...new Set([...places.values()].filter(({ kind }) => kind === 'page'))];
   const outputs = [...new Set(pages.map(({ output }) => output))];
   const sections = outputs.flatMap((output) => sectionsOf(output, files.get(output) ?? ''));
@@ -70,7 +70,8 @@ function configure(config: UserConfig, places: Places, index: string): void {
     [packageFile('minisearch', 'dist/umd/index.js')]: 'minisearch.js',
     [packageFile('@mermaid-js/tiny', 'dist/mermaid.tiny.js')]: 'mermaid.js',
   });
-  // A README may be there by its own name and by that of its folder, which also lists the files beside it.
+  // A README can be linked directly or through its folder. The folder's version wins, because it also lists the other
+  // files.
   const inOrder = [...places].sort(([a], [b]) => Number(b.endsWith('.md')) - Number(a.endsWith('.md')));
   const byOutput = new Map(inOrder.map(([, place]) => [place.output, place]));
   for (const place of byOutput.values()) addPlace(config, place);
@@ -85,7 +86,7 @@ function addPlace(config: UserConfig, place: Place): void {
   const depth = output.split('/').length - 1;
   config.addTemplate(`${output.replace(/\.html$/, '')}.md`, place.text, {
     layout: 'page.njk',
-    // Pages show the braces of templates; they are none.
+    // Double braces in pages are literal text, not template syntax.
     templateEngineOverride: 'md',
     permalink: output,
     dynamicPermalink: false,
@@ -98,7 +99,6 @@ function addPlace(config: UserConfig, place: Place): void {
   });
 }
 
-/** What the navigation shows. */
 function groupsOf(places: Places, index: string): { title: string; entries: object[] }[] {
   return readIndex(index).map(({ title, entries }) => ({
     title,

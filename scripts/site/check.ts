@@ -1,10 +1,10 @@
-/** What holds of every file of the site, however it was made. */
+/** Checks the links in the built site. */
 import { posix } from 'node:path';
 
-/** Path of each file in the site, with its text where it is a page. */
+/** Maps the path of each file in the site to its HTML, or to undefined if it is not a page. */
 export type SiteFiles = ReadonlyMap<string, string | undefined>;
 
-/** Links and anchors of all pages that lead nowhere, and what would be loaded from elsewhere: `<page>: <address>`. */
+/** Lists broken links, broken anchors and resources loaded from other origins, as `<page>: <address>`. */
 export function faultsOf(files: SiteFiles): string[] {
   const anchors = new Map([...files].map(([path, html]) => [path, anchorsIn(html ?? '')]));
   return [...files].flatMap(([path, html]) =>
@@ -19,11 +19,11 @@ interface Address {
   address: string;
 }
 
-/** `href`, `src` and `action` of all elements. */
+/** Finds the `href`, `src` and `action` attributes of all elements. */
 function addressesIn(html: string): Address[] {
   return [...html.matchAll(/<(\w+)[^>]*? (href|src|action)="([^"]*)"/g)].map(
     ([, element = '', attribute = '', address = '']) => ({
-      // Only where a link of a text leads to is not loaded with the page.
+      // The browser loads every address with the page, except the targets of links and forms.
       attribute: element === 'a' ? 'href' : attribute === 'action' ? 'action' : 'src',
       address: address.replaceAll('&amp;', '&'),
     }),

@@ -1,17 +1,15 @@
-/** How the site reads Markdown: headings that can be led to, links between pages, diagrams, tables that scroll. */
+/** Configures Markdown rendering: heading anchors, links between pages, diagrams and scrollable tables. */
 import { posix } from 'node:path';
 import type { Markdown, MarkdownState, Token } from '@11ty/eleventy';
 import { anchorOf } from '../rules/citations.js';
 import { fileOfLink } from '../rules/links.js';
 import type { Places } from './places.js';
 
-/** Data of a page that reading it needs. */
 interface PageData {
   source: string;
   output: string;
 }
 
-/** Changes what Markdown becomes. */
 export function amendMarkdown(library: Markdown, places: Places): void {
   library.core.ruler.push('drover', (state: MarkdownState) => {
     const page = state.env as unknown as PageData;
@@ -34,7 +32,7 @@ export function amendMarkdown(library: Markdown, places: Places): void {
   };
 }
 
-/** As elsewhere, the second heading of a name has a number. */
+/** Numbers repeated headings, as GitHub does. */
 function nextAnchor(anchor: string, used: Map<string, number>): string {
   const times = used.get(anchor) ?? 0;
   used.set(anchor, times + 1);
@@ -48,14 +46,14 @@ function lead(token: Token, page: PageData, places: Places): void {
 }
 
 /**
- * A link of the repository as the site has it, relative to the page.
+ * Converts a repository link to a site link that is relative to the page.
  *
- * @throws Error when it leads to nothing that is in the site
+ * @throws Error if the target is not part of the site
  */
 export function siteLink(page: PageData, link: string, places: Places): string {
   if (/^([a-z]+:|#)/.test(link)) return link;
   const anchor = link.includes('#') ? link.slice(link.indexOf('#')) : '';
   const place = places.get(fileOfLink(page.source, link));
-  if (place === undefined) throw new Error(`${page.source}: ${link} leads nowhere`);
+  if (place === undefined) throw new Error(`${page.source}: ${link} is not part of the site`);
   return `${posix.relative(posix.dirname(page.output), place.output)}${anchor}`;
 }

@@ -1,37 +1,36 @@
 /**
- * What the site is made of: the pages of the manual, and whatever files and folders of the repository they lead to, so that
- * a reader who has only the site misses nothing.
+ * Finds the site's content: the manual's pages and every repository file or folder that they link to, so that the site
+ * is self-contained.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import { fileOfLink, linksOf } from '../rules/links.js';
 
-/** Something that has a place in the site. */
 export type Place =
   | {
-      /** `page`: of the manual; `listing`: a file or a folder of the repository, shown. */
+      /** A `page` is a Markdown file. A `listing` displays another file or a folder. */
       kind: 'page' | 'listing';
-      /** In the repository, as links resolve against it, with slashes. */
+      /** The repository path that links are resolved against, with forward slashes. */
       source: string;
-      /** In the site. */
+      /** The path in the site. */
       output: string;
       /** Markdown. */
       text: string;
     }
   | { kind: 'picture'; source: string; output: string };
 
-/** All places, by the path in the repository that links name. */
+/** All entries, keyed by repository path. */
 export type Places = ReadonlyMap<string, Place>;
 
-/** Where readers begin; all else is there because one of these leads to it. */
+/** The pages outside `docs/` that are always included. */
 const BEGINNINGS = ['README.md', 'CHANGELOG.md'];
 const PICTURES = /\.(png|svg)$/;
 
 /**
- * Finds the pages of the manual and all that they lead to.
+ * Finds the manual's pages and everything that they link to.
  *
- * @param root folder of the repository
- * @throws Error that names every link to a file that is not there
+ * @param root the repository root
+ * @throws Error listing every link to a missing file
  */
 export function findPlaces(root: string): Places {
   const places = new Map<string, Place>();
@@ -48,11 +47,11 @@ export function findPlaces(root: string): Places {
       else missing.push(`${place.source}: ${link}`);
     }
   }
-  if (missing.length > 0) throw new Error(`links that lead nowhere:\n  ${missing.join('\n  ')}`);
+  if (missing.length > 0) throw new Error(`broken links:\n  ${missing.join('\n  ')}`);
   return places;
 }
 
-/** Pages of Markdown below a folder, relative to the root. */
+/** Lists the Markdown files under a folder, recursively and relative to the root. */
 export function pagesBelow(root: string, folder: string): string[] {
   return readdirSync(posix.join(root, folder), { recursive: true, encoding: 'utf8' })
     .map((name) => posix.join(folder, name.replaceAll('\\', '/')))
@@ -69,7 +68,7 @@ function placeOf(root: string, path: string): Place {
   return { kind: 'listing', source: path, output: `${path}.html`, text: fileText(path, text) };
 }
 
-/** A folder is its README, if it has one, with what else is in it. */
+/** Renders a folder as its README, if it has one, followed by a list of its files. */
 function folderPlace(root: string, path: string): Place {
   const source = posix.join(path, 'README.md');
   const entries = readdirSync(posix.join(root, path)).sort();
@@ -89,10 +88,10 @@ function fileText(path: string, text: string): string {
   return `# ${posix.basename(path)}\n\n\`${path}\`\n\n${fence}\n${text.trimEnd()}\n${fence}\n`;
 }
 
-/** `docs/plans/concepts.md` is at `docs/concepts.html`; a README is what its folder shows. */
+/** Maps `docs/plans/concepts.md` to `docs/plans/concepts.html`, and a README to its folder's `index.html`. */
 const outputOf = (source: string): string =>
   source.replace(/(^|\/)README\.md$/, '$1index.md').replace(/\.md$/, '.html');
 
-/** The first heading, without marks. */
+/** Returns the first heading as plain text. */
 export const titleOf = (text: string): string =>
   (/^# (.+)$/m.exec(text)?.[1] ?? '').replaceAll(/[`*]|\]\([^)]*\)|\[/g, '').trim();

@@ -1,10 +1,9 @@
-/** The index of the manual, `docs/README.md`, which is also what the site is walked by. */
+/** Parses the manual's index, `docs/README.md`, which also defines the site's navigation. */
 import { fileOfLink, linksOf } from '../rules/links.js';
 
-/** The page that lists all others. */
 export const INDEX_PAGE = 'docs/README.md';
 
-/** Pages for one kind of reader. */
+/** A section of the index. */
 export interface ReaderGroup {
   title: string;
   entries: { label: string; source: string }[];
@@ -12,7 +11,6 @@ export interface ReaderGroup {
 
 const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Groups and entries in the order of the page. */
 export function readIndex(text: string): ReaderGroup[] {
   return text
     .split(/^## /m)
@@ -27,9 +25,9 @@ export function readIndex(text: string): ReaderGroup[] {
 }
 
 /**
- * Pages that the index does not lead to, directly or by a page of the same folder.
+ * Lists the pages that the index links to neither directly nor through their folder.
  *
- * @param pages those of the manual
+ * @param pages all pages of the manual
  */
 export function unlisted(text: string, pages: readonly string[]): string[] {
   const listed = linksOf(text).map((link) => fileOfLink(INDEX_PAGE, link));

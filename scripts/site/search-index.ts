@@ -1,20 +1,19 @@
-/** What search finds: the sections of all pages, as readers see them. */
+/** Builds the search index from the sections of the rendered pages. */
 import { readFileSync } from 'node:fs';
 import { runInNewContext } from 'node:vm';
 import MiniSearch from 'minisearch';
 import type { Options } from 'minisearch';
 
-/** A part of a page that begins with a heading. */
+/** The part of a page from one heading to the next. */
 export interface Section {
-  /** Path in the site with the anchor. */
+  /** The path in the site, including the anchor. */
   id: string;
-  /** Of the page. */
+  /** The page's title. */
   title: string;
   heading: string;
   text: string;
 }
 
-/** Sections of a page. */
 export function sectionsOf(path: string, html: string): Section[] {
   const [, main = ''] = /<main[^>]*>([^]*)<\/main>/.exec(html) ?? [];
   const parts = main.split(/(?=<h[1-6] id=")/);
@@ -40,19 +39,19 @@ const textOf = (html: string): string =>
     .trim();
 
 /**
- * How texts and questions are taken apart, as the page of answers does it: a browser that opened a file loads no modules,
- * so both read one script.
+ * Loads the tokenizer and search options that the search page uses. They are in a classic script, because browsers do
+ * not load modules from `file:` URLs.
  *
- * @param file `search-options.js` of the theme
+ * @param file the theme's `search-options.js`
  */
 export function readSearchOptions(file: string): Options<Section> {
   const context: { droverSearch?: Options<Section> } = {};
   runInNewContext(readFileSync(file, 'utf8'), context);
-  if (context.droverSearch === undefined) throw new Error(`${file} sets no droverSearch`);
+  if (context.droverSearch === undefined) throw new Error(`${file} does not set droverSearch`);
   return context.droverSearch;
 }
 
-/** A script that holds the index: a page that was opened from a file may load that, and nothing else. */
+/** Serializes the index as a script, because a page opened from disk cannot fetch JSON. */
 export function searchIndex(sections: readonly Section[], options: Options<Section>): string {
   const index = new MiniSearch<Section>(options);
   index.addAll(sections);

@@ -1,25 +1,25 @@
 import { quantiles, rates, slotWaits, whole } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 
-/** What a run spends its time on. No metric names a run: choose the time in which it ran. */
+/** Shows where runs spend their time. Metrics do not identify runs, so the user selects a run by time range. */
 export const RUNS: Dashboard = {
   uid: 'drover-run',
   title: 'Drover / One run',
   description:
-    'What runs spend their time on. Metrics name no objects: set the time range to that of the run (status.startTime to status.completionTime). "drover describe" and "drover logs" tell of the run itself, and Temporal\'s Web UI shows its history.',
+    'Where runs spend their time. Metrics do not identify objects, so set the time range to that of the run (status.startTime to status.completionTime). For details of a run, use "drover describe", "drover logs" or the Temporal Web UI.',
   rows: [
     {
-      title: 'How long it takes',
+      title: 'Durations',
       panels: [
         {
           title: 'Runs',
-          description: 'Time from start to end.',
+          description: 'Time from start to completion.',
           unit: 's',
           queries: quantiles('drover_bridge_run_seconds', { by: ['operation', 'outcome'] }),
         },
         {
           title: 'Stages',
-          description: 'Time from start to end, skipped ones left out.',
+          description: 'Time from start to completion, excluding skipped stages.',
           unit: 's',
           queries: quantiles('drover_bridge_stage_seconds', {
             by: ['operation', 'phase'],
@@ -28,37 +28,37 @@ export const RUNS: Dashboard = {
         },
         {
           title: 'Actions',
-          description: 'Time from start to end by type, attempts and waits included.',
+          description: 'Time from start to completion by type, including retries and waits.',
           unit: 's',
           queries: quantiles('drover_bridge_action_seconds', { by: ['type'] }),
         },
       ],
     },
     {
-      title: 'What it does',
+      title: 'Activity',
       panels: [
         {
-          title: 'Actions that run',
-          description: 'By type. Wait waits for an object, Approval for a person, Plan for another run.',
+          title: 'Running actions',
+          description: 'By type. Wait actions wait for an object, Approval actions for a user, and Plan actions for another run.',
           unit: 'short',
           stacked: true,
           queries: [whole('drover_bridge_actions_running', ['type'])],
         },
         {
-          title: 'Actions that ended',
+          title: 'Finished actions',
           description: 'By type and phase.',
           unit: 'cps',
           queries: [rates('drover_bridge_actions_ended_total', ['type', 'phase'])],
         },
         {
-          title: 'Stages that ended',
+          title: 'Finished stages',
           description: 'By operation and phase.',
           unit: 'cps',
           queries: [rates('drover_bridge_stages_ended_total', ['operation', 'phase'])],
         },
         {
-          title: 'One attempt in the worker',
-          description: 'By type of activity: what an attempt takes without its waits and repetitions.',
+          title: 'Activity execution latency',
+          description: 'Duration of one attempt by activity type, excluding queueing and retries.',
           unit: 's',
           queries: quantiles('temporal_activity_execution_latency_seconds', {
             by: ['activity_type'],
@@ -67,15 +67,15 @@ export const RUNS: Dashboard = {
         },
         {
           title: 'Unexpected errors',
-          none: 'There were none',
+          none: 'No errors',
           description:
-            'Attempts that ended by an error in the worker, by type of activity. One that fails because of its target is not counted here.',
+            'Attempts that failed with an error in the worker, by activity type. Failures caused by an action\'s target are not counted.',
           unit: 'cps',
           queries: [rates('temporal_activity_execution_failed_total', ['activity_type'])],
         },
         {
-          title: 'Requests to the Kubernetes API',
-          description: "The workers' requests by verb and resource, the ten most frequent.",
+          title: 'Kubernetes API requests',
+          description: 'The workers\' ten most frequent requests, by verb and resource.',
           unit: 'reqps',
           queries: [
             {
@@ -87,42 +87,42 @@ export const RUNS: Dashboard = {
       ],
     },
     {
-      title: 'What it waits for',
+      title: 'Waiting',
       panels: [
         {
-          title: 'A worker',
-          description: 'How long actions and workflow code wait until a worker takes them.',
+          title: 'Waiting for a worker',
+          description: 'How long activity and workflow tasks wait for a worker.',
           unit: 's',
           queries: slotWaits(),
         },
         {
-          title: 'A person',
-          description: 'Runs that wait for an approval or for a decision about a paused stage.',
+          title: 'Waiting for a user',
+          description: 'Runs waiting for an approval or for a decision about a paused stage.',
           unit: 'short',
           queries: [whole('drover_bridge_runs', ['phase'], '{phase=~"AwaitingApproval|Paused"}')],
         },
         {
-          title: 'Its status',
-          description: 'Time from when a run says something until its status shows it.',
+          title: 'Status lag',
+          description: 'Time from a run reporting progress until its status is updated.',
           unit: 's',
           queries: quantiles('drover_bridge_mirror_lag_seconds', { by: ['kind', 'verb'] }),
         },
         {
-          title: 'Plans that are held',
-          description: 'By a run, or by nobody any more.',
+          title: 'Locked plans',
+          description: 'Plans locked by an active run, or by one that no longer exists.',
           unit: 'short',
           queries: [whole('drover_bridge_plans_held', ['by'])],
         },
         {
-          title: 'Updates of runs',
-          description: 'What runs have told the bridge, a second, by kind.',
+          title: 'Progress updates',
+          description: 'Updates per second that the bridge receives from runs, by kind.',
           unit: 'cps',
           queries: [rates('drover_bridge_updates_total', ['kind'])],
         },
         {
           title: 'Stalled, by reason',
           none: 'Nothing is stalled',
-          description: 'What keeps executions from going on.',
+          description: 'Why executions are stalled.',
           unit: 'short',
           queries: [whole('drover_bridge_runs_stalled', ['reason'])],
         },

@@ -1,4 +1,4 @@
-// Draws the diagrams of a page, in its colours.
+// Renders the page's diagrams in the current color scheme.
 mermaid.initialize({
   startOnLoad: true,
   securityLevel: 'loose',

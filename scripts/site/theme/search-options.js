@@ -1,8 +1,8 @@
-// Read by the build and by the page of answers, so that both take texts apart in the same way.
+// Shared by the site build and the search page, so that both tokenize text in the same way.
 globalThis.droverSearch = {
   fields: ['title', 'heading', 'text'],
   storeFields: ['title', 'heading', 'text'],
-  // Words; Chinese, which has no spaces, by pairs of characters.
+  // Splits text into words. Chinese has no spaces, so it is split into pairs of characters.
   tokenize: (text) =>
     text.split(/[^\p{L}\p{N}]+/u).flatMap((word) =>
       word.split(/(\p{Script=Han}+)/u).flatMap((part) => {

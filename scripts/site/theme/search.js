@@ -1,10 +1,10 @@
-// Answers the question that the address holds, `search.html?q=…`.
+// Runs the query in the URL: `search.html?q=…`.
 const MAX_ANSWERS = 40;
 const question = new URLSearchParams(location.search).get('q') ?? '';
 const index = MiniSearch.loadJS(globalThis.droverIndex, globalThis.droverSearch);
 const answers = index.search(question);
 
-/** The text around the first word that was found. */
+/** Returns the text around the first match. */
 function excerpt({ text, terms }) {
   const lower = text.toLowerCase();
   const places = terms.map((term) => lower.indexOf(term)).filter((place) => place >= 0);
@@ -25,8 +25,8 @@ function show(answer) {
 }
 
 document.querySelector('input[name=q]').value = question;
-document.querySelector('#told').textContent =
+document.querySelector('#summary').textContent =
   question === ''
-    ? 'Write words into the field above.'
-    : `${answers.length === 0 ? 'Nothing' : answers.length} found for “${question}”${answers.length > MAX_ANSWERS ? `; the first ${MAX_ANSWERS}` : ''}.`;
+    ? 'Enter a search term in the field above.'
+    : `${answers.length === 0 ? 'No' : answers.length} results for “${question}”${answers.length > MAX_ANSWERS ? `; showing the first ${MAX_ANSWERS}` : ''}.`;
 document.querySelector('#found').append(...answers.slice(0, MAX_ANSWERS).map(show));
