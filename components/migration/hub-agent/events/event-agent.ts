@@ -27,7 +27,7 @@ interface Engagement {
   order: Order;
   protocol: EventProtocol;
   stop: AbortController;
-  /** Ends when all that was begun for it has. */
+  /** Resolves when all work started for the order has finished. */
   work: Promise<void>;
   isWorking: boolean;
   /** Clusters whose bundles were applied. */

@@ -34,7 +34,7 @@ export const SOURCE_STAGES: Record<AgentStage, (job: Job, clusters: string[]) =>
       if (found !== undefined && !isAbandoned(found))
         claimed.push({
           cluster,
-          message: `the migration with UID ${uid} has already sent it to another hub; roll back that migration, or see "Troubleshoot hub migrations" in the Drover manual`,
+          message: `the migration with UID ${uid} has already sent it to another hub; roll back that migration, or see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
         });
     }
     return { managedClusters: clusters, ...objecting([...claimed, ...objections]) };
