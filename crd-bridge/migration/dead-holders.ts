@@ -6,7 +6,7 @@ import type { Services } from '../core/services.js';
 import type { Holder } from '../../api/migration/lease.js';
 import { epochOf, isAtRest } from './state.js';
 
-/** Whether a batch of a run still acts, as it may for a while after the run was terminated. */
+/** Whether any batch of a run is still running, which is possible for a while after the run is terminated. */
 export async function hasOpenBatch({ runs }: Pick<Services, 'runs'>, workflowId: string): Promise<boolean> {
   for await (const _ of runs.listOpen({
     workflowType: MIGRATION_WORKFLOWS.batch,
@@ -17,8 +17,9 @@ export async function hasOpenBatch({ runs }: Pick<Services, 'runs'>, workflowId:
 }
 
 /**
- * Tells whether the holder of a lock will never act again (M2.2): its epoch is over or its object is gone, and none of its
- * workflows runs. An object counts as gone after two answers some time apart, since a restored API server may lack it briefly.
+ * Creates a check for whether a lock's holder will never act again (M2.2): its epoch has ended or its object is gone,
+ * and none of its workflows is running. An object counts as gone only after two reads some time apart, because a
+ * restored API server may briefly be missing it.
  */
 export function createDeathCheck(
   services: Pick<Services, 'cluster' | 'config' | 'kube' | 'runs'>,

@@ -4,7 +4,7 @@ import type { VoucherKeys } from '../../components/migration/shared/voucher-keys
 import type { Services } from '../core/services.js';
 import type { Locks } from './locks.js';
 
-/** What the parts of the row share. */
+/** Dependencies shared by the parts of the migration controller. */
 export interface MigrationDeps extends Services {
   migrations: Informer<Migration>;
   locks: Locks;

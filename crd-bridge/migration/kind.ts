@@ -1,4 +1,4 @@
-/** What the steps of the run controller mean for a migration. */
+/** Implements the run controller's hooks for migrations. */
 import { cancelAsked } from '../../api/core/cancel.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
@@ -35,7 +35,6 @@ import { foreignFinalizers, isHeldInVain, refuse, showCondition, tidy, warn } fr
 
 const SETTLING_MS = 2000;
 
-/** Makes the kind. */
 export function createMigrationKind(deps: MigrationDeps): RunKind<Migration> {
   const { cluster } = deps;
   const held = (migration: Migration, reason: string, message: string): Promise<void> =>
@@ -49,12 +48,12 @@ export function createMigrationKind(deps: MigrationDeps): RunKind<Migration> {
     view: (migration) => viewOf(cluster, migration),
     workflowId: (migration) => workflowIdOf(cluster, migration),
     prepareStart: (migration) => prepareStart(deps, migration),
-    // A start writes its record first, and that write fails on an object that has changed.
+    // Starting writes the run record first, and that write fails if the object has changed.
     isStarting: (migration) => Promise.resolve(isLive(migration)),
     cancelBeforeStart: (migration) =>
       refuse(deps, migration, {
         reason: 'Cancelled',
-        message: 'cancelled before the start; nothing was changed',
+        message: 'canceled before the migration started; nothing was changed',
       }),
     async alive(migration, run) {
       const obstacle = obstacleOf(deps, migration, run);
@@ -75,20 +74,20 @@ export function createMigrationKind(deps: MigrationDeps): RunKind<Migration> {
       cutShort(
         deps,
         migration,
-        `RunLost: Temporal does not know workflow ${workflowIdOf(cluster, migration)}`,
+        `RunLost: workflow ${workflowIdOf(cluster, migration)} was not found in Temporal`,
       ),
     mismatch: (migration, connected) =>
       held(
         migration,
         'TemporalMismatch',
-        `the run is in Temporal namespace ${recordOf(migration)?.namespaceId}, and the bridge is connected to ${connected.namespaceId}; connect it to the first, or set annotation ${ANNOTATIONS.cancel}=temporal-lost`,
+        `the run is in Temporal namespace ${recordOf(migration)?.namespaceId}, but the bridge is connected to ${connected.namespaceId}; connect it to the former, or set annotation ${ANNOTATIONS.cancel}=temporal-lost`,
       ),
     held,
     blocked: (migration, reason, message) =>
       held(
         migration,
         reason,
-        `${message}; annotation ${ANNOTATIONS.forceDelete}=true lets the object go at once`,
+        `${message}; set annotation ${ANNOTATIONS.forceDelete}=true to delete the object immediately`,
       ),
     beforeRelease: (migration, cause) => beforeRelease(deps, migration, cause),
     disown: (migration) => tidy(deps, migration),
@@ -110,12 +109,13 @@ function viewOf(cluster: string, migration: Migration): RunView {
   const { annotations, finalizers = [] } = migration.metadata;
   const record = isLive(migration) ? recordOf(migration) : undefined;
   const isUnconfirmed = record !== undefined && record.runId === undefined;
-  // An epoch that has its record is started first and cancelled then. A further epoch begins without the annotation.
+  // An epoch that already has a run record is started first and then canceled. A later epoch starts without the
+  // annotation.
   const asked = hasEnded(migration) || isUnconfirmed ? undefined : cancelAsked(annotations);
   return {
     ...stateOf(cluster, migration),
     ...(record?.runId !== undefined && { run: { ...record, workflowId: workflowIdOf(cluster, migration) } }),
-    // Migrations have a queue of their own, and need no place in the start room.
+    // Migrations have their own queue and bypass the start limiter.
     goesOn: true,
     spoken: true,
     ...(asked !== undefined && { cancel: { via: 'Annotation' } }),
@@ -136,30 +136,30 @@ function obstacleOf(
   if (failing !== undefined)
     return {
       reason: 'WorkflowTaskFailing',
-      message: `workflow ${failing.workflowId} cannot go on: ${failing.message}`,
+      message: `workflow ${failing.workflowId} cannot continue: ${failing.message}`,
     };
   if (waiting === undefined || Date.now() - waiting.since.getTime() < config['task-wait']) return undefined;
-  const since = `has taken no task since ${waiting.since.toISOString()}`;
+  const since = `has not picked up a task since ${waiting.since.toISOString()}`;
   const hub = Object.values(pairOf(migration)).find((name) =>
     Object.values(hubQueues(cluster, name)).includes(waiting.queue ?? ''),
   );
   if (hub !== undefined)
     return {
       reason: 'AgentUnreachable',
-      message: `the agent of ${hub} ${since}; check that it runs, with --global ${cluster}, and reaches Temporal`,
+      message: `the agent of ${hub} ${since}; check that it is running with --global ${cluster} and can reach Temporal`,
     };
   return {
     reason: 'NoWorker',
-    message: `the ${waiting.queue === gatewayQueue(cluster) ? 'gateway' : 'worker'} ${since}; check that it runs`,
+    message: `the ${waiting.queue === gatewayQueue(cluster) ? 'gateway' : 'worker'} ${since}; check that it is running`,
   };
 }
 
-/** A run that goes on without its object keeps its locks, and frees them at its end (M6.2). */
+/** A run that continues without its object keeps its locks and releases them when it ends (M6.2). */
 async function beforeRelease(deps: MigrationDeps, migration: Migration, cause: ReleaseCause): Promise<void> {
   const goesOn = (cause === 'late' || cause === 'forced') && isLive(migration);
   if (!goesOn) await deps.locks.release({ ...objectRefOf(migration), epoch: epochOf(migration) });
   const open = namesWhere(await loadResults(deps.kube, migration), isPending);
   if (!goesOn && open.length === 0) return;
-  const message = `deleted in phase ${migration.status?.phase}${goesOn ? '; its run goes on' : ''}; open clusters: ${firstFive(open) || 'none'}`;
+  const message = `deleted in phase ${migration.status?.phase}${goesOn ? '; its run continues' : ''}; unfinished clusters: ${firstFive(open) || 'none'}`;
   warn(deps, migration, { reason: 'CompensationIncomplete', message });
 }

@@ -7,10 +7,13 @@ import {
 } from '../../../api/migration/voucher.js';
 import type { TaskContext } from './hub.js';
 
-/** A voucher outlives its run. Without a young word of the global hub it claims nothing, opens no target and sends no cluster away. */
+/**
+ * A signed token outlives its run. A recent statement from the global hub is therefore also required to claim a
+ * cluster, grant access to the target or flip a cluster.
+ */
 const MAX_AGE_MS = 15 * 60_000;
 
-/** Who alone may state what. */
+/** The only party that may sign each kind of statement. */
 const AUTHORS = {
   selected: 'source',
   abandoned: 'global',
@@ -21,7 +24,11 @@ const AUTHORS = {
   proven: 'target',
 } as const satisfies Record<keyof Statements, string>;
 
-/** Signs a statement of this hub. @param at when it was true, by the API server's clock */
+/**
+ * Signs a statement as this hub.
+ *
+ * @param at the time at which the statement was true, by the API server's clock
+ */
 export const state = <K extends keyof Statements>(
   { identity, run, kube }: TaskContext,
   kind: K,
@@ -29,7 +36,11 @@ export const state = <K extends keyof Statements>(
   at = kube.now(),
 ): Statement<K> => makeStatement(kind, content, { signer: identity.signer, run, now: at });
 
-/** What a statement says. @throws Refused unless its author has signed it for this run */
+/**
+ * Verifies a statement and returns its content.
+ *
+ * @throws MigrationRejectedError unless the expected party signed it for this run
+ */
 export function verified<K extends keyof Statements>(
   context: TaskContext,
   kind: K,
@@ -42,6 +53,6 @@ export function verified<K extends keyof Statements>(
     publicKeys: author === 'global' ? context.voucherKeys() : [signingKeyOf(run.keys[author])],
   });
   if (author === 'global' && context.kube.now() - statement.value.at > MAX_AGE_MS)
-    throw new Error(`the statement "${kind}" is too old; if this lasts, compare the clocks of the hubs`);
+    throw new Error(`the statement "${kind}" is too old; if this persists, compare the clocks of the hubs`);
   return content;
 }

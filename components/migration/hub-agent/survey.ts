@@ -2,7 +2,7 @@ import { holderOf, HUB_KINDS, type ManagedCluster } from '../../../api/migration
 import type { Survey } from '../../../workflows/migration/contract-steps.js';
 import { objectsOf, type StepContext } from './hub.js';
 
-/** Finds what carries the migration's mark, and which of those the hub accepts (M6.4). */
+/** Finds the clusters that carry the migration's mark, and which of them the hub accepts (M6.4). */
 export async function survey(
   context: StepContext,
   clusters: readonly string[],

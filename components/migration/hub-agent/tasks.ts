@@ -10,13 +10,14 @@ import type { Hub, TaskContext } from './hub.js';
 import { SOURCE_STEPS } from './source/steps.js';
 import { TARGET_STEPS } from './target/steps.js';
 
-/** All steps that an agent serves. */
+/** Every step that an agent serves. */
 export const STEP_NAMES = ['hello', ...Object.keys(SOURCE_STEPS), ...Object.keys(TARGET_STEPS)];
 
 /**
- * The one way from Temporal to a step (M8.4).
+ * The only path from a Temporal task to a step (M8.4).
  *
- * @throws Refused, before anything is read or written, unless the voucher gives this hub the role that the step belongs to
+ * @throws MigrationRejectedError, before any read or write, unless the signed token gives this hub the role that the
+ *   step belongs to
  */
 export async function performTask(
   hub: Hub,
@@ -26,14 +27,14 @@ export async function performTask(
 ): Promise<unknown> {
   const run = openVoucher(task?.voucher, { publicKeys: hub.voucherKeys(), workflowId, now: hub.kube.now() });
   if (hub.name !== run.from && hub.name !== run.to)
-    throw new Refused(`the voucher is not for hub ${hub.name}`);
+    throw new Refused(`the signed token is not for hub ${hub.name}`);
   const { publicKey } = hub.identity;
   if (step === 'hello') return { protocol: PROTOCOL, publicKey } satisfies Hello;
   const role = hub.name === run.from ? 'source' : 'target';
   if (run.keys[role] !== publicKey)
-    throw new Refused(`the key of this agent is not the trusted one of ${hub.name}`);
+    throw new Refused(`this agent's key is not the trusted key of ${hub.name}`);
   if (run.operation === 'Preflight' && !READING_STEPS.includes(step))
-    throw new Refused('a preflight changes nothing');
+    throw new Refused('a preflight check cannot make changes');
   const steps: Record<string, (context: TaskContext, input: never) => Promise<unknown>> =
     role === 'source' ? SOURCE_STEPS : TARGET_STEPS;
   const handler = steps[step];

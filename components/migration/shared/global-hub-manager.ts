@@ -2,7 +2,7 @@ import type { KubeClient } from '../../../kube/client.js';
 
 const NAME = 'multicluster-global-hub-manager';
 
-/** Says so where Global Hub's own controller of migrations runs in a namespace, or is about to (M2.6). */
+/** Returns a message if Global Hub's own migration controller is running, or is about to run, in a namespace (M2.6). */
 export async function findGlobalHubManager(kube: KubeClient, namespace: string): Promise<string | undefined> {
   const found = await kube.get<{ spec: { replicas?: number }; status?: { replicas?: number } }>({
     apiVersion: 'apps/v1',
@@ -11,5 +11,5 @@ export async function findGlobalHubManager(kube: KubeClient, namespace: string):
     name: NAME,
   });
   if (found === undefined || (found.spec.replicas === 0 && !found.status?.replicas)) return undefined;
-  return `Deployment ${namespace}/${NAME} has replicas and carries out migrations itself; Drover begins none there until it is scaled to 0`;
+  return `Deployment ${namespace}/${NAME} has replicas and runs migrations itself; Drover starts no migrations in that namespace until it is scaled to 0`;
 }

@@ -1,4 +1,4 @@
-/** Options that hub agent and gateway share. */
+/** Options shared by the hub agent and the gateway. */
 import { readFileSync } from 'node:fs';
 import { group, optional } from '../../../runtime/options/option.js';
 import { KEYS, probes } from '../../../runtime/options/shared.js';
@@ -6,21 +6,20 @@ import { matching, path } from '../../../runtime/options/types.js';
 
 const { 'metrics-exemplars': _exemplars, 'profile-port': _profiles, ...plainProbes } = probes('none');
 
-/** Probes, metrics and the log. */
 export const SATELLITE_PROBES = group('Probes, metrics and log', plainProbes);
 
-/** Whose tasks the program takes from Temporal. */
+/** Identifies the global hub whose Temporal tasks the component handles. */
 export const GLOBAL_LINK = group('The global hub', {
   global: optional(matching('id', 'eight hexadecimal digits', /^[0-9a-f]{8}$/), {
-    means: 'id of the global hub, as "drover migration agents key" prints it',
+    means: 'ID of the global hub, as printed by "drover migration agents key"',
   }),
   'voucher-keys': optional(path, {
-    means: 'file of its public keys, separated by spaces; read anew for each task',
+    means: 'file with the global hub\'s public keys, separated by spaces; reread for each task',
     see: 'migration.md',
   }),
   'encryption-keys': KEYS['encryption-keys'],
 });
 
-/** The keys of `--voucher-keys` as they are now, so that a rotation needs no restart. */
+/** Reads the current keys from the `--voucher-keys` file, so that key rotation needs no restart. */
 export const readPublicKeys = (file: string | undefined): string[] =>
   file === undefined ? [] : readFileSync(file, 'utf8').split(/\s+/).filter(Boolean);

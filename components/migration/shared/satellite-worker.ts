@@ -1,4 +1,4 @@
-/** A satellite as a worker of Temporal. It serves activities, and no workflows. */
+/** Runs a remote component as a Temporal worker that serves activities but no workflows. */
 import type { DataConverter } from '@temporalio/common';
 import { Worker, type NativeConnection } from '@temporalio/worker';
 import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
@@ -7,17 +7,17 @@ import { runWorkers } from '../../../runtime/run-worker.js';
 import type { Satellite } from './satellite.js';
 import { connectToTemporal } from '../../../runtime/temporal/connect.js';
 
-/** What clients and workers are made with. */
+/** The settings shared by Temporal clients and workers. */
 export interface TemporalLink {
   connection: NativeConnection;
   namespace: string;
   dataConverter: DataConverter;
 }
 
-/** Activities of one queue at once. */
+/** The limit applies to each task queue. */
 const SLOTS = 200;
 
-/** Waits for Temporal. */
+/** Connects to Temporal, waiting until it is available. */
 export async function connectSatellite(
   satellite: Satellite,
   { config, log }: ProgramContext<{ 'encryption-keys': string | undefined }>,
@@ -25,13 +25,13 @@ export async function connectSatellite(
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (error) =>
-      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use'),
+      log.error({ err: error }, 'cannot reload the encryption keys; continuing with the previous ones'),
   });
   const { connection, namespace } = await satellite.waitFor('Temporal', connectToTemporal);
   return { connection, namespace, dataConverter };
 }
 
-/** Reports the program ready, and takes tasks until it is told to stop. */
+/** Marks the component ready and handles tasks until it is asked to stop. */
 export async function serveActivities(
   satellite: Satellite,
   options: {

@@ -1,4 +1,7 @@
-/** What the small programs beside an installation share: probes, metrics, and patience with what is not there yet. */
+/**
+ * Shared startup for remote components, which run outside the main installation: probes, metrics, and waiting for
+ * dependencies.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
@@ -11,18 +14,17 @@ import {
 } from '../../../runtime/program-metrics.js';
 import { openSdkMetrics } from '../../../runtime/sdk-metrics.js';
 
-/** The probes and metrics of such a program. */
 export interface Satellite {
   metrics: ProgramMetrics;
-  /** Tries until it works. Meanwhile the log and `/readyz` say what is waited for. */
+  /** Retries `open` until it succeeds. Meanwhile, the log and `/readyz` report what the component is waiting for. */
   waitFor<T>(what: string, open: () => Promise<T>): Promise<T>;
-  /** From now on `/readyz` says yes. */
+  /** Makes `/readyz` succeed from now on. */
   ready(): void;
 }
 
 const RETRY_MS = 2000;
 
-/** Serves probes and metrics until the process ends, and sets up Temporal's SDK. */
+/** Initializes the Temporal SDK, and serves probes and metrics until the process exits. */
 export async function openSatellite(
   program: SatelliteName,
   {

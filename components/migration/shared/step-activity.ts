@@ -3,18 +3,19 @@ import { ApplicationFailure } from '@temporalio/common';
 
 /** One attempt of a step. */
 export interface StepAttempt {
-  /** The workflow that has asked for it, as Temporal states it. */
+  /** The workflow that scheduled the step, as reported by Temporal. */
   workflowId: string;
-  /** Aborts on a cancel, and when Temporal has given the attempt up. */
+  /** Aborts on cancellation, and when Temporal has abandoned the attempt. */
   signal: AbortSignal;
 }
 
 const HEARTBEAT_MS = 1000;
 
 /**
- * Makes an activity of a step: it sends heartbeats while the step runs, and turns errors into failures without stack or cause.
+ * Wraps a step as an activity that sends heartbeats while the step runs, and converts errors to failures without a
+ * stack or cause.
  *
- * @param judge says what may be shown of an error, and whether another attempt can help
+ * @param classifyError decides which message is safe to show, and whether a retry can help
  */
 export function stepActivity<Input, Output>(
   step: (input: Input, attempt: StepAttempt) => Promise<Output>,
@@ -27,7 +28,8 @@ export function stepActivity<Input, Output>(
     const { signal } = stop;
     cancellationSignal.addEventListener('abort', () => stop.abort(cancellationSignal.reason));
     const workflowId = info.workflowExecution?.workflowId ?? '';
-    // A process that was frozen, or is cut off from Temporal, is not told that its attempt is over. It has to know by itself.
+    // A process that was frozen or disconnected from Temporal is not notified that its attempt has ended, so it must
+    // detect that itself.
     let beatAt = performance.now();
     const endsAt =
       beatAt +
@@ -36,7 +38,7 @@ export function stepActivity<Input, Output>(
     const heartbeats = setInterval(() => {
       const now = performance.now();
       if (now > endsAt || now - beatAt > (info.heartbeatTimeoutMs || Infinity))
-        stop.abort(new Error('the attempt has outlasted its time'));
+        stop.abort(new Error('the attempt has timed out'));
       beatAt = now;
       context.heartbeat();
     }, HEARTBEAT_MS);

@@ -1,26 +1,28 @@
-/** Which errors of an API server are worth another attempt, in words that quote nothing of an object. */
+/** Decides which API server errors are worth retrying, and describes them without quoting object contents. */
 import { LRUCache } from 'lru-cache';
 import { errorMessage } from '../../../api/core/errors.js';
 import { KubeError } from '../../../kube/error.js';
 
-/** What an error means for the step that met it. */
 export interface StepError {
   isFinal: boolean;
   message: string;
 }
 
-/** Judges an error. @param key names the work, so that repeated denials of it are recognised */
+/** @param key identifies the operation, so that repeated denials of it are recognized */
 export type JudgeError = (error: unknown, key: string) => StepError;
 
-/** Rights that were just given take a moment. A denial is final when it has lasted this long, over three attempts or more. */
+/**
+ * New permissions take a moment to propagate. A denial is final only after it has lasted this long, over at least three
+ * attempts.
+ */
 const DENIED_MS = 20_000;
 const MIN_DENIALS = 3;
 
-/** Whether the server does not know the kind that was asked for. */
+/** Whether the API server does not serve the requested kind. */
 export const isKindMissing = (error: unknown): boolean =>
   error instanceof KubeError && error.reason === 'KindNotFound';
 
-/** Makes a judge. @param options.isFinal says which errors of the caller's own are final */
+/** @param options.isFinal decides which of the caller's own errors are final */
 export function createErrorJudge(options: {
   now: () => number;
   isFinal: (error: unknown) => boolean;
@@ -30,12 +32,12 @@ export function createErrorJudge(options: {
     const message = errorMessage(error);
     if (!(error instanceof KubeError)) return { isFinal: options.isFinal(error), message };
     if ([400, 413, 422].includes(error.code)) {
-      // The server's own message repeats the values that it has refused.
+      // The API server's own message would quote the rejected values.
       const { kind = 'an object', causes = [] } = error.details ?? {};
       const fields = causes.flatMap(({ field }) => field ?? []).join(', ');
       return {
         isFinal: true,
-        message: `the API server refuses ${kind} with ${error.code} ${error.reason}${fields === '' ? '' : ` at ${fields}`}`,
+        message: `the API server rejected ${kind} with ${error.code} ${error.reason}${fields === '' ? '' : ` at ${fields}`}`,
       };
     }
     if (error.code !== 403) return { isFinal: isKindMissing(error), message };

@@ -3,20 +3,20 @@ import { createSigner, SEED_BYTES, type Signer } from '../../../api/core/signatu
 import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists } from '../../../kube/error.js';
 
-/** The Secret with the keys that sign vouchers. Entry `current` signs; every entry verifies. */
+/** The Secret with the keys that sign migration tokens. The `current` entry signs, and every entry verifies. */
 export const VOUCHER_SECRET = 'drover-voucher';
 
-/** The keys by which an installation vouches for work that is done outside it. */
+/** The keys that an installation uses to authorize work done by remote components. */
 export interface VoucherKeys {
   signer: Signer;
   publicKeys: string[];
 }
 
 /**
- * Reads the keys from the namespace of the installation.
+ * Reads the keys from the namespace that Drover is installed in.
  *
- * @param options.create makes the first key where there is no Secret
- * @throws Error when the Secret is missing or has no entry `current`
+ * @param options.create creates the first key if the Secret does not exist
+ * @throws Error if the Secret is missing or has no `current` entry
  */
 export async function readVoucherKeys(
   kube: Pick<KubeClient, 'get' | 'create'>,
@@ -36,7 +36,7 @@ export async function readVoucherKeys(
   const { current, ...others } = secret?.data ?? {};
   if (current === undefined)
     throw new Error(
-      `there is no Secret ${namespace}/${VOUCHER_SECRET} with an entry "current"; a bridge that serves migrations creates it`,
+      `Secret ${namespace}/${VOUCHER_SECRET} is missing or has no "current" entry; a bridge that serves migrations creates it`,
     );
   const signerOf = (entry: string): Signer => createSigner(Buffer.from(entry, 'base64'));
   const signer = signerOf(current);

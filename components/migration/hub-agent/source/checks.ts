@@ -1,4 +1,4 @@
-/** Which clusters a spec means, and whether they can move (M3.2). Nothing here writes. */
+/** Read-only checks of which clusters a spec selects and whether they can be migrated (M3.2). */
 import {
   holderOf,
   HUB_KINDS,
@@ -25,16 +25,18 @@ import {
 } from '../hub.js';
 import { MAX_MOVED_BYTES, portable, sizeOf } from '../moved-objects.js';
 
-/** What the source has found. */
 export interface Findings {
   clusters: string[];
-  /** Uid of another migration, by the cluster that it has claimed. */
+  /** For each cluster that another migration has claimed, that migration's UID. */
   claims: Record<string, string>;
   objections: Objection[];
   warnings: Warning[];
 }
 
-/** API groups whose objects provision a cluster. They would stay behind, and deleting them may destroy the cluster. */
+/**
+ * API groups whose objects provision a cluster. These objects would stay on the source, and deleting them may destroy
+ * the cluster.
+ */
 const PROVISIONING_GROUPS = [
   'hive.openshift.io',
   'extensions.hive.openshift.io',
@@ -51,7 +53,7 @@ export async function checkSource(context: StepContext, spec: MigrationSpec): Pr
   if ((await ifInstalled(context.kube.list(HUB_KINDS.klusterletConfig, { limit: 1 }))) === undefined)
     findings.objections.push({
       reason: 'HubClusterInvalid',
-      message: `${context.name} does not have the kind KlusterletConfig; a source needs the multicluster engine`,
+      message: `${context.name} does not have the KlusterletConfig CRD; a source hub requires the multicluster engine`,
     });
   const provisioned = await provisionedNamespaces(context);
   const withWorks: string[] = [];
@@ -68,7 +70,7 @@ export async function checkSource(context: StepContext, spec: MigrationSpec): Pr
     const works: string[] = [];
     for await (const work of objectsOf(context, HUB_KINDS.work, { namespace: name, metadataOnly: true }))
       works.push(work.metadata.name);
-    // The target makes the works of klusterlet and add-ons anew.
+    // The target recreates the ManifestWorks for the klusterlet and the add-ons.
     if (works.some((work) => !work.startsWith(klusterletWorkName(name)) && !work.startsWith('addon-')))
       withWorks.push(name);
     const bytes = sizeOf(portable({ cluster, addonConfig: await readAddonConfig(context, name) }));
@@ -81,23 +83,23 @@ export async function checkSource(context: StepContext, spec: MigrationSpec): Pr
   if (withWorks.length > 0)
     findings.warnings.push({
       reason: 'WorksStayBehind',
-      message: `the ManifestWorks of ${firstFive(withWorks.sort())} do not move; create them on ${spec.to} within an hour, or the work agent removes what they have applied`,
+      message: `the ManifestWorks of ${firstFive(withWorks.sort())} are not migrated; create them on ${spec.to} within an hour, or the work agent removes the resources that they applied`,
     });
   return findings;
 }
 
-/** What the ManagedCluster itself says against a move. */
+/** Returns the reason why the ManagedCluster itself cannot be migrated, if any. */
 export function objectionTo(cluster: ManagedCluster): string | undefined {
   const { annotations, deletionTimestamp } = cluster.metadata;
   if (deletionTimestamp !== undefined) return 'it is being deleted';
   if (annotations?.[CLUSTER_ANNOTATIONS.deployMode] === 'Hosted')
-    return 'its klusterlet is hosted, and hosted klusterlets cannot move';
+    return 'its klusterlet is hosted, and hosted klusterlets cannot be migrated';
   if (isLocalCluster(cluster)) return "it is the hub's local cluster";
   if (isHub(cluster)) return 'it is a hub itself';
   if (cluster.spec.hubAcceptsClient !== true)
     return 'the source does not accept it: spec.hubAcceptsClient is not true';
   if (isGuarded(cluster))
-    return `annotation ${CLUSTER_ANNOTATIONS.guard} keeps its klusterlet from learning of the target; remove it`;
+    return `annotation ${CLUSTER_ANNOTATIONS.guard} prevents its klusterlet from being configured for the target; remove it`;
   return isAvailable(cluster) ? undefined : 'it is not Available';
 }
 
@@ -108,20 +110,20 @@ function objectionToNamespace(
   if (!found.works.includes(klusterletWorkName(name)))
     return `it has no ManifestWork ${klusterletWorkName(name)}, so the source cannot configure its klusterlet`;
   if (found.provisionedBy !== undefined)
-    return `its namespace has a ${found.provisionedBy}; clusters that the hub has provisioned cannot move`;
+    return `its namespace has a ${found.provisionedBy}; clusters provisioned by the hub cannot be migrated`;
   return found.bytes > MAX_MOVED_BYTES
-    ? `its objects have ${found.bytes} bytes, and at most ${MAX_MOVED_BYTES} can move`
+    ? `its objects total ${found.bytes} bytes, but at most ${MAX_MOVED_BYTES} can be migrated`
     : undefined;
 }
 
-/** The clusters that a spec means now. */
+/** Returns the clusters that a spec currently selects. */
 export async function select(context: StepContext, spec: MigrationSpec): Promise<string[] | Objection> {
   const { kube, namespace } = context;
   const { includedManagedClusters, includedManagedClustersPlacementRef: name = '' } = spec;
   if (name === '') return [...new Set(includedManagedClusters)];
   const placement = `Placement ${namespace}/${name} on ${context.name}`;
   if ((await kube.get({ ...HUB_KINDS.placement, namespace, name })) === undefined)
-    return { reason: 'ClusterNotFound', message: `there is no ${placement}` };
+    return { reason: 'ClusterNotFound', message: `${placement} not found` };
   const clusters = new Set<string>();
   const labelSelector = `cluster.open-cluster-management.io/placement=${name}`;
   for await (const { status } of objectsOf<{ status?: { decisions?: { clusterName: string }[] } }>(
@@ -134,12 +136,12 @@ export async function select(context: StepContext, spec: MigrationSpec): Promise
   if (clusters.size > MAX_CLUSTERS)
     return {
       reason: 'ResourceInvalid',
-      message: `${placement} selects ${clusters.size} clusters, and at most ${MAX_CLUSTERS} are allowed`,
+      message: `${placement} selects ${clusters.size} clusters, but at most ${MAX_CLUSTERS} are allowed`,
     };
   return [...clusters].sort();
 }
 
-/** A kind of a provisioning group, by each namespace that has an object of one. */
+/** Maps each namespace that contains an object of a provisioning group to that object's kind. */
 async function provisionedNamespaces(context: StepContext): Promise<Map<string | undefined, string>> {
   const { kube } = context;
   const found = new Map<string | undefined, string>();

@@ -1,4 +1,4 @@
-/** What the source does to one cluster, in the order of a migration. */
+/** The source's operations on one cluster, in migration order. */
 import {
   holderOf,
   HUB_KINDS,
@@ -44,9 +44,13 @@ const readLease = (
 ): Promise<(HubObject & { spec?: { renewTime?: string } }) | undefined> =>
   kube.get({ ...HUB_KINDS.lease, namespace: cluster, name: 'managed-cluster-lease' });
 
-const claimedBy = (uid: string): Refused => new Refused(`the migration with uid ${uid} has claimed it`);
+const claimedBy = (uid: string): Refused => new Refused(`the migration with UID ${uid} has claimed it`);
 
-/** Marks a cluster as this migration's (M2.5). @param isAbandoned whether another's claim on it may be taken over */
+/**
+ * Marks a cluster as belonging to this migration (M2.5).
+ *
+ * @param isAbandoned whether another migration's claim on the cluster may be taken over
+ */
 export async function claim(
   context: StepContext,
   name: string,
@@ -69,7 +73,7 @@ export async function annotate(context: StepContext, name: string): Promise<unde
   const present = Object.fromEntries(
     [klusterletConfig, migrating, guard].map((key) => [key, cluster.metadata.annotations?.[key] ?? null]),
   );
-  // After a takeover, the user's values are those that the earlier migration has noted.
+  // After a takeover, the user's original values are the ones that the earlier migration recorded.
   const noted = noting(cluster, { annotations: beforeOf(cluster).annotations ?? present });
   await writeCluster(
     context,
@@ -78,7 +82,7 @@ export async function annotate(context: StepContext, name: string): Promise<unde
   );
 }
 
-/** The objects of as many clusters as fit into one parcel, and of one at least. */
+/** Collects the objects of as many clusters as fit in one parcel, and always at least one. */
 export async function pack(context: StepContext, names: readonly string[]): Promise<Moved[]> {
   const packed: Moved[] = [];
   let bytes = 0;
@@ -93,7 +97,7 @@ export async function pack(context: StepContext, names: readonly string[]): Prom
     else if (packed.length > 0) break;
     else
       throw new Refused(
-        `the objects of ${name} have grown to ${bytes} bytes, and at most ${MAX_MOVED_BYTES} can move`,
+        `the objects of ${name} have grown to ${bytes} bytes, but at most ${MAX_MOVED_BYTES} can be migrated`,
       );
   }
   return packed;
@@ -102,7 +106,7 @@ export async function pack(context: StepContext, names: readonly string[]): Prom
 const flipped = (context: StepContext, cluster: ManagedCluster): ManagedCluster =>
   annotated(noting(refusing(context, cluster), { flipped: true }), { [guard]: '' });
 
-/** Sends the klusterlet away, once it knows where to go (M4.2). */
+/** Rejects the klusterlet so that it switches to the target, but only once it has the target's kubeconfig (M4.2). */
 export async function flip(context: StepContext, name: string, kubeconfig: string): Promise<Missing> {
   const cluster = await readOwn(context, name);
   if (compareMark(context, cluster, 'flip') === 0) return undefined;
@@ -114,7 +118,10 @@ export async function flip(context: StepContext, name: string, kubeconfig: strin
   return missing;
 }
 
-/** @throws Refused, with the way out, unless the cluster is there and claimed by this migration */
+/**
+ * @throws MigrationRejectedError with recovery instructions, unless the cluster exists and this migration has claimed
+ *   it
+ */
 function requireClaim(
   context: StepContext,
   name: string,
@@ -122,16 +129,19 @@ function requireClaim(
 ): ManagedCluster {
   if (cluster === undefined)
     throw new Refused(
-      `it was deleted on the source; let it reach ${context.run.to}, or give it up there: kubectl delete managedcluster ${name}`,
+      `it was deleted on the source; let it reach ${context.run.to}, or abandon it by running this there: kubectl delete managedcluster ${name}`,
     );
   const holder = holderOf(cluster);
   if (holder === undefined)
-    throw new Refused(`its mark is gone; on ${context.name} run: ${markCommand(context, name, 'flip')}`);
+    throw new Refused(`its migration mark is missing; on ${context.name} run: ${markCommand(context, name, 'flip')}`);
   if (holder !== context.run.uid) throw claimedBy(holder);
   return cluster;
 }
 
-/** The cluster without the migration's annotations. Where the note of their former values is lost, they are removed. */
+/**
+ * Returns the cluster without the migration's annotations. If the record of their previous values is lost, they are
+ * removed.
+ */
 const unannotated = (context: StepContext, cluster: ManagedCluster): ManagedCluster =>
   withFormerAnnotations(
     namesBootstrap(context, cluster)
@@ -140,10 +150,12 @@ const unannotated = (context: StepContext, cluster: ManagedCluster): ManagedClus
   );
 
 /**
- * Accepts the cluster again. It writes even where nothing was changed, since its mark stops a flip that is still under way.
+ * Accepts the cluster again. This writes even if nothing was changed, because the new mark fences off a flip that is
+ * still in flight.
  *
- * @param found the cluster, as just read
- * @throws Refused unless it ends up accepted: its copy will refuse on this word (M4.5)
+ * @param found the cluster as it was just read
+ * @throws MigrationRejectedError unless the cluster ends up accepted, because the target relies on this result to
+ *   reject it (M4.5)
  */
 export async function restore(
   context: StepContext,
@@ -158,7 +170,7 @@ export async function restore(
     compareMark(context, cluster, 'restore') === 0 ? cluster : await undoChanges(context, cluster);
   if (restored.spec.hubAcceptsClient !== true)
     throw new Refused(
-      `${context.name} refuses it; there run: kubectl patch managedcluster ${name} --type merge -p '{"spec":{"hubAcceptsClient":true}}'`,
+      `${context.name} does not accept it; on that hub run: kubectl patch managedcluster ${name} --type merge -p '{"spec":{"hubAcceptsClient":true}}'`,
     );
 }
 
@@ -174,7 +186,10 @@ async function undoChanges(context: StepContext, cluster: ManagedCluster): Promi
   return writeCluster(context, isFlipped(cluster) ? accepting(restored) : restored, 'restore');
 }
 
-/** Whether the klusterlet is here again. Available stays True for a while after it has left, so its lease must be seen to move. */
+/**
+ * Checks whether the klusterlet has reconnected. Available stays True for a while after a klusterlet leaves, so a Lease
+ * renewal must be observed too.
+ */
 export async function lookForReturn(context: StepContext, name: string): Promise<Missing> {
   const { run, sightings } = context;
   const cluster = requireClaim(context, name, await readCluster(context, name));
@@ -190,10 +205,10 @@ export async function lookForReturn(context: StepContext, name: string): Promise
 }
 
 /**
- * Deletes a cluster that has moved (M5.5).
+ * Deletes a cluster that has been migrated (M5.5).
  *
- * @param found the cluster, as just read
- * @param proven gives the clusters that the target has; it throws once that knowledge is too old
+ * @param found the cluster as it was just read
+ * @param proven returns the clusters that the target has confirmed, and throws once that confirmation is too old
  */
 export async function remove(
   context: StepContext,
@@ -203,7 +218,7 @@ export async function remove(
   if (found === undefined) return;
   const { name } = found.metadata;
   checkFence(context, requireClaim(context, name, found), 'remove');
-  if (!proven().includes(name)) throw new Refused('it is not proven on the target');
+  if (!proven().includes(name)) throw new Refused('it is not confirmed on the target');
   const cluster =
     found.spec.hubAcceptsClient === true
       ? await writeCluster(context, flipped(context, found), 'remove')
@@ -212,7 +227,7 @@ export async function remove(
   await deleteCluster(context, cluster, proven());
 }
 
-/** Its finalizer is removed from inside the cluster, which no longer talks to this hub. */
+/** The add-on's finalizer is normally removed from inside the cluster, which is no longer connected to this hub. */
 async function removeObservability(context: StepContext, namespace: string): Promise<void> {
   const read = (): Promise<HubObject | undefined> =>
     ifInstalled(
@@ -226,16 +241,15 @@ async function removeObservability(context: StepContext, namespace: string): Pro
     await context.kube.replace({ ...held, metadata: { ...held.metadata, finalizers: [] } });
 }
 
-/** Whether a deleted cluster is gone. */
+/** Checks whether a deleted cluster is gone. */
 export async function lookForRemoval(context: StepContext, name: string): Promise<Missing> {
   const cluster = await findOwn(context, name);
   return cluster && heldBy(cluster);
 }
 
-/** Gives the claim back. */
 export async function releaseClaim(context: StepContext, name: string): Promise<undefined> {
   const cluster = await findOwn(context, name);
   if (cluster === undefined) return;
-  if (isFlipped(cluster)) throw new Refused('it is still flipped');
+  if (isFlipped(cluster)) throw new Refused('the source still does not accept it');
   await writeCluster(context, withFormerAnnotations(cluster), 'release');
 }

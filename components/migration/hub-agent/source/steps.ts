@@ -20,14 +20,14 @@ import {
   restore,
 } from './cluster.js';
 
-/** Oldest look at the target that a deletion may rest on (M4.3). */
+/** Maximum age of the target's proof that a deletion may rely on (M4.3). */
 const MAX_PROOF_AGE_MS = 30_000;
 
-/** The steps of a source. They verify what the task brings, and sign what the target will rely on. */
+/** The source's steps. They verify the statements in each task, and sign the results that the target relies on. */
 export const SOURCE_STEPS: Handlers<Omit<SourceSteps, 'hello'>, TaskContext> = {
   async validateSource(context, { spec }) {
     if (specDigest(spec) !== context.run.specDigest)
-      throw new Refused('the spec is not the one in the voucher');
+      throw new Refused('the spec does not match the signed token');
     const { clusters, ...findings } = await checkSource(context, spec);
     return { ...findings, selected: state(context, 'selected', clusters) };
   },
@@ -85,7 +85,7 @@ export const SOURCE_STEPS: Handlers<Omit<SourceSteps, 'hello'>, TaskContext> = {
       const ageMs = Math.abs(context.kube.now() - proof.value.at);
       if (ageMs > MAX_PROOF_AGE_MS)
         throw new Error(
-          `the target's proof is ${Math.round(ageMs / 1000)} s old; if this lasts, compare the clocks of both API servers`,
+          `the target's proof is ${Math.round(ageMs / 1000)} s old; if this persists, compare the clocks of both API servers`,
         );
       return clusters;
     };

@@ -1,4 +1,7 @@
-/** What lets klusterlets register with the migration's ServiceAccount: a role, two bindings and automatic approval. */
+/**
+ * The access that lets klusterlets register with the migration's ServiceAccount: a ClusterRole, two bindings and
+ * automatic approval.
+ */
 import { holderOf, HUB_KINDS, type HubObject } from '../../../../api/migration/hub-kinds.js';
 import { Refused } from '../../../../api/migration/voucher.js';
 import { despiteConflicts } from '../each-cluster.js';
@@ -18,7 +21,10 @@ const nameOf = ({ run }: StepContext, suffix: 'sar' | 'registration'): string =>
   `global-hub-migration-${run.name}-${suffix}`;
 const userOf = ({ namespace, name }: Account): string => `system:serviceaccount:${namespace}:${name}`;
 
-/** Grants it. The bindings come before the user and go after it: they tell a later step who the user is. */
+/**
+ * Grants the access. The bindings are created before the auto-approved user is added and deleted after it is removed,
+ * because later steps read the user from them.
+ */
 export async function grantAccess(context: StepContext, namespace: string): Promise<void> {
   const account = { namespace, name: context.run.name };
   const reviews = nameOf(context, 'sar');
@@ -49,22 +55,26 @@ async function boundAccount(context: StepContext): Promise<Account | undefined> 
   return holderOf(binding) === context.run.uid ? binding?.subjects?.[0] : undefined;
 }
 
-/** @throws Refused unless it is granted: a parcel can be copied out of a history long after its migration */
+/**
+ * A parcel can be copied out of workflow history long after its migration has ended.
+ *
+ * @throws MigrationRejectedError unless access is currently granted
+ */
 export async function requireAccess(context: StepContext): Promise<void> {
   if ((await boundAccount(context)) === undefined)
     throw new Refused(
-      `${context.name} is not open for this migration: it lacks ClusterRoleBinding ${nameOf(context, 'registration')}`,
+      `${context.name} has not granted access for this migration: ClusterRoleBinding ${nameOf(context, 'registration')} is missing`,
     );
 }
 
-/** @throws Error, which is retried, while the ServiceAccount exists */
+/** @throws a retryable Error while the ServiceAccount still exists */
 export async function awaitRevoked(context: StepContext): Promise<void> {
   const account = await boundAccount(context);
   if (account !== undefined && (await context.kube.get({ ...account, ...HUB_KINDS.account })) !== undefined)
     throw new Error(`ServiceAccount ${account.namespace}/${account.name} still exists`);
 }
 
-/** Takes it away again. */
+/** Revokes the access. */
 export async function removeAccess(context: StepContext): Promise<void> {
   const account = await boundAccount(context);
   if (account !== undefined) await despiteConflicts(() => dismissUser(context, userOf(account)));

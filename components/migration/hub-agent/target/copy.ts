@@ -1,4 +1,4 @@
-/** What the target does to the copy of one cluster, in the order of a migration. */
+/** The target's operations on the copy of one cluster, in migration order. */
 import {
   holderOf,
   HUB_KINDS,
@@ -41,7 +41,10 @@ const { guard, klusterletConfig } = CLUSTER_ANNOTATIONS;
 const readNamespace = ({ kube }: StepContext, name: string): Promise<HubObject | undefined> =>
   kube.get({ ...HUB_KINDS.namespace, name });
 
-/** What is in the way of a copy. A klusterlet work of an earlier cluster of this name would look like an arrival. */
+/**
+ * Describes any object that conflicts with the copy. A klusterlet ManifestWork left by an earlier cluster with this
+ * name would be mistaken for an arrival.
+ */
 export async function conflictOf(context: StepContext, name: string): Promise<string | undefined> {
   const [cluster, namespace] = await Promise.all([readCluster(context, name), readNamespace(context, name)]);
   if (holderOf(cluster) === context.run.uid) return undefined;
@@ -51,7 +54,10 @@ export async function conflictOf(context: StepContext, name: string): Promise<st
   return other && `${context.name} already has a ${other.kind} ${other.metadata.name}`;
 }
 
-/** Creates the copy and what belongs to it. The copy comes first and goes last, since it notes which of the others are ours. */
+/**
+ * Creates the copy and its related objects. The copy is created first and deleted last, because it records which of the
+ * others the migration owns.
+ */
 export async function createCopy(
   context: StepContext,
   received: Moved,
@@ -76,7 +82,7 @@ export async function createCopy(
     ));
   checkFence(context, copy, 'copy');
   if (copy.spec.hubAcceptsClient !== true || !isGuarded(copy))
-    throw new Refused(`something on ${context.name} has changed hubAcceptsClient or ${guard} of the copy`);
+    throw new Refused(`hubAcceptsClient or ${guard} of the copy was changed on ${context.name}`);
   const create = (object: HubObject): Promise<unknown> =>
     kube.create(object).catch((error: unknown) => {
       if (!isAlreadyExists(error)) throw error;
@@ -96,18 +102,20 @@ async function withKnownConfig(
     return cluster;
   warn({
     reason: 'KlusterletConfigDropped',
-    message: `${context.name} has no KlusterletConfig ${name}, so cluster ${cluster.metadata.name} moves without it`,
+    message: `${context.name} has no KlusterletConfig ${name}, so cluster ${cluster.metadata.name} is migrated without it`,
   });
   return annotated(cluster, { [klusterletConfig]: undefined });
 }
 
-/** A copy and its klusterlet work, as they are now. */
+/** The current state of a copy and its klusterlet ManifestWork. */
 export interface Sighting {
   copy: ManagedCluster;
   work: ManifestWork | undefined;
 }
 
-/** Looks at a copy. If its klusterlet has arrived, the hub accepts it and may take it over from now on (M5.4). */
+/**
+ * Reads a copy. If its klusterlet has arrived, accepts the cluster and lets the hub take over the klusterlet (M5.4).
+ */
 export async function welcome(context: StepContext, name: string): Promise<Sighting> {
   const [copy, work] = await Promise.all([readOwn(context, name), readKlusterletWork(context, name)]);
   if (!hasArrived(work) || compareMark(context, copy, 'keep') > 0) return { copy, work };
@@ -119,10 +127,11 @@ export async function welcome(context: StepContext, name: string): Promise<Sight
 }
 
 /**
- * Turns a klusterlet away unless it has arrived.
+ * Rejects a klusterlet unless it has already arrived.
  *
- * @returns whether it has, be it just before the refusal
- * @throws Refused where an unmarked ManagedCluster accepts it: a klusterlet that finds no copy makes one
+ * @returns whether it has arrived, even if only just before the rejection
+ * @throws MigrationRejectedError if an unmarked ManagedCluster accepts it, because a klusterlet that finds no copy
+ *   creates one
  */
 export async function refuse(
   context: StepContext,
@@ -133,7 +142,7 @@ export async function refuse(
   if (copy === undefined) return false;
   if (wasFlipped && holderOf(copy) === undefined && copy.spec.hubAcceptsClient === true)
     throw new Refused(
-      `it may be on ${context.name}, unmarked; there run: ${markCommand(context, name, 'copy')}`,
+      `it may be on ${context.name} without a migration mark; on that hub run: ${markCommand(context, name, 'copy')}`,
     );
   if (holderOf(copy) !== context.run.uid) return false;
   if (compareMark(context, copy, 'remove') === 0) return false;
@@ -142,17 +151,17 @@ export async function refuse(
   return hasArrived((await welcome(context, name)).work);
 }
 
-/** Takes a refusal back. */
+/** Reverses a rejection. */
 export async function accept(context: StepContext, name: string): Promise<undefined> {
   const copy = await findOwn(context, name);
   if (copy !== undefined) await writeCluster(context, accepting(copy), 'keep');
 }
 
 /**
- * Deletes the copy and what came with it.
+ * Deletes the copy and the objects that were created with it.
  *
- * @param back the clusters that are known to be on the source
- * @param waitsFor what the copy itself must show first
+ * @param back the clusters that are confirmed to be on the source
+ * @param precondition a check that the copy itself must pass first
  */
 export async function removeCopy(
   context: StepContext,
@@ -160,12 +169,12 @@ export async function removeCopy(
   back: readonly string[],
   waitsFor?: (copy: ManagedCluster) => Missing,
 ): Promise<Missing> {
-  if (!back.includes(name)) throw new Refused('the source has not stated that it is back');
+  if (!back.includes(name)) throw new Refused('the source has not confirmed that it is back');
   const found = await findOwn(context, name);
   if (found !== undefined && found.metadata.deletionTimestamp === undefined) {
-    // The source's word may be old. What this hub sees now outweighs it.
+    // The source's statement may be stale, so this hub's current state takes precedence.
     if (missingForSecured(found, await readKlusterletWork(context, name)) === undefined)
-      throw new Refused('it is secured on the target');
+      throw new Refused('the target has already taken it over');
     const missing = waitsFor?.(found);
     if (missing !== undefined) return missing;
     const copy = await writeCluster(context, refusing(context, found), 'remove');
@@ -178,10 +187,10 @@ export async function removeCopy(
   return left?.metadata.deletionTimestamp === undefined ? undefined : heldBy(left);
 }
 
-/** Takes the marks off a cluster that has moved. */
+/** Removes the migration's marks from a migrated cluster. */
 export async function releaseCopy(context: StepContext, name: string): Promise<undefined> {
   const copy = await findOwn(context, name);
   if (copy === undefined) return;
-  if (isGuarded(copy)) throw new Refused('it is not secured');
+  if (isGuarded(copy)) throw new Refused('the target has not taken over its klusterlet');
   await writeCluster(context, copy, 'release');
 }

@@ -1,4 +1,7 @@
-/** Automatic approval on the target's ClusterManager. Migrations share it: the first opens it, the last shuts it. */
+/**
+ * Manages automatic approval on the target's ClusterManager. Migrations share the feature gate: the first enables it,
+ * and the last restores it.
+ */
 import { GROUP } from '../../../../api/core/group.js';
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
@@ -16,7 +19,10 @@ interface ClusterManager extends HubObject {
 }
 
 const FEATURE = 'ManagedClusterAutoApproval';
-/** Present while the gate is open because of migrations: `opened`, or `enabled` where it was listed as disabled. */
+/**
+ * Present while migrations keep the feature gate enabled: `opened` if it was not listed before, or `enabled` if it was
+ * listed as disabled.
+ */
 const GATE = `${GROUP}/gate`;
 /** The users that migrations have added, separated by commas. */
 const GATE_USERS = `${GROUP}/gate-users`;
@@ -34,7 +40,7 @@ async function readManager({ kube, name }: StepContext): Promise<ClusterManager>
   return manager;
 }
 
-/** The manager with other users and another mode of the gate; without a mode the gate is not listed. */
+/** Returns the ClusterManager with the given users and feature gate mode. Without a mode, the gate is not listed. */
 function configured(
   manager: ClusterManager,
   { users, mode }: { users: string[]; mode: string | undefined },
@@ -50,7 +56,10 @@ function configured(
   return { ...manager, spec: { ...manager.spec, registrationConfiguration } };
 }
 
-/** Why the gate must stay shut: open, it accepts every cluster that waits for acceptance (M3.7). */
+/**
+ * Returns the reason why the feature gate must stay disabled, if any. Enabling it accepts every cluster that is waiting
+ * for acceptance (M3.7).
+ */
 export async function objectionToOpening(context: StepContext): Promise<string | undefined> {
   if (gateOf(await readManager(context))?.mode === 'Enable') return undefined;
   const { acceptedOn } = CLUSTER_ANNOTATIONS;
@@ -59,10 +68,10 @@ export async function objectionToOpening(context: StepContext): Promise<string |
     if (spec.hubAcceptsClient !== true && metadata.annotations?.[acceptedOn] === undefined)
       waiting.push(metadata.name);
   if (waiting.length === 0) return undefined;
-  return `automatic approval would also accept ${firstFive(waiting)} on ${context.name}; accept or delete them, or keep them out with annotation ${acceptedOn}`;
+  return `automatic approval would also accept ${firstFive(waiting)} on ${context.name}; accept or delete them, or exclude them with annotation ${acceptedOn}`;
 }
 
-/** Has the certificate requests of a user approved. */
+/** Enables automatic approval of a user's certificate signing requests. */
 export async function admitUser(context: StepContext, user: string): Promise<void> {
   const manager = await readManager(context);
   const objection = await objectionToOpening(context);
@@ -78,7 +87,7 @@ export async function admitUser(context: StepContext, user: string): Promise<voi
   );
 }
 
-/** Takes a user off the list. With the last user of a migration, the gate goes back to what it was. */
+/** Removes a user from the list. Removing the last migration user restores the feature gate's previous mode. */
 export async function dismissUser(context: StepContext, user: string): Promise<void> {
   const manager = await readManager(context);
   if (!usersOf(manager).includes(user)) return;

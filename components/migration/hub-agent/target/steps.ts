@@ -17,10 +17,10 @@ import { awaitRevoked, grantAccess, removeAccess, requireAccess } from './access
 import { accept, conflictOf, createCopy, refuse, releaseCopy, removeCopy, welcome } from './copy.js';
 import { objectionToOpening } from './gate.js';
 
-/** A probe that has waited longer looks again, so that its proof leaves time for the deletion. */
+/** A probe that has waited longer than this reads again, so that its proof is fresh enough for the deletion. */
 const MAX_PROBE_MS = 5000;
 
-/** The steps of a target. They verify what the task brings, and sign what the source will rely on. */
+/** The target's steps. They verify the statements in each task, and sign the results that the source relies on. */
 export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
   validateTarget: (context, { selected }) => checkTarget(context, verified(context, 'selected', selected)),
   prepareTarget(context, { credential }) {
@@ -43,7 +43,7 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
   awaitProven: (context, input) =>
     awaitCopies(context, input, (copy, work) => {
       if (copy.metadata.deletionTimestamp !== undefined) throw new Refused('its copy is being deleted');
-      if (copy.spec.hubAcceptsClient !== true) throw new Refused('its copy does not accept it');
+      if (copy.spec.hubAcceptsClient !== true) throw new Refused('its copy has hubAcceptsClient turned off');
       return missingForProven(copy, work);
     }),
   awaitSecured: (context, input) => awaitCopies(context, input, missingForSecured),
@@ -62,7 +62,7 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
     const accepted = input.accepted.flatMap((statement) => verified(context, 'accepted', statement));
     const arrived: string[] = [];
     const tally = await eachCluster(context, input, async (name): Promise<undefined> => {
-      if (!accepted.includes(name)) throw new Refused('the source has not stated that it accepts it again');
+      if (!accepted.includes(name)) throw new Refused('the source has not confirmed that it accepts it again');
       if (await refuse(context, name, { wasFlipped: input.flipped?.includes(name) === true }))
         arrived.push(name);
     });
@@ -86,7 +86,7 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
   },
 };
 
-/** What the target has against taking these clusters. */
+/** Returns the reasons why the target cannot accept these clusters. */
 export async function checkTarget(context: StepContext, clusters: readonly string[]): Promise<Objection[]> {
   const gate = await objectionToOpening(context);
   const objections: Objection[] = gate === undefined ? [] : [{ reason: 'HubClusterInvalid', message: gate }];

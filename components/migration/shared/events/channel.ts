@@ -1,46 +1,47 @@
-/** CloudEvents between programs, over any transport. */
+/** Exchanges CloudEvents between components over any transport. */
 import { randomUUID } from 'node:crypto';
 import { CloudEvent } from 'cloudevents';
 
 /** The attributes of an event, and its `data` as parsed JSON. */
 export type Fields = Record<string, unknown>;
 
-/** An event that has come in. */
 export interface Delivery {
-  /** Undefined where it is no CloudEvent with JSON in it, or is too large. */
+  /** Undefined if the payload is too large or is not a CloudEvent with JSON data. */
   event: Fields | undefined;
-  /** What the transport vouches for: the topic, or the peer whose token came with it. */
+  /** The origin that the transport authenticated: the topic, or the peer whose token was presented. */
   via: string;
 }
 
-/** Takes an event. It counts as delivered when this resolves; after a rejection it comes again. */
+/** Handles an event. The event counts as delivered when the promise resolves, and is redelivered if it rejects. */
 export type Receiver = (delivery: Delivery) => Promise<void>;
 
 /** An open transport. */
 export interface Channel {
-  /** Resolves once a topic or a peer has taken the event. */
+  /** Resolves once the topic or peer has accepted the event. */
   send(to: string, event: Fields): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A send that the receiver has turned down: repeating it does not help. */
+/** The receiver rejected the event, and retrying will not help. */
 export class SendRefused extends Error {
   override readonly name = 'SendRefused';
 }
 
-/** A peer is silent, or too busy. */
+/** A peer is not responding or is overloaded. */
 export class PeerUnavailable extends Error {
   override readonly name = 'PeerUnavailable';
 }
 
-/** Largest data of an event, in bytes. */
+/** Maximum size of an event's data, in bytes. */
 export const MAX_EVENT_BYTES = 4 * 1024 * 1024;
 
-/** A valid event of these fields, with a new id unless they have one. */
+/** Builds a valid event from the fields, and generates an ID if they have none. */
 export const toCloudEvent = (fields: Fields): CloudEvent<unknown> =>
   new CloudEvent<unknown>({ id: randomUUID(), ...fields, datacontenttype: 'application/json' });
 
-/** What a binding reads, if it is one event with an object as its data. */
+/**
+ * Returns the event that a protocol binding reads, or undefined unless it is a single event whose data is an object.
+ */
 export function readEvent(read: () => unknown): Fields | undefined {
   try {
     const event = { ...(read() as Fields) };

@@ -1,18 +1,21 @@
 import { LRUCache } from 'lru-cache';
 import { MAX_EVENT_BYTES } from './channel.js';
 
-/** Joins events that Global Hub's agents cut into several records: `extsize` is the whole length, `extoffset` where a part ends. */
+/**
+ * Reassembles events that Global Hub's agents split into several records. `extsize` is the total length, and
+ * `extoffset` is where a chunk ends.
+ */
 export interface Assembler {
-  /** @returns the whole data once it is there */
+  /** @returns the complete data once every chunk has arrived */
   add(key: string, part: { size: number; end: number; data: Buffer }): Buffer | 'incomplete' | 'invalid';
-  /** Whether an event is half there. */
+  /** Whether any event is only partly received. */
   isWaiting(): boolean;
 }
 
-/** Parts whose rest never comes are forgotten. */
+/** Partial events that are never completed are evicted. */
 const KEPT = { max: 16, ttl: 60_000 };
 
-/** An assembler that holds nothing yet. Parts come in order, since they have one key; they may come twice. */
+/** Creates an empty assembler. Chunks arrive in order, because they share a key, but may arrive twice. */
 export function createAssembler(): Assembler {
   const begun = new LRUCache<string, Buffer>(KEPT);
   return {

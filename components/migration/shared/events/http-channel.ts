@@ -17,11 +17,11 @@ import {
   type Receiver,
 } from './channel.js';
 
-/** The file of `--http-config`. */
+/** Schema of the `--http-config` file. */
 export const httpConfigSchema = z.strictObject({
   host: z.string().default('127.0.0.1'),
   port: z.int(),
-  /** Files. Without them, something in front has to end TLS. */
+  /** File paths. Without them, a proxy must terminate TLS. */
   tls: z.strictObject({ cert: z.string(), key: z.string() }).optional(),
   peers: z.record(
     z.string(),
@@ -43,7 +43,7 @@ const TRY_AGAIN = [408, 425, 429];
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
 
-/** Listens for events of the peers, and sends to them by name. */
+/** Listens for events from peers, and sends events to them by name. */
 export async function openHttpChannel(
   { host, port, tls, peers }: HttpConfig,
   receive: Receiver,
@@ -70,13 +70,13 @@ export async function openHttpChannel(
         signal: AbortSignal.timeout(ANSWER_MS),
       };
       const { statusCode, body: answer } = await request(peer.url, options).catch((error: Error) => {
-        throw new PeerUnavailable(`${to} does not answer: ${error.message}`);
+        throw new PeerUnavailable(`${to} is not responding: ${error.message}`);
       });
       await answer.dump();
       if (statusCode >= 500 || TRY_AGAIN.includes(statusCode))
-        throw new PeerUnavailable(`${to} answers ${statusCode}`);
+        throw new PeerUnavailable(`${to} returned ${statusCode}`);
       if (statusCode >= 300)
-        throw new SendRefused(`${to} answers ${statusCode}; compare its URL and token in --http-config`);
+        throw new SendRefused(`${to} returned ${statusCode}; check its URL and token in --http-config`);
     },
     close: () =>
       new Promise((resolve) => {

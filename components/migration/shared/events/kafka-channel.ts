@@ -19,7 +19,7 @@ const file = z
   .transform((path) => readFileSync(path))
   .optional();
 
-/** The file of `--kafka-config`. */
+/** Schema of the `--kafka-config` file. */
 export const kafkaConfigSchema = z.strictObject({
   brokers: z.array(z.string()).min(1),
   tls: z.strictObject({ ca: file, cert: file, key: file }).optional(),
@@ -30,24 +30,23 @@ export const kafkaConfigSchema = z.strictObject({
       password: z.string(),
     })
     .optional(),
-  /** The consumer group, where access rules prescribe one. */
+  /** The consumer group, if the ACLs require a specific one. */
   group: z.string().optional(),
 });
 
-/** What is consumed. */
 export interface Subscription {
   group: string;
-  /** Chooses among the topics that exist. It is asked again from time to time. */
+  /** Selects from the existing topics. Called periodically. */
   topics(existing: readonly string[]): string[];
-  /** Records of other event types are passed over unread. */
+  /** Records of other event types are skipped without being parsed. */
   wants(type: string | undefined): boolean;
   receive: Receiver;
   log: Logger;
 }
 
-/** A channel whose addresses are topics. */
+/** A channel that is addressed by topic. */
 export interface KafkaChannel extends Channel {
-  /** The topics that existed at the last look. */
+  /** The topics that existed at the last poll. */
   topics(): readonly string[];
 }
 
@@ -55,7 +54,7 @@ const RETRY_MS = 2000;
 const LOOK_MS = 10_000;
 const ALL_REPLICAS = -1;
 
-/** Connects, and consumes until it is closed. Rejects while no broker answers. */
+/** Connects and consumes until the channel is closed. Rejects if no broker responds. */
 export async function openKafkaChannel(
   { brokers, group, ...security }: z.infer<typeof kafkaConfigSchema>,
   subscription: Subscription,
@@ -71,12 +70,12 @@ export async function openKafkaChannel(
   const producer = new Producer({ ...options, serializers: stringSerializers });
   const closing = new AbortController();
 
-  /** Ends when the choice of topics changes, when the broker is lost, or when a record could not be handed on. */
+  /** Ends when the selected topics change, the broker connection is lost, or a record cannot be delivered. */
   async function session(): Promise<void> {
     const chosen = async (): Promise<string[]> =>
       subscription.topics((existing = await listTopics(options))).sort();
     const topics = await chosen();
-    if (topics.length === 0) throw new Error('none of its topics exists');
+    if (topics.length === 0) throw new Error('none of the expected topics exists');
     const consumer = new Consumer({
       ...options,
       groupId: group ?? subscription.group,
@@ -102,7 +101,7 @@ export async function openKafkaChannel(
     while (!closing.signal.aborted) {
       await session().catch(async (error: Error) => {
         if (closing.signal.aborted) return;
-        subscription.log.warn(`cannot consume from Kafka, trying again: ${error.message}`);
+        subscription.log.warn(`cannot consume from Kafka, retrying: ${error.message}`);
         await sleep(RETRY_MS);
       });
     }
@@ -141,7 +140,7 @@ async function listTopics(options: BaseOptions): Promise<string[]> {
   }
 }
 
-/** An offset is committed only after the receiver has taken all that comes before it. */
+/** Commits an offset only after the receiver has accepted every record before it. */
 async function consume(consumer: Consumer, topics: string[], subscription: Subscription): Promise<void> {
   const stream = await consumer.consume({
     topics,

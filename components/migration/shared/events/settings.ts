@@ -3,19 +3,23 @@ import type { z } from 'zod';
 import { group, optional } from '../../../../runtime/options/option.js';
 import { path } from '../../../../runtime/options/types.js';
 
-/** Where a program finds its transports. They are files, since they hold credentials. */
+/** The transport options. They are file paths, because the configuration contains credentials. */
 export const EVENT_TRANSPORTS = group('CloudEvents', {
   'kafka-config': optional(path, {
-    means: 'JSON file with the brokers and the credentials for them',
+    means: 'JSON file with the Kafka brokers and their credentials',
     see: 'migration-events.md',
   }),
   'http-config': optional(path, {
-    means: 'JSON file with the port to listen on, and URL and token of each peer',
+    means: 'JSON file with the port to listen on and each peer\'s URL and token',
     see: 'migration-events.md',
   }),
 });
 
-/** Reads such a file. @throws Error that names the field, and quotes nothing of the file */
+/**
+ * Reads and validates a transport configuration file.
+ *
+ * @throws an Error that names the invalid field without quoting the file's contents
+ */
 export function readTransportConfig<T>(file: string, schema: z.ZodType<T>): T {
   const text = readFileSync(file, 'utf8');
   let value: unknown;
