@@ -184,12 +184,12 @@ function skipOf(action: Action, { mode }: Snapshot, leftOut: readonly string[]):
   const hook = hookOf(action);
   if (hook !== undefined && !runsIn(hook, mode)) {
     const now = mode === undefined ? 'the execution sets no mode' : `the mode is ${mode}`;
-    return { reason: 'OtherMode', message: `a ${action.hookType} hook, and ${now}` };
+    return { reason: 'OtherMode', message: `this is a ${action.hookType} hook, but ${now}` };
   }
   if (!leftOut.includes(action.name)) return undefined;
   return {
     reason: 'NoDelete',
-    message: `mode Delete does not tell how an action of type ${action.type} is taken back; give the workflow an action for it with when: mode == "delete"`,
+    message: `mode Delete cannot derive a deletion for an action of type ${action.type}; add an action to the workflow with when: mode == "delete"`,
   };
 }
 
