@@ -1,6 +1,6 @@
 /**
- * What a run executes, as it was when the run started: later edits of plan and workflows do not touch it, and a revert
- * needs nothing else (S5.3).
+ * A snapshot records what a run executes, as of its start. Later edits to the plan or its workflows do not affect the
+ * run, and a revert needs nothing else (S5.3).
  */
 import { createHash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -27,22 +27,22 @@ import type {
   Scalar,
 } from '../types.js';
 
-/** A workflow as it was at the start. */
+/** A workflow as of the start of the run. */
 export interface WorkflowSnapshot {
   uid: string;
   generation: number;
-  /** In mode Delete of a workflow that defines no deletion: what was derived from it. */
+  /** In Delete mode, this is the derived spec if the workflow defines no deletion. */
   spec: DRWorkflowSpec;
-  /** Mode Delete: actions that are left out. */
+  /** Delete mode: the names of the skipped actions. */
   skipped?: string[];
 }
 
-/** A value that was taken from an object before the start. */
+/** A parameter value that was read from an object before the run started. */
 export interface ResolvedValue {
-  /** Of the parameter. */
+  /** Field path of the parameter. */
   path: string;
   name: string;
-  /** The object and the field. */
+  /** The source object and field. */
   from: string;
   uid?: string;
   resourceVersion?: string;
@@ -53,9 +53,9 @@ export interface Snapshot {
   plan: { name: string; namespace: string; uid: string; generation: number; spec: DRPlanSpec };
   /** By {@link workflowKey}. */
   workflows: Record<string, WorkflowSnapshot>;
-  /** Parameters of the execution; win over all others. */
+  /** The execution's parameters, which override all others. */
   params: Parameter[];
-  /** Where values of parameters were taken from; they are plain values in this snapshot. */
+  /** The sources of `valueFrom` parameters. In the snapshot, those parameters are plain values. */
   resolved?: ResolvedValue[];
   operation: 'Execute' | 'Revert';
   mode?: Mode;
@@ -67,11 +67,11 @@ export type SnapshotPart =
   | { encoding: 'json'; snapshot: unknown }
   | { encoding: 'gzip'; index: number; total: number; data: string };
 
-/** Largest snapshot, as canonical JSON, that a run may have (S5.20). */
+/** Maximum size of a snapshot, as canonical JSON (S5.20). */
 export const MAX_SNAPSHOT_BYTES = 8 * 1024 * 1024;
-/** From here on a snapshot is stored compressed. */
+/** Larger snapshots are stored compressed. */
 const MAX_PLAIN_BYTES = 256 * 1024;
-/** Well below the 1.5 MiB that etcd takes for one object. */
+/** Well below etcd's limit of 1.5 MiB per object. */
 const MAX_PART_CHARACTERS = 900 * 1024;
 
 /** Key of a workflow in a snapshot: `<namespace>/<name>`. */
@@ -79,7 +79,10 @@ export function workflowKey(ref: { name: string; namespace: string }): string {
   return `${ref.namespace}/${ref.name}`;
 }
 
-/** Puts a snapshot together. `lookup` finds the workflows that the plan refers to; the missing ones are listed. */
+/**
+ * Builds a snapshot. `lookup` finds the workflows that the plan refers to. Those it cannot find are returned in
+ * `missing`.
+ */
 export function takeSnapshot(input: {
   plan: DRPlan;
   execution: DRPlanExecution;
@@ -116,7 +119,7 @@ export function takeSnapshot(input: {
     workflows,
     params: [
       ...(execution.spec.params ?? []),
-      // As with the original, a mode is a parameter too.
+      // As in bcs-drplan-controller, the mode is also a parameter.
       ...(execution.spec.mode === undefined ? [] : [{ name: 'mode', value: modeText(execution.spec.mode) }]),
     ],
     operation: execution.spec.operationType,
@@ -135,10 +138,10 @@ function deletingOf(spec: DRWorkflowSpec): Pick<WorkflowSnapshot, 'spec' | 'skip
 const digestOf = (json: string): string => createHash('sha256').update(json).digest('hex');
 
 /**
- * Splits a snapshot into parts that each fit a ControllerRevision. Small ones stay readable; from 256 KiB on they are
- * compressed.
+ * Splits a snapshot into parts that each fit in a ControllerRevision. Snapshots up to 256 KiB stay readable; larger
+ * ones are compressed.
  *
- * @returns the parts, or a problem `SnapshotTooLarge` above {@link MAX_SNAPSHOT_BYTES}
+ * @returns the parts, or a `SnapshotTooLarge` problem above {@link MAX_SNAPSHOT_BYTES}
  */
 export function encodeSnapshot(
   snapshot: Snapshot,
@@ -153,8 +156,7 @@ export function encodeSnapshot(
         path: '',
         reason: 'SnapshotTooLarge',
         message:
-          `plan "${snapshot.plan.name}" with its workflows and parameters takes ${mebibytes(size)} MiB; ` +
-          `a run may have ${mebibytes(MAX_SNAPSHOT_BYTES)} MiB: move large manifests or bodies out of the workflows, or split the plan`,
+          `plan "${snapshot.plan.name}" with its workflows and parameters takes ${mebibytes(size)} MiB; the limit for a run is ${mebibytes(MAX_SNAPSHOT_BYTES)} MiB: move large manifests or bodies out of the workflows, or split the plan`,
       },
     };
   }
@@ -174,16 +176,16 @@ export function encodeSnapshot(
 const mebibytes = (bytes: number): string => (bytes / 1024 / 1024).toFixed(1);
 
 /**
- * Puts parts together again, in any order.
+ * Reassembles a snapshot from its parts, given in any order.
  *
- * @throws Error when a part is missing or unreadable, or when the content does not have the digest
+ * @throws Error if a part is missing or unreadable, or if the content does not match the digest
  */
 export function decodeSnapshot(parts: readonly unknown[], digest: string): Snapshot {
   const json = joinParts(parts);
   const found = digestOf(json);
   if (found !== digest) {
     throw new Error(
-      `snapshot has SHA-256 ${found}, recorded is ${digest}: its ControllerRevision was changed or belongs to another run`,
+      `snapshot has SHA-256 ${found}, expected ${digest}: its ControllerRevision was modified or belongs to another run`,
     );
   }
   return JSON.parse(json) as Snapshot;
@@ -203,7 +205,7 @@ function joinParts(parts: readonly unknown[]): string {
   }
   const present = ordered.filter((data) => data !== undefined).length;
   if (present !== total) throw new Error(`snapshot has ${present} of ${total} parts`);
-  // The limit bounds what a tampered part can inflate to.
+  // The limit prevents a tampered part from acting as a decompression bomb.
   return gunzipSync(Buffer.from(ordered.join(''), 'base64'), {
     maxOutputLength: MAX_SNAPSHOT_BYTES,
   }).toString('utf8');
@@ -243,7 +245,7 @@ export function parametersAt(snapshot: Snapshot, at: { stage: number; workflow: 
   );
 }
 
-/** An action at a position, with those of the parameters that it, its `when` or its custom rollback uses. */
+/** Builds an action's body: the action plus the parameters that it, its `when` or its custom rollback uses. */
 export function bodyOf(
   snapshot: Snapshot,
   at: { stage: number; workflow: number },
@@ -258,14 +260,17 @@ export function bodyOf(
   };
 }
 
-/** Merges the parameters that conditions of stages see: those of the plan and of the execution. */
+/** Merges the parameters available to stage conditions: the plan's and the execution's. */
 export const stageParameters = (snapshot: Snapshot): MergedParameters =>
   mergeParameters(
     { workflow: [], plan: snapshot.plan.spec.globalParams ?? [], execution: snapshot.params },
     { at: 'start', paths: { plan: 'plan.spec.globalParams', execution: 'execution.spec.params' } },
   );
 
-/** What the field manager of an action ends in: names, not positions, so that it outlives changes around the action. */
+/**
+ * The suffix of an action's field manager. It is based on names, not positions, so it survives changes to other
+ * actions.
+ */
 export function managerAt(
   snapshot: Snapshot,
   at: { stage: number; workflow: number },
@@ -286,10 +291,10 @@ export function managerAt(
 }
 
 /**
- * The action at a position with its parameters: what a run carries inline, or an activity works out for itself from the
- * snapshot.
+ * Returns the body of the action at a position. A run either inlines this value or leaves the activity to derive it
+ * from the snapshot.
  *
- * @throws Error when the snapshot has no such action: it is not the snapshot of this run
+ * @throws Error if there is no such action, which means that the snapshot belongs to another run
  */
 export function resolveBody(snapshot: Snapshot, at: ActionAddress): ActionBody {
   const ref = workflowAt(snapshot, at);

@@ -1,21 +1,24 @@
-/** What a task shows of other actions: what is read of them, and no more. */
+/** Builds a task's view of the other actions, which contains only the data that the task reads. */
 import { arePacked, packPhases } from './packed-phases.js';
 import type { ActionInput, OutputViews, Reads, StageInput } from './run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
 
-/** Views of other actions, as a task carries them. */
+/** The outputs and phases of other actions, as they are sent in a task. */
 export interface Views {
   outputs: OutputViews;
-  /** Phases that a condition asks for, by name. */
+  /** The phases that a condition reads, by name. */
   phases: Record<string, string>;
-  /** Phases of all actions of the workflow, where a condition goes through them and they are too many to be named. */
+  /**
+   * The phases of all actions in the workflow, if a condition iterates over them and there are too many to send by
+   * name.
+   */
   packedPhases?: string;
 }
 
 /**
- * What an action sees of the others of its workflow when it is carried out.
+ * Builds the view that an action has of the other actions in its workflow when it runs.
  *
- * @param actions of its workflow, by position
+ * @param actions the statuses of the workflow's actions, by position
  */
 export function viewsOf(
   input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
@@ -25,7 +28,7 @@ export function viewsOf(
   return isEarlier(input) ? wholeViews(input.uses ?? [], actions) : viewsFor(input.reads, actions, self);
 }
 
-/** The same when it is undone: its own rollback may read the action itself. */
+/** Builds the view for undoing an action. A custom rollback may also read the action's own outputs. */
 export function undoViewsOf(
   input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads' | 'rollback'>,
   actions: readonly ActionStatus[],
@@ -37,7 +40,7 @@ export function undoViewsOf(
   return wholeViews([...(input.uses ?? []), ...names], actions);
 }
 
-/** What the condition of a stage sees of the stages of its plan. */
+/** Builds the view that a stage's condition has of the plan's stages. */
 export function stageViewsOf(
   { when, whenReads }: Pick<StageInput, 'when' | 'whenReads'>,
   stages: readonly StageStatus[],
@@ -51,7 +54,7 @@ export function stageViewsOf(
   return { phases: Object.fromEntries(seen.map(({ name, phase }) => [name, phase])) };
 }
 
-/** Whether an action reads any of these when it is carried out. */
+/** Whether an action reads any of the named actions when it runs. */
 export function readsAny(
   input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
   names: ReadonlySet<string>,
@@ -62,11 +65,10 @@ export function readsAny(
   return [...Object.keys(reads?.outputs ?? {}), ...(reads?.phases ?? [])].some((name) => names.has(name));
 }
 
-/** Runs of earlier releases do not say what is read of the actions that they name. */
+/** Runs started by earlier releases list the actions that they read (`uses`), but not the fields. */
 const isEarlier = ({ reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>): boolean =>
   reads === undefined && undoReads === undefined;
 
-/** What an action with these reads sees of its workflow. */
 function viewsFor(reads: Reads | undefined, actions: readonly ActionStatus[], self?: number): Views {
   const outputs: OutputViews = {};
   const phases: Record<string, string> = {};
@@ -96,7 +98,7 @@ function viewsFor(reads: Reads | undefined, actions: readonly ActionStatus[], se
   };
 }
 
-/** All that actions of these names have put out. */
+/** Views with all outputs of the named actions. */
 function wholeViews(names: readonly string[], actions: readonly ActionStatus[]): Views {
   const seen = actions.filter(({ name }) => names.includes(name));
   return {
@@ -105,21 +107,21 @@ function wholeViews(names: readonly string[], actions: readonly ActionStatus[]):
   };
 }
 
-/** An action with what these paths lead to. */
+/** The view of one action, limited to the given output paths. */
 function viewOf({ phase, outputs = {} }: ActionStatus, paths: readonly string[]): OutputViews[string] {
   if (paths.includes('')) return { phase, ...outputs };
   const view: Record<string, unknown> = { phase };
   const missing: string[] = [];
   for (const path of paths) if (!pick(outputs, view, path.split('.'))) missing.push(path);
-  // What is there in its place, by name: for the message to the author.
+  // For a missing path, include the keys that do exist, so that the error message can list them.
   for (const path of missing) nameOthers(outputs, view, path.split('.'));
   return view as OutputViews[string];
 }
 
 /**
- * Copies what a path leads to. Lists keep the places of their items: what is not read of them is null.
+ * Copies the value at a path. List items keep their indexes, and unread items become null.
  *
- * @returns false where the path leads nowhere
+ * @returns false if the path does not exist
  */
 function pick(
   from: unknown,
@@ -159,7 +161,7 @@ function own(object: unknown, key: string): unknown {
   return isRecord(object) && Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
-/** Items before the one that is put are null rather than holes, which JSON has not. */
+/** Pads a list with nulls up to the index, because JSON has no sparse arrays. */
 function put(into: Record<string, unknown>, key: string, value: unknown): void {
   if (Array.isArray(into)) {
     const index = Number(key);

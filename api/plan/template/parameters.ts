@@ -3,9 +3,9 @@ import type { Problem } from '../../core/problem.js';
 import type { Parameter, Scalar } from '../schema/common.js';
 import { checkValueFrom, isPending } from './value-from.js';
 
-/** Parameter lists that apply to one use of a workflow, lowest first. */
+/** The parameter lists that apply to one use of a workflow, lowest precedence first. */
 export interface ParameterLevels {
-  /** Declarations of the workflow, with their defaults. */
+  /** The workflow's declarations, with their defaults. */
   workflow: readonly Parameter[];
   /** `globalParams` of the plan. */
   plan?: readonly Parameter[];
@@ -15,20 +15,21 @@ export interface ParameterLevels {
   execution?: readonly Parameter[];
 }
 
-/** How parameters are merged. */
 export interface MergeOptions {
   /**
-   * `plan`: a plan is checked; an unmet `required` only warns, since an execution may still give the value.
-   * `start`: a run is about to start; it is an error.
+   * `plan`: a plan is being validated. A missing `required` value is only a warning, because an execution may still
+   * provide it. `start`: a run is about to start, so it is an error.
    */
   at: 'plan' | 'start';
-  /** Field path of each list, for problems. Defaults: the paths of the fields in their own object. */
+  /** The field path of each list, for reporting problems. Defaults to each field's path in its own object. */
   paths?: Partial<Record<keyof ParameterLevels, string>>;
 }
 
-/** Outcome of a merge. */
 export interface MergedParameters {
-  /** Value by name, without a prototype: a parameter may be called `__proto__`. Names without a value are absent. */
+  /**
+   * Values by name. The object has no prototype, because a parameter may be named `__proto__`. Parameters without a
+   * value are absent.
+   */
   values: Record<string, Scalar>;
   /** Names whose value is looked up when a run starts. */
   pending: ReadonlySet<string>;
@@ -54,15 +55,16 @@ interface Candidate {
 }
 
 /**
- * Merges the parameters of one use of a workflow, low to high: workflow default, plan, stage reference, execution;
- * `value ?? default` in each, and an entry with neither overrides nothing (S2.1).
+ * Merges the parameters of one use of a workflow. In increasing precedence: workflow default, plan, stage reference,
+ * execution. Each level contributes `value ?? default`, and an entry with neither overrides nothing (S2.1).
  *
- * The type is the one that the workflow declares; without a declaration the type of the highest entry that gives
- * one; string where none does. An empty string is a value, but does not satisfy `required`.
- * Never throws; what is wrong is in `problems`, with reasons `MissingParameter`, `InvalidParameter`,
- * `UnsupportedField` and those of `checkValueFrom` (errors), `UnknownParameter` (a stage gives what the workflow does not declare) and
- * `DuplicateParameter` (warnings). For plan and execution parameters see {@link unknownParameters}: whether they
- * are known depends on every workflow of the plan.
+ * The type is the one that the workflow declares. Without a declaration, it comes from the highest entry that sets one,
+ * and defaults to string. An empty string is a value but does not satisfy `required`.
+ *
+ * Never throws. `problems` contains the errors `MissingParameter`, `InvalidParameter`, `UnsupportedField` and those of
+ * `checkValueFrom`, and the warnings `UnknownParameter` (a stage sets a parameter that the workflow does not declare)
+ * and `DuplicateParameter`. Plan and execution parameters are checked by {@link unknownParameters}, because that
+ * requires all workflows of the plan.
  */
 export function mergeParameters(levels: ParameterLevels, options: MergeOptions): MergedParameters {
   const problems: Problem[] = [];
@@ -80,7 +82,7 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
           severity: 'warning',
           path,
           reason: 'DuplicateParameter',
-          message: `parameter "${name}" is given twice in this list; the last entry counts, remove the other`,
+          message: `parameter "${name}" appears twice in this list; the last entry is used, so remove the other`,
         });
       }
       seen.add(name);
@@ -117,8 +119,8 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
 }
 
 /**
- * Warns about parameters that no workflow of the plan knows: most likely a typing mistake (S2.5).
- * `known` holds the names that workflows declare or use; `path` is the field path of the list.
+ * Warns about parameters that no workflow of the plan knows, which are most likely typos (S2.5). `known` contains the
+ * names that the workflows declare or use. `path` is the field path of the list.
  */
 export function unknownParameters(
   entries: readonly Parameter[],
@@ -131,8 +133,8 @@ export function unknownParameters(
 }
 
 /**
- * Warns about values and defaults that hold a placeholder: values go in once, so it stays the text that it is (S2.6).
- * For the lists that a person has written; `path` is the field path of the list.
+ * Warns about values and defaults that contain a placeholder. Values are substituted only once, so the placeholder
+ * stays literal (S2.6). Intended for user-written lists. `path` is the field path of the list.
  */
 export function literalPlaceholders(entries: readonly Parameter[], path: string): Problem[] {
   return entries.flatMap((entry, index): Problem[] => {
@@ -150,14 +152,14 @@ export function literalPlaceholders(entries: readonly Parameter[], path: string)
   });
 }
 
-/** The first placeholder that a value holds. */
+/** The first placeholder in a value. */
 export function placeholderIn(value: Scalar | null | undefined): string | undefined {
   return typeof value === 'string' ? findPlaceholders(value).placeholders[0]?.text : undefined;
 }
 
-/** What is said of a parameter whose value holds a placeholder. */
+/** The warning message for a parameter whose value contains a placeholder. */
 export const describeLiteral = (name: string, placeholder: string): string =>
-  `the value of parameter "${name}" holds ${placeholder}, which stays this text: values are not filled in again; give the value itself, or write the placeholder where the parameter is used`;
+  `the value of parameter "${name}" contains ${placeholder}, which stays literal because values are not rendered; set the actual value, or put the placeholder where the parameter is used`;
 
 function apply(candidates: Map<string, Candidate>, entry: Parameter, path: string, declares: boolean): void {
   const previous = candidates.get(entry.name);
@@ -180,12 +182,12 @@ const declaredPending = (name: string, path: string): Problem => ({
   severity: 'error',
   path: `${path}.valueFrom`,
   reason: 'UnsupportedField',
-  message: `parameter "${name}" is declared here and cannot take its value from an object; write valueFrom in globalParams or params of a plan, or in an execution`,
+  message: `parameter "${name}" is declared here and cannot take its value from an object; use valueFrom in a plan's globalParams or params, or in an execution`,
 });
 
 const DECIMAL = /^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$/;
 
-/** The value in its declared type, or undefined when it cannot be that. */
+/** Converts a value to its declared type. Returns undefined if that is not possible. */
 function coerce(value: Scalar, type: Parameter['type']): Scalar | undefined {
   switch (type) {
     case undefined:
@@ -195,7 +197,7 @@ function coerce(value: Scalar, type: Parameter['type']): Scalar | undefined {
       if (typeof value === 'boolean') return undefined;
       if (typeof value === 'string' && !DECIMAL.test(value)) return undefined;
       const number = Number(value);
-      // Beyond 2^53 digits would change silently.
+      // Above 2^53, digits would change silently.
       const exact = Number.isInteger(number) ? Number.isSafeInteger(number) : Number.isFinite(number);
       return exact ? number : undefined;
     }
@@ -210,8 +212,8 @@ function coerce(value: Scalar, type: Parameter['type']): Scalar | undefined {
 }
 
 const ALLOWED = {
-  string: 'text',
-  number: 'a number that can be kept exactly, such as 3 or 1.5',
+  string: 'a string',
+  number: 'an exactly representable number, such as 3 or 1.5',
   boolean: 'true or false',
 } as const;
 
@@ -225,17 +227,17 @@ function invalid(name: string, value: Scalar, candidate: Candidate): Problem {
     severity: 'error',
     path: candidate.valuePath,
     reason: 'InvalidParameter',
-    message: `parameter "${name}" is declared as ${type}, but its value is ${shown}; allowed is ${allowed}`,
+    message: `parameter "${name}" is declared as ${type}, but its value is ${shown}; expected ${allowed}`,
   };
 }
 
 function missing(name: string, candidate: Candidate, at: MergeOptions['at']): Problem {
-  const empty = candidate.value === '' ? 'its value is empty' : 'no level gives it a value';
+  const empty = candidate.value === '' ? 'it has no value at any level' : 'no level gives it a value';
   return {
     severity: at === 'plan' ? 'warning' : 'error',
     path: candidate.path,
     reason: 'MissingParameter',
-    message: `parameter "${name}" is required, but ${empty}; give it in the plan, in the stage or in spec.params of the execution`,
+    message: `parameter "${name}" is required, but ${empty}; set it in the plan, the stage or spec.params of the execution`,
   };
 }
 

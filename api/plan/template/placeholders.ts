@@ -1,40 +1,43 @@
 import type { Problem } from '../../core/problem.js';
 import type { Scalar } from '../schema/common.js';
 
-/** Names beside `params` and `outputs` that a placeholder may use (S2.7). */
+/** The names other than `params` and `outputs` that a placeholder may use (S2.7). */
 export type BuiltIn = 'planName' | 'executionName' | 'operation' | 'mode';
 
-/** What a placeholder stands for. */
+/** What a placeholder refers to. */
 export type Reference =
   | { kind: 'param'; name: string }
   | { kind: 'output'; action: string; path: string[] }
   | { kind: 'builtIn'; name: BuiltIn };
 
-/** A placeholder found in a text. */
+/** A placeholder found in a string. */
 export interface Placeholder {
   /** Offset of its first character. */
   start: number;
   /** Offset after its last character. */
   end: number;
-  /** As it is written. */
+  /** The placeholder's source text. */
   text: string;
   reference: Reference;
   /** Value of `| default …`. */
   fallback?: Scalar;
 }
 
-/** What a text holds. */
+/** The result of scanning a string for placeholders. */
 export interface FoundPlaceholders {
-  /** In the order of the text; they never overlap. */
+  /** In source order. They never overlap. */
   placeholders: Placeholder[];
-  /** Error `InvalidPlaceholder`; warning `SuspectPlaceholder`. Paths are empty: the caller knows the field. */
+  /**
+   * The error `InvalidPlaceholder` or the warning `SuspectPlaceholder`. Paths are empty, because only the caller knows
+   * the field.
+   */
   problems: Problem[];
 }
 
 const NAME = String.raw`[A-Za-z0-9_][A-Za-z0-9_-]*`;
 const ROOTS = 'params|outputs|planName|executionName|operation|mode';
 const REFERENCE = `(?:params\\.(?<param>${NAME})|outputs\\.(?<action>${NAME})(?<path>(?:\\.${NAME})+)|(?<builtIn>planName|executionName|operation|mode))`;
-// Inside a JSON or YAML string the quotes of the default may be written with a backslash.
+// Inside a JSON or YAML string, the quotes around the default may be backslash-escaped.
 const LITERAL =
   String.raw`"(?:[^"\\\n]|\\.)*"|\\"[^"\\\n]*\\"|` +
   '`[^`\\n]*`' +
@@ -45,18 +48,19 @@ const BRACES = new RegExp(
 );
 const PARENTHESES = new RegExp(String.raw`\$\(${REFERENCE}\)`, 'y');
 const BEGINS_LIKE_OURS = new RegExp(String.raw`\{\{-?[ \t]*\.(?:${ROOTS})(?![A-Za-z0-9_])`, 'y');
-// `.Values.params` and `$x.mode` belong to others: ours has nothing before its dot.
+// `.Values.params` and `$x.mode` belong to other template languages. A Drover reference has nothing before its leading
+// dot.
 const NAMES_OURS = new RegExp(String.raw`(?<![\w)\]$.-])\.(?:${ROOTS})(?![\w-])`);
-/** More problems of one text than anyone reads; each costs a count of its lines. */
+/** Limits the problems reported per string. More would not be read, and each requires counting lines. */
 const MAX_PROBLEMS = 50;
 const QUOTED = /"(?:[^"\\]|\\.)*"|`[^`]*`/g;
 
 /**
- * Finds the placeholders of a text: `{{ .params.x }}`, `{{ .params.x | default "3" }}`, `$(params.x)`, and the same
- * for `planName`, `executionName`, `operation`, `mode` and `outputs.<action>.<field>…` (S2.7).
+ * Finds the placeholders in a string: `{{ .params.x }}`, `{{ .params.x | default "3" }}`, `$(params.x)`, and the same
+ * forms for `planName`, `executionName`, `operation`, `mode` and `outputs.<action>.<field>…` (S2.7).
  *
- * Any other `{{ }}` that names one of these is an error, so that nothing is silently left out; every other `{{ }}`
- * and `$( )` is literal text. Takes time linear in the length of the text.
+ * Any other `{{ }}` that uses one of these names is an error, so that nothing is silently left unrendered. All
+ * remaining `{{ }}` and `$( )` are literal text. Runs in time linear in the length of the string.
  */
 export function findPlaceholders(text: string): FoundPlaceholders {
   const placeholders: Placeholder[] = [];
@@ -101,23 +105,23 @@ export function findPlaceholders(text: string): FoundPlaceholders {
   return { placeholders, problems };
 }
 
-/** What a value refers to. */
+/** The parameters and outputs that a value refers to. */
 export interface References {
-  /** Parameters that are named. */
+  /** The referenced parameters. */
   params: Set<string>;
-  /** Those of them that are named at least once without a default: they must have a value. */
+  /** The parameters referenced at least once without a default. They must have a value. */
   requiredParams: Set<string>;
-  /** Actions whose outputs are named. */
+  /** The actions whose outputs are referenced. */
   outputs: Set<string>;
-  /** Which of their outputs, as paths such as `httpResponse.statusCode`. */
+  /** The referenced output paths, such as `httpResponse.statusCode`, by action. */
   outputPaths: Map<string, Set<string>>;
-  /** Problems of the placeholders, each with the path of its string. */
+  /** Placeholder problems, each with the field path of its string. */
   problems: Problem[];
 }
 
 /**
- * Collects what the strings of a JSON value refer to, keys of objects included. `path` is the field path of the
- * value itself, for problems.
+ * Collects the references in all strings of a JSON value, including object keys. `path` is the field path of the value,
+ * for reporting problems.
  */
 export function referencesOf(value: unknown, path = ''): References {
   const references: References = {
@@ -131,7 +135,7 @@ export function referencesOf(value: unknown, path = ''): References {
   return references;
 }
 
-/** Line and column, counted from 1, of an offset. */
+/** The 1-based line and column of an offset. */
 export function positionOf(text: string, offset: number): { line: number; column: number } {
   const before = text.slice(0, offset);
   const lineStart = before.lastIndexOf('\n') + 1;
@@ -199,7 +203,7 @@ function invalid(text: string, start: number, written: string): Problem {
     severity: 'error',
     path: '',
     reason: 'InvalidPlaceholder',
-    message: `line ${line}: ${shown} cannot be filled in; allowed are {{ .params.NAME }}, {{ .params.NAME | default "VALUE" }}, {{ .outputs.ACTION.FIELD }}, {{ .planName }}, {{ .executionName }}, {{ .operation }} and {{ .mode }}, where names hold letters, digits, "_" and "-"`,
+    message: `line ${line}: ${shown} is not a valid placeholder; use {{ .params.NAME }}, {{ .params.NAME | default "VALUE" }}, {{ .outputs.ACTION.FIELD }}, {{ .planName }}, {{ .executionName }}, {{ .operation }} or {{ .mode }}, with names of letters, digits, "_" and "-"`,
   };
 }
 
@@ -210,6 +214,6 @@ function suspect(text: string, start: number): Problem {
     severity: 'warning',
     path: '',
     reason: 'SuspectPlaceholder',
-    message: `line ${line}: ${shown}… looks like a placeholder but is not one and stays as it is; write $(params.NAME), where names hold letters, digits, "_" and "-"`,
+    message: `line ${line}: ${shown}… looks like a placeholder but is left as literal text; use $(params.NAME), with a name of letters, digits, "_" and "-"`,
   };
 }

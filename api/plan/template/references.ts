@@ -1,4 +1,4 @@
-/** What actions refer to, and whether it can be there when they run (S2.10). */
+/** Finds what actions refer to, and checks that it will be available when they run (S2.10). */
 import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor, isActionType } from '../actions/table.js';
 import { hookOf, rankOf, sequenceOf, waitsOf } from '../order/hooks.js';
@@ -10,27 +10,30 @@ import type { Action, ActionType, Scalar } from '../types.js';
 import { whenReferences } from '../when/when.js';
 import type { OutputReads } from '../when/when-outputs.js';
 
-/** A place that names parameters and outputs. */
+/** The parameters, outputs and phases that one field refers to. */
 export interface Mention {
   path: string;
   params: ReadonlySet<string>;
-  /** Those that must have a value: named at least once without a default. */
+  /** The parameters that must have a value, because they are referenced at least once without a default. */
   requiredParams: ReadonlySet<string>;
   outputs: ReadonlySet<string>;
-  /** What of them. */
+  /** The paths read within those outputs. */
   outputReads: OutputReads;
   /** Actions (in an action) or stages (in a stage) whose phase is read. */
   phases: ReadonlySet<string>;
-  /** Roots that are read as a whole. */
+  /** The roots that are read as a whole instead of by a fixed key. */
   dynamic: ReadonlySet<'params' | 'outputs' | 'phases'>;
   problems: Problem[];
-  /** A rollback runs after everything, so it may read what comes later, and the action itself. */
+  /** A rollback runs after all actions, so it may read later actions and its own action. */
   isRollback: boolean;
-  /** Asked before the action, and not when it is undone. */
+  /** A condition is evaluated before the action runs, but not when it is undone. */
   isCondition?: true;
 }
 
-/** The places of an action that may hold placeholders: the block of its type, `target`, `when`, and its custom rollback. */
+/**
+ * Collects the references in each part of an action that can have them: its block, `target`, `when` and its custom
+ * rollback.
+ */
 export function mentionsOf(action: Action, path: string): Mention[] {
   const mentions = blockMentions(action, path, false);
   if (action.when !== undefined) mentions.push(whenMention(action.when, `${path}.when`));
@@ -54,7 +57,7 @@ function blockMentions(action: Action, path: string, isRollback: boolean): Menti
   return action.target === undefined ? [own] : [own, mention(action.target, `${path}.target`)];
 }
 
-/** What the `when` of an action or a stage refers to. An expression that cannot be read refers to nothing. */
+/** Collects the references in the `when` of an action or stage. An expression that does not parse has none. */
 export function whenMention(expression: string, path: string): Mention {
   const found = whenReferences(expression);
   const guarded = new Set([...expression.matchAll(/\bhas\(\s*params\.(\w+)\s*\)/g)].map((match) => match[1]));
@@ -68,7 +71,7 @@ export function whenMention(expression: string, path: string): Mention {
   };
 }
 
-/** Values of the parameters that are named, all of them when a place reads them as a whole. */
+/** Returns the values of the referenced parameters, or of all parameters if a field reads `params` as a whole. */
 export function valuesUsed(
   mentions: readonly Mention[],
   values: Readonly<Record<string, Scalar>>,
@@ -85,8 +88,8 @@ export function valuesUsed(
 }
 
 /**
- * What an action reads of the others of its workflow when it is carried out, and when it is undone. An undo renders what it
- * goes by anew: the custom rollback where there is one, else the action itself, without its `when`.
+ * Computes what an action reads from the other actions of its workflow, both when it runs and when it is undone. An
+ * undo renders the custom rollback if there is one. Otherwise it renders the action again, without its `when`.
  */
 export function readsOf(
   mentions: readonly Mention[],
@@ -98,12 +101,15 @@ export function readsOf(
   const undone = !hasRollback ? own.filter(({ isCondition }) => !isCondition) : rollback;
   const reads = joinReads(own, action.name);
   const undoReads = joinReads(undone);
-  // Set even where it is empty: if it were absent, a rollback would get all outputs of the action.
+  // Set even if empty. If it were absent, the rollback would receive all of the action's outputs.
   if (hasRollback && reads === undefined && undoReads === undefined) return { undoReads: {} };
   return { ...(reads !== undefined && { reads }), ...(undoReads !== undefined && { undoReads }) };
 }
 
-/** @param self an action that has not ended puts nothing out, and does not go by its own phase */
+/**
+ * @param self the reading action, which is excluded: it has no outputs until it finishes and does not read its own
+ *   phase
+ */
 function joinReads(mentions: readonly Mention[], self?: string): Reads | undefined {
   const outputs = new Map<string, Set<string>>();
   const phases = new Set<string>();
@@ -134,9 +140,9 @@ function joinReads(mentions: readonly Mention[], self?: string): Reads | undefin
 }
 
 /**
- * Names of the other actions of the workflow that an action reads, for workers of an earlier release, which send all of
- * these actions' outputs. Undefined where that would be too many: such a worker fails its task until one of this
- * release takes it up.
+ * Lists the other actions that an action reads, for workers of an earlier release, which send all outputs of those
+ * actions. Returns undefined if the list would be too long. An older worker then fails the task until a current worker
+ * picks it up.
  */
 export function outputsUsed(
   { reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>,
@@ -155,17 +161,17 @@ export function outputsUsed(
   return [...names];
 }
 
-/** Type of an action's custom rollback, when it has one of a type that can be executed. */
+/** The type of an action's custom rollback, if it has one with an executable type. */
 export function rollbackTypeOf(action: Action): ActionType | undefined {
   const type = rollbackOf(action)?.type;
   return isActionType(type) ? type : undefined;
 }
 
 /**
- * Outputs that cannot be there: of an action that the workflow does not have, or of one that need not have ended before
- * the reading action starts; and phases of actions that the workflow does not have. Reason `UndefinedOutput`.
+ * Reports `UndefinedOutput` for references that cannot be satisfied: outputs or phases of actions that are not in the
+ * workflow, and outputs of actions that are not guaranteed to finish before the reading action starts.
  *
- * @param mentions the mentions of each action, in the order of `actions`
+ * @param mentions the references of each action, in the order of `actions`
  */
 export function checkOutputs(actions: readonly Action[], mentions: readonly Mention[][]): Problem[] {
   const ranked = actions.map((action) => ({ ...action, hook: hookOf(action)?.position }));
@@ -214,12 +220,12 @@ function lateOutput(mention: Mention, name: string, reader: string, graph: boole
     reason: 'UndefinedOutput',
     message:
       name === reader
-        ? `action "${reader}" reads its own outputs, which exist only once it has ended; only its rollback may`
-        : `reads outputs of action "${name}", which need not have ended by then; ${advice}`,
+        ? `action "${reader}" reads its own outputs, which exist only after it finishes; only its rollback can read them`
+        : `reads outputs of action "${name}", which may not have finished by then; ${advice}`,
   };
 }
 
-/** Everything that a node waits for, directly or not. */
+/** All direct and transitive dependencies of a node. */
 function ancestors(edges: readonly number[][], index: number): Set<number> {
   const found = new Set<number>();
   const queue = [...(edges[index] ?? [])];

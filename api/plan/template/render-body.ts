@@ -4,18 +4,19 @@ import type { RenderScope, Template } from './render-scope.js';
 import { renderYamlText } from './render-yaml.js';
 
 /**
- * Renders the body of a request, or any text whose language is not known (the value of an override).
+ * Renders a request body, or any text of unknown format (such as the value of an override).
  *
- * - An object or array in JSON, whatever `contentType` says, and any JSON when it names JSON: stays byte for byte as
- *   written except for the values. Inside a string a value is escaped; outside it becomes the JSON of its YAML type.
- * - YAML when `contentType` names YAML: likewise, scalars with placeholders are rewritten in double quotes.
+ * - JSON (an object or array regardless of `contentType`, or any JSON if `contentType` is JSON): preserved byte for
+ *   byte except for the values. A value inside a string is escaped. Elsewhere it becomes the JSON form of its YAML
+ *   type.
+ * - YAML, if `contentType` is YAML: also preserved, with scalars that contain placeholders rewritten in double quotes.
  * - A form (`application/x-www-form-urlencoded`): values are percent-encoded.
- * - A body that is nothing but one placeholder is the value itself; where JSON is announced and the value is no
- *   JSON, its JSON string.
- * - Everything else: plain text.
+ * - A body that is a single placeholder becomes the value itself. If `contentType` is JSON and the value is not valid
+ *   JSON, it becomes a JSON string.
+ * - Anything else: plain text.
  *
- * Throws {@link RenderError} `InvalidBody` when JSON or YAML is announced and the template is not that, and those of
- * placeholders.
+ * Throws a {@link RenderError} with reason `InvalidBody` if `contentType` is JSON or YAML and the template is not, or
+ * with a placeholder's reason.
  */
 export function renderBody(text: string, scope: RenderScope, contentType = ''): string {
   const template = parseTemplate(text);
@@ -38,7 +39,7 @@ export function renderBody(text: string, scope: RenderScope, contentType = ''): 
   if (saysJson) {
     throw new RenderError(
       'InvalidBody',
-      `the body is announced as ${mediaType}, but is not JSON${jsonPosition(template, slots)}; correct it, or change the Content-Type`,
+      `the body is declared as ${mediaType} but is not valid JSON${jsonPosition(template, slots)}; correct it, or change the Content-Type`,
     );
   }
   if (/[/+.-]yaml$/.test(mediaType)) return renderYamlText(text, scope);
@@ -49,7 +50,7 @@ export function renderBody(text: string, scope: RenderScope, contentType = ''): 
   });
 }
 
-/** Where a placeholder stands in JSON text. */
+/** The syntactic position of a placeholder in JSON text. */
 type Slot = 'string' | 'key' | 'value';
 
 function findSlots(template: Template): Slot[] {
@@ -80,7 +81,7 @@ function fillJson(template: Template, slots: Slot[], shape: unknown, scope: Rend
   if (result === undefined || countKeys(result.value) !== countKeys(shape)) {
     throw new RenderError(
       'InvalidBody',
-      'a placeholder gives a key of the JSON body that its object holds already; keys must differ',
+      'a placeholder renders to a duplicate key in the JSON body; keys must be unique',
     );
   }
   return body;
@@ -107,7 +108,7 @@ function parseJson(text: string): { value: unknown } | undefined {
 }
 
 function jsonPosition(template: Template, slots: Slot[]): string {
-  // Tokens as long as what they replace, so that positions stay true.
+  // Each token is as long as the placeholder that it replaces, so that error positions stay accurate.
   const text = join(template, (index) => {
     const length = template.placeholders[index]?.text.length ?? 0;
     return slots[index] === 'string' ? 'x'.repeat(length) : `"${'x'.repeat(Math.max(0, length - 2))}"`;
@@ -141,7 +142,7 @@ function encodeForm(value: string): string {
   } catch {
     throw new RenderError(
       'InvalidBody',
-      'a value for the form holds half of a surrogate pair and is no valid text; correct the value',
+      'a form value contains an unpaired surrogate and is not valid Unicode; correct the value',
     );
   }
 }

@@ -3,10 +3,10 @@ import { parseTemplate, RenderError, resolve } from './render-scope.js';
 import type { RenderScope } from './render-scope.js';
 
 /**
- * Renders a URL. A value at its beginning or in the authority goes in as it is; in path, query and fragment it is
- * percent-encoded, and may not turn a path segment into `.` or `..`. The result must be an http or https URL
- * (S2.13, S2.14); which hosts may be contacted is not decided here.
- * Throws {@link RenderError} `InvalidURL` and those of placeholders.
+ * Renders a URL. A value at the start or in the authority is inserted verbatim. In the path, query and fragment it is
+ * percent-encoded and must not turn a path segment into `.` or `..`. The result must be an http or https URL (S2.13,
+ * S2.14). Host restrictions are enforced elsewhere. Throws a {@link RenderError} with reason `InvalidURL` or a
+ * placeholder's reason.
  */
 export function renderUrl(text: string, scope: RenderScope): string {
   const template = parseTemplate(text);
@@ -18,7 +18,7 @@ export function renderUrl(text: string, scope: RenderScope): string {
       encodedAt.push(url.length);
       url += encode(placeholder.text, value);
     } else if (url !== '' && value.includes('@')) {
-      refuse(placeholder.text, withoutUserInfo(value), 'a value inside the host may not hold "@"');
+      refuse(placeholder.text, withoutUserInfo(value), 'a value in the host must not contain "@"');
     } else {
       url += value;
     }
@@ -27,7 +27,7 @@ export function renderUrl(text: string, scope: RenderScope): string {
   if (encodedAt.some((offset) => isDotSegment(url, offset))) {
     throw new RenderError(
       'InvalidURL',
-      `URL ${quote(url)}: a value makes a path segment "." or "..", which would address something else; use another value`,
+      `URL ${quote(url)}: a value turns a path segment into "." or "..", which would address a different resource; use another value`,
     );
   }
   check(url);
@@ -35,8 +35,8 @@ export function renderUrl(text: string, scope: RenderScope): string {
 }
 
 /**
- * Renders the value of a request header. Line ends, NUL and whatever else HTTP does not allow there are refused
- * with {@link RenderError} `InvalidHeader`, which names the header when it is given.
+ * Renders the value of a request header. Line breaks, NUL and other characters that HTTP forbids cause a
+ * {@link RenderError} with reason `InvalidHeader`, which includes the header's name if given.
  */
 export function renderHeaderValue(text: string, scope: RenderScope, name?: string): string {
   const template = parseTemplate(text);
@@ -49,13 +49,13 @@ export function renderHeaderValue(text: string, scope: RenderScope, name?: strin
   if (bad !== null) {
     throw new RenderError(
       'InvalidHeader',
-      `header ${name === undefined ? '' : `${name}: its `}value from ${quote(text)} would hold the character ${codePoint(bad[0])} at offset ${bad.index}; allowed are printable Latin-1 characters, spaces and tabs, no line ends. Correct the value, or encode it`,
+      `header ${name === undefined ? '' : `${name}: its `}value from ${quote(text)} would contain the character ${codePoint(bad[0])} at offset ${bad.index}; only printable Latin-1 characters, spaces and tabs are allowed, no line breaks. Correct or encode the value`,
     );
   }
   return value;
 }
 
-/** Whether what is appended to this text still belongs to the scheme or the authority. */
+/** Whether text appended to `before` would still be part of the scheme or the authority. */
 function inAuthority(before: string): boolean {
   return !/[/?#\\]/.test(before.replace(/^[A-Za-z][A-Za-z0-9+.-]*:\/\//, ''));
 }
@@ -64,11 +64,11 @@ function encode(placeholder: string, value: string): string {
   try {
     return encodeURIComponent(value);
   } catch {
-    return refuse(placeholder, value, 'the value holds half of a surrogate pair and is no valid text');
+    return refuse(placeholder, value, 'the value contains an unpaired surrogate and is not valid Unicode');
   }
 }
 
-/** Whether the path segment around an offset is `.` or `..`, also percent-encoded. */
+/** Whether the path segment at an offset is `.` or `..`, including percent-encoded forms. */
 function isDotSegment(url: string, offset: number): boolean {
   if (/[?#]/.test(url.slice(0, offset))) return false;
   const start = url.lastIndexOf('/', offset - 1) + 1;
@@ -79,7 +79,7 @@ function isDotSegment(url: string, offset: number): boolean {
 function check(url: string): void {
   // oxlint-disable-next-line no-control-regex -- the parser would drop these silently
   if (/[\s\\\x00-\x1f\x7f]/.test(url)) {
-    refuseUrl(url, 'it holds white space, a control character or a backslash');
+    refuseUrl(url, 'it contains whitespace, a control character or a backslash');
   }
   let parsed: URL;
   try {
@@ -92,14 +92,17 @@ function check(url: string): void {
   }
   if (parsed.username !== '' || parsed.password !== '' || /^[^/?#]*\/\/[^/?#]*@/.test(url))
     refuseUrl(url, USER_INFO);
-  // The parser also takes "https:host" and "https:///host".
-  if (!/^https?:\/\/[^/?#]/i.test(url)) refuseUrl(url, 'it names no host after "//"');
+  // The parser also accepts "https:host" and "https:///host".
+  if (!/^https?:\/\/[^/?#]/i.test(url)) refuseUrl(url, 'it has no host after "//"');
 }
 
 const USER_INFO =
-  'it carries a user name or a password, which would be seen by whoever sees the URL; keep them in a Secret and send them by headersFrom';
+  'it contains a user name or password, which anyone who sees the URL can read; store them in a Secret and send them with headersFrom';
 
-/** Why a URL is refused whose host is not known yet, or undefined: nothing before the host may be written in it. */
+/**
+ * Returns the rejection message if an unrendered URL contains user information, otherwise undefined. Works even if the
+ * host is not known yet.
+ */
 export function userInfoProblem(url: string): string | undefined {
   const { placeholders } = findPlaceholders(url);
   let written = url;
@@ -110,13 +113,13 @@ export function userInfoProblem(url: string): string | undefined {
 }
 
 /**
- * A text with whatever stands before an "@" hidden, for messages. Where a URL is broken nobody knows where its user
- * information ends, so more is hidden than may be needed.
+ * Hides everything before an "@", for use in messages. In a malformed URL it is unclear where the user information
+ * ends, so this may hide more than necessary.
  */
 export const withoutUserInfo = (text: string): string =>
   text.replace(/^([A-Za-z][A-Za-z0-9+.-]*:(?=[/\\]))?([/\\]*)[\s\S]*@/, '$1$2[hidden]@');
 
-/** Whether the value of a `Host` header names the host of a URL, with or without its port. */
+/** Whether a `Host` header value matches the host of a URL, with or without its port. */
 export function isHostOf(header: string, url: string): boolean {
   const { protocol, host } = new URL(url);
   const written = header.trim();
@@ -127,7 +130,7 @@ export function isHostOf(header: string, url: string): boolean {
 function refuseUrl(url: string, why: string): never {
   throw new RenderError(
     'InvalidURL',
-    `URL ${quote(withoutUserInfo(url))}: ${why}; allowed are http and https URLs such as https://host:port/path`,
+    `URL ${quote(withoutUserInfo(url))}: ${why}; use an http or https URL such as https://host:port/path`,
   );
 }
 

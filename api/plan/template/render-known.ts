@@ -2,7 +2,10 @@ import type { Scalar } from '../schema/common.js';
 import { findPlaceholders } from './placeholders.js';
 import { RenderError, renderString } from './render.js';
 
-/** A text whose placeholders are all parameters, filled in; else undefined. */
+/**
+ * Renders a string whose placeholders are all parameters. Returns undefined for any other string, or if rendering
+ * fails.
+ */
 export function renderKnown(text: string, params: Record<string, Scalar>): string | undefined {
   const { placeholders } = findPlaceholders(text);
   if (placeholders.some(({ reference }) => reference.kind !== 'param')) return undefined;

@@ -2,7 +2,7 @@ import { findPlaceholders, positionOf } from './placeholders.js';
 import type { Placeholder } from './placeholders.js';
 import type { Scalar } from '../schema/common.js';
 
-/** Why a template could not be rendered. None of these goes away by trying again. */
+/** The reasons why a template cannot be rendered. None of them is retryable. */
 export type RenderReason =
   | 'InvalidPlaceholder'
   | 'UndefinedParameter'
@@ -13,7 +13,7 @@ export type RenderReason =
   | 'InvalidURL'
   | 'InvalidHeader';
 
-/** A template that cannot be rendered; its message is for a person. */
+/** Thrown when a template cannot be rendered. The message is user-facing. */
 export class RenderError extends Error {
   override readonly name = 'RenderError';
   /** Stable CamelCase reason, for statuses. */
@@ -25,7 +25,7 @@ export class RenderError extends Error {
   }
 }
 
-/** What placeholders are filled from. */
+/** The values that placeholders are rendered from. */
 export interface RenderScope {
   /** Merged parameters. */
   params: Record<string, Scalar>;
@@ -33,20 +33,20 @@ export interface RenderScope {
   executionName: string;
   /** `Execute` or `Revert`. */
   operation: string;
-  /** Absent while the execution sets no mode. */
+  /** Absent if the execution sets no mode. */
   mode?: string;
-  /** Outputs of the ended actions of the same workflow instance, each with its `phase`. */
+  /** Outputs of the finished actions in the same workflow instance, each with its `phase`. */
   outputs: Readonly<Record<string, object>>;
 }
 
-/** A text split at its placeholders: `texts` has one element more than `placeholders`. */
+/** A string split at its placeholders. `texts` has one more element than `placeholders`. */
 export interface Template {
   source: string;
   texts: string[];
   placeholders: Placeholder[];
 }
 
-/** Splits a text at its placeholders. Throws `InvalidPlaceholder`. */
+/** Splits a string at its placeholders. Throws `InvalidPlaceholder`. */
 export function parseTemplate(source: string): Template {
   const { placeholders, problems } = findPlaceholders(source);
   const error = problems.find((problem) => problem.severity === 'error');
@@ -62,8 +62,8 @@ export function parseTemplate(source: string): Template {
 }
 
 /**
- * Value of a placeholder. `| default` counts when there is no value or an empty one.
- * Throws `UndefinedParameter`, `UndefinedOutput` or `UndefinedName`.
+ * Returns the value of a placeholder. `| default` applies if the value is missing or empty. Throws
+ * `UndefinedParameter`, `UndefinedOutput` or `UndefinedName`.
  */
 export function resolve(template: Template, placeholder: Placeholder, scope: RenderScope): Scalar {
   const { reference, fallback } = placeholder;
@@ -86,9 +86,9 @@ export function resolve(template: Template, placeholder: Placeholder, scope: Ren
 }
 
 /**
- * The YAML type of a value that takes a whole unquoted scalar: numbers and booleans, also those given as text, as
- * long as the text is exactly how they are written ("1.10" or "007" would change and stay text). Never null: in a
- * patch that would delete a field.
+ * Infers the YAML type of a value that fills a whole unquoted scalar. A string becomes a number or boolean only if it
+ * round-trips exactly ("1.10" and "007" would change, so they stay strings). The result is never null, which would
+ * delete a field in a patch.
  */
 export function plainType(value: Scalar): Scalar {
   if (typeof value !== 'string') return value;
@@ -117,27 +117,27 @@ function undefinedValue(
     case 'param':
       throw new RenderError(
         'UndefinedParameter',
-        `${where}: parameter "${reference.name}" has no value; known are ${list(scope.params)}. Give it a value, or a default in the workflow`,
+        `${where}: parameter "${reference.name}" has no value; known parameters: ${list(scope.params)}. Give it a value, or a default in the workflow`,
       );
     case 'output': {
       const action = `action "${reference.action}"`;
       if (!Object.hasOwn(scope.outputs, reference.action)) {
         throw new RenderError(
           'UndefinedOutput',
-          `${where}: ${action} has no outputs here; ended actions of this workflow are ${list(scope.outputs)}`,
+          `${where}: ${action} has no outputs here; finished actions in this workflow: ${list(scope.outputs)}`,
         );
       }
       const path = reference.path.join('.');
       const problem =
         typeof found === 'object' && found !== null
-          ? `output "${path}" of ${action} is not a single value; name one of its fields: ${list(found)}`
+          ? `output "${path}" of ${action} is not a single value; use one of its fields: ${list(found)}`
           : `${action} has no output "${path}"; it has ${list(scope.outputs[reference.action] ?? {})}`;
       throw new RenderError('UndefinedOutput', `${where}: ${problem}`);
     }
     case 'builtIn':
       throw new RenderError(
         'UndefinedName',
-        `${where}: the execution sets no ${reference.name}; set it, or write a default: {{ .${reference.name} | default "VALUE" }}`,
+        `${where}: the execution sets no ${reference.name}; set it, or add a default: {{ .${reference.name} | default "VALUE" }}`,
       );
   }
 }

@@ -14,14 +14,15 @@ import {
 } from '../../core/yaml.js';
 
 /**
- * Renders a manifest: one or several YAML documents, as JSON values; empty documents are left out, so the list may be
- * empty. The YAML is read as kubectl reads it (`yes` and `on` are booleans, `0644` is octal, `<<` merges).
+ * Renders a manifest of one or more YAML documents to JSON values. Empty documents are omitted, so the result may be
+ * empty. The YAML is parsed as kubectl parses it (`yes` and `on` are booleans, `0644` is octal, `<<` merges).
  *
- * A placeholder that is a whole unquoted scalar takes the YAML type of its value (number, boolean or text); a quoted
- * one, a part of a scalar and one in a block scalar are text. Placeholders in keys give the key's text; two keys of
- * one map that become equal are refused, like duplicate keys, tags of other languages, numbers that JSON cannot
- * hold, and placeholders in anchors, aliases and tags.
- * Throws {@link RenderError} `InvalidManifest`, with line and column of the text, and those of placeholders.
+ * A placeholder that is a whole unquoted scalar takes the YAML type of its value (number, boolean or string). One that
+ * is quoted, part of a scalar, in a block scalar or in a key yields a string. These are rejected: duplicate keys
+ * (including keys that become equal after rendering), language-specific tags, numbers that JSON cannot represent, and
+ * placeholders in anchors, aliases and tags.
+ *
+ * Throws a {@link RenderError} with reason `InvalidManifest` (including the line and column) or a placeholder's reason.
  */
 export function renderDocuments(text: string, scope: RenderScope): unknown[] {
   const documents = parse(text, 'InvalidManifest');
@@ -35,8 +36,8 @@ export function renderDocuments(text: string, scope: RenderScope): unknown[] {
 }
 
 /**
- * Renders YAML text in place: only scalars that hold placeholders are rewritten, everything else stays as it is
- * written. Throws {@link RenderError} `InvalidBody` and those of placeholders.
+ * Renders YAML text in place: only scalars that contain placeholders are rewritten, and everything else is preserved.
+ * Throws a {@link RenderError} with reason `InvalidBody` or a placeholder's reason.
  */
 export function renderYamlText(text: string, scope: RenderScope): string {
   const documents = parse(text, 'InvalidBody');
@@ -55,9 +56,9 @@ export function renderYamlText(text: string, scope: RenderScope): string {
     (one) => one.errors,
   );
   if (broken !== undefined) {
-    throw new RenderError('InvalidBody', `with its values the YAML is no longer valid: ${broken.message}`);
+    throw new RenderError('InvalidBody', `the YAML is no longer valid after rendering: ${broken.message}`);
   }
-  // What is left stands in comments.
+  // Any remaining tokens are in comments. Restore their original text.
   return result.replace(documents.token, (token) => documents.written(token));
 }
 
@@ -74,27 +75,28 @@ interface Parsed {
   text: string;
   /** Matches any token. */
   token: RegExp;
-  /** Placeholder of a token, as it is written. */
+  /** Returns the source text of the placeholder that a token replaced. */
   written(token: string): string;
-  /** Refuses the text, naming line and column of what stands at an offset of {@link Parsed.text}. */
+  /** Throws a RenderError with the source line and column that correspond to an offset in {@link Parsed.text}. */
   fail(offset: number, message: string): never;
   list: Document.Parsed[];
 }
 
 function parse(source: string, reason: RenderReason): Parsed {
   const template = parseTemplate(source);
-  // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
+  // oxlint-disable-next-line no-control-regex -- the pattern is meant to match control characters
   const control = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/.exec(source);
   if (control !== null) {
     const { line, column } = positionOf(source, control.index);
     throw new RenderError(
       reason,
-      `line ${line}, column ${column}: control characters are not allowed in YAML; remove it, or write it as an escape in double quotes`,
+      `line ${line}, column ${column}: control characters are not allowed in YAML; remove it, or escape it in a double-quoted string`,
     );
   }
   let nonce = '';
   do {
-    // Begins with a letter that is no escape in YAML or JSON; random, so that no text can be made to hold it.
+    // Starts with a letter that is not an escape in YAML or JSON. It is random, so that input cannot be crafted to
+    // contain it.
     nonce = `p${globalThis.crypto.randomUUID().replaceAll('-', '')}n`;
   } while (source.includes(nonce));
   const text = template.texts.reduce((before, after, index) => `${before}${nonce}${index - 1}e${after}`);
@@ -126,11 +128,11 @@ function parse(source: string, reason: RenderReason): Parsed {
           const offset = node.range?.[0] ?? 0;
           const names = [node.tag, isAlias(node) ? node.source : node.anchor];
           if (names.some((name) => name?.includes(nonce) === true)) {
-            parsed.fail(offset, 'a placeholder cannot stand in an anchor, an alias or a tag');
+            parsed.fail(offset, 'a placeholder is not allowed in an anchor, an alias or a tag');
           }
         },
         Pair(_key, pair) {
-          if (isCollection(pair.key)) parsed.fail(pair.key.range?.[0] ?? 0, 'a key must be a single text');
+          if (isCollection(pair.key)) parsed.fail(pair.key.range?.[0] ?? 0, 'a key must be a single string');
           if (isAlias(pair.key)) parsed.fail(pair.key.range?.[0] ?? 0, 'a key cannot be an alias');
         },
       });
@@ -139,7 +141,7 @@ function parse(source: string, reason: RenderReason): Parsed {
   return parsed;
 }
 
-/** Puts values into the scalars of a document and tells which parts of the text they take. */
+/** Substitutes values into a document's scalars and returns the corresponding text edits. */
 function fill(document: Document.Parsed, parsed: Parsed, scope: RenderScope): Edit[] {
   const edits: Edit[] = [];
   const substitute = (node: YamlScalar): void => {
@@ -150,7 +152,7 @@ function fill(document: Document.Parsed, parsed: Parsed, scope: RenderScope): Ed
     const block = node.type === YamlScalar.BLOCK_FOLDED || node.type === YamlScalar.BLOCK_LITERAL;
     edits.push({ start, end, text: `${JSON.stringify(value)}${block ? '\n' : ''}` });
     node.value = value;
-    // Plain text could still be read as a merge key.
+    // A plain scalar could still be interpreted as a merge key.
     node.type = YamlScalar.QUOTE_DOUBLE;
   };
   guard(parsed.reason, () => {
@@ -165,7 +167,7 @@ function fill(document: Document.Parsed, parsed: Parsed, scope: RenderScope): Ed
   return edits;
 }
 
-/** Value of a scalar, or undefined when it holds no placeholder. */
+/** Returns the rendered value of a scalar, or undefined if it contains no placeholder. */
 function render(text: string, node: YamlScalar, parsed: Parsed, scope: RenderScope): Scalar | undefined {
   let last = 0;
   let result = '';
@@ -187,7 +189,7 @@ function render(text: string, node: YamlScalar, parsed: Parsed, scope: RenderSco
 
 const TOO_DEEP = `is nested more than ${MAX_YAML_DEPTH} levels deep; flatten it`;
 
-/** A message of the YAML library, for a person. */
+/** Makes a message from the YAML library user-friendly. */
 function plainly(message: string): string {
   return message.startsWith('Maximum call stack') ? TOO_DEEP : message;
 }
@@ -215,11 +217,11 @@ function jsonScalar(node: YamlScalar, parsed: Parsed): unknown {
   if (exact && (typeof value === 'bigint' || typeof value === 'number')) return number;
   return parsed.fail(
     node.range?.[0] ?? 0,
-    `${node.source ?? 'the number'} cannot be kept exactly as a number; write it in quotes, or use a number that JSON can hold`,
+    `${node.source ?? 'the number'} cannot be represented exactly as a number; quote it, or use a number that JSON can represent`,
   );
 }
 
-/** Runs the YAML library and turns what it throws on hostile input into a {@link RenderError}. */
+/** Calls the YAML library and converts the errors that it throws on hostile input into a {@link RenderError}. */
 function guard<T>(reason: RenderReason, run: () => T): T {
   try {
     return run();
@@ -227,7 +229,7 @@ function guard<T>(reason: RenderReason, run: () => T): T {
     if (error instanceof RenderError) throw error;
     if (error instanceof RangeError) throw new RenderError(reason, `the YAML ${TOO_DEEP}`);
     if (error instanceof ReferenceError) {
-      throw new RenderError(reason, `${error.message}; write out what the aliases stand for`);
+      throw new RenderError(reason, `${error.message}; replace the aliases with their content`);
     }
     throw error;
   }

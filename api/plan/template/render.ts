@@ -1,9 +1,9 @@
 /**
- * Rendering: structure first, values second. A template is parsed with its placeholders opaque, then values are put
- * into leaves, in a single pass, so that a value can add no key, no document, no header and no other placeholder
- * (S2.11, S2.12).
+ * Template rendering parses the structure first and inserts values second. Placeholders are opaque during parsing, and
+ * values then go into the leaves in a single pass. A value therefore cannot inject a key, a document, a header or
+ * another placeholder (S2.11, S2.12).
  *
- * Every function throws {@link RenderError} for what a person must correct, and nothing else.
+ * The functions throw only {@link RenderError}, for errors that the user must correct.
  */
 import { parseTemplate, RenderError, resolve } from './render-scope.js';
 import type { RenderScope } from './render-scope.js';
@@ -15,7 +15,7 @@ export { renderBody } from './render-body.js';
 export { isHostOf, renderHeaderValue, renderUrl, userInfoProblem, withoutUserInfo } from './render-http.js';
 export { renderDocuments } from './render-yaml.js';
 
-/** Renders a text that stands alone: a name, a namespace, a method, an operation. */
+/** Renders a standalone string, such as a name, a namespace, a method or an operation. */
 export function renderString(text: string, scope: RenderScope): string {
   const template = parseTemplate(text);
   return template.texts.reduce((before, after, index) => {
@@ -24,7 +24,9 @@ export function renderString(text: string, scope: RenderScope): string {
   });
 }
 
-/** Fields whose members Kubernetes always reads as strings, so that a number parameter must become text there. */
+/**
+ * Fields whose members Kubernetes always treats as strings, so a number parameter must be converted to a string there.
+ */
 const STRING_MEMBERS = new Set([
   'annotations',
   'args',
@@ -36,12 +38,12 @@ const STRING_MEMBERS = new Set([
 ]);
 
 /**
- * Renders JSON that is already structured (a Job template, a nested spec). Keys are rendered too.
+ * Renders already parsed JSON (a Job template, a nested spec), including its keys.
  *
- * How a string leaf was quoted in YAML is no longer known. One that is exactly one placeholder takes a number or a
- * boolean only when the value itself is one (its parameter is declared `number` or `boolean`); text always stays
- * text. Where Kubernetes reads nothing but strings (labels, annotations, selectors, `command`, `args`, `value` of a
- * variable in `env`) the result is always a string.
+ * The original YAML quoting of a string is no longer known. A string that is exactly one placeholder becomes a number
+ * or boolean only if the value is one (its parameter is declared `number` or `boolean`). A string value always stays a
+ * string. Where Kubernetes accepts only strings (labels, annotations, selectors, `command`, `args`, `value` in `env`),
+ * the result is always a string.
  */
 export function renderValue(json: unknown, scope: RenderScope): unknown {
   try {
@@ -65,13 +67,13 @@ function walk(value: unknown, path: readonly (string | number)[], scope: RenderS
     if (keys.has(key)) {
       throw new RenderError(
         'InvalidManifest',
-        `${show([...path, written])}: the key becomes "${key}", which stands here already; keys must differ`,
+        `${show([...path, written])}: the key renders to "${key}", which is a duplicate; keys must be unique`,
       );
     }
     keys.add(key);
     entries.push([key, walk(item, [...path, written], scope)]);
   }
-  // fromEntries defines properties: a key may be called __proto__.
+  // Object.fromEntries defines own properties, so a key named __proto__ is safe.
   return Object.fromEntries(entries);
 }
 
