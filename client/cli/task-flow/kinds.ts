@@ -1,4 +1,4 @@
-/** Finds the kinds that have flows by their CRDs, so that the command line works for any operator. */
+/** Discovers the kinds that have flows from their CRDs, so that the CLI works with any operator. */
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import { KIT_LABEL } from '../../../api/task-flow/marks.js';
 import type { KubeMeta, ObjectKey } from '../../../kube/object.js';
@@ -27,7 +27,7 @@ interface Crd {
   };
 }
 
-/** By the label of the kit, or, for the CRDs of ob-operator, by their fields. */
+/** Recognizes CRDs by the kit's label or, for ob-operator's CRDs, by their schema fields. */
 export async function findKinds({ kube }: Cluster): Promise<FoundKind[]> {
   const found: FoundKind[] = [];
   for await (const { items } of listPages<Crd>(kube, {
@@ -53,19 +53,19 @@ export async function findKinds({ kube }: Cluster): Promise<FoundKind[]> {
   return found;
 }
 
-/** The one kind that a word means. */
+/** Resolves a kind name from the command line to exactly one kind. */
 export function kindCalled(kinds: readonly FoundKind[], word: string): FoundKind {
   const all = kinds.filter(({ role }) => role === 'flows');
   const [first, second] = all.filter(({ kind, plural, group }) =>
     [kind.toLowerCase(), plural, `${plural}.${group}`].includes(word.toLowerCase()),
   );
   if (first !== undefined && second === undefined) return first;
-  throw new CliError(`"${word}" means ${first === undefined ? 'no kind' : 'several kinds'} with flows`, {
-    hints: [`the cluster has: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`],
+  throw new CliError(`"${word}" matches ${first === undefined ? 'no kind' : 'several kinds'} with flows`, {
+    hints: [`available kinds: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`],
   });
 }
 
-/** The object that `KIND/NAME` means. */
+/** Reads the object that `KIND/NAME` refers to. */
 export async function findObject(
   cluster: Cluster,
   target: string,
@@ -77,7 +77,7 @@ export async function findObject(
   const key = { apiVersion: kind.apiVersion, kind: kind.kind, namespace: cluster.namespace, name };
   const object = await cluster.kube.get<FlowObject>(key);
   if (object === undefined)
-    throw new CliError(`there is no ${kind.kind} "${name}" in namespace ${cluster.namespace}`);
+    throw new CliError(`${kind.kind} "${name}" not found in namespace ${cluster.namespace}`);
   return {
     kind,
     key,

@@ -30,7 +30,10 @@ import type { Half, HalfParts } from './half.js';
 const CACHE_CHECK_MS = 600_000;
 const GATE_MS = 2000;
 
-/** Starts the half that watches objects, keeps their workflows running, writes their status and serves admission. */
+/**
+ * Starts the operator's bridge, which watches objects, keeps their workflows running, writes their status and serves
+ * admission webhooks.
+ */
 export async function startBridge(parts: HalfParts): Promise<Half> {
   const { cluster, config, kube, log, operator } = parts;
   const stopping = new AbortController();

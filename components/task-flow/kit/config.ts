@@ -1,4 +1,4 @@
-/** What can be set on an operator. */
+/** The settings of an operator. */
 import type { Operator } from '../../../api/task-flow/operator.js';
 import { durationIn, WEBHOOK } from '../../../crd-bridge/config.js';
 import { installationName } from '../../../crd-bridge/task-flow/review.js';
@@ -14,28 +14,28 @@ const OPTIONS = {
   namespace: INSTALLATION.namespace,
   ...group('Flows', {
     only: optional(oneOf('bridge', 'worker'), {
-      means: 'run one half, so that each can have an account of its own',
+      means: 'run only one component, so that each can have its own ServiceAccount',
       otherwise: 'both',
     }),
-    concurrency: setting(count(), '64', { means: 'tasks that run at once; as many looks run beside them' }),
+    concurrency: setting(count(), '64', { means: 'maximum number of concurrent tasks; the same number of read-only checks can run in addition' }),
     sweep: setting(durationIn({ min: 0 }), '30s', {
-      means: 'time between two looks at all idle objects; 0s: never',
+      means: 'interval between checks of all idle objects; 0s disables them',
     }),
     backoff: setting(durationIn(), '1s', {
-      means: 'wait before the first retry of a flow; it doubles up to 10m',
+      means: 'delay before the first retry of a flow; doubles up to 10m',
     }),
     'take-up-wait': setting(durationIn({ min: 0 }), '20s', {
       means: 'how long a workflow that replaces another waits before its first task',
     }),
     silence: setting(durationIn(), '2m', {
-      means: 'time between two checks that the workflow of an object still runs',
+      means: 'interval between checks that an object\'s workflow is still running',
     }),
     'lease-namespace': optional(text, {
       means: 'namespace of the Lease of the operator that this one replaces',
-      otherwise: 'its usual one',
+      otherwise: 'the operator\'s default',
     }),
     'unsealed-steering': setting(oneOf('Stop', 'All'), 'Stop', {
-      means: 'what a signal alone may do: cancel a flow, or also retry, skip and reset',
+      means: 'what a Temporal signal without a rescue object may do: cancel a flow (Stop), or also retry, skip and reset (All)',
     }),
   }),
   ...WEBHOOK,
@@ -47,13 +47,13 @@ const OPTIONS = {
 
 export type OperatorConfig = OptionValues<typeof OPTIONS>;
 
-/** An operator as a program. */
+/** Describes the operator's command line: its name, summary and options. */
 export function programOf(operator: Operator): Program<typeof OPTIONS> {
   const name = installationName(operator);
   const service = `${name}:443`;
   return {
     name,
-    summary: `Looks after ${operator.definitions.map(({ kind }) => kind.kind).join(', ')}.`,
+    summary: `Manages ${operator.definitions.map(({ kind }) => kind.kind).join(', ')}.`,
     options: {
       ...OPTIONS,
       'webhook-service': { ...OPTIONS['webhook-service'], absent: service, absentText: service },

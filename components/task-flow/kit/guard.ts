@@ -10,13 +10,15 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { HalfParts } from './half.js';
 
-/** A workflow's first call may overtake the annotation that names it; pauses in milliseconds. */
+/**
+ * Delays between reads, in milliseconds. A workflow's first call can arrive before the annotation that names it is
+ * written.
+ */
 const ANNOTATION_WAITS = [0, 50, 200];
-/** Half of the heartbeat timeout: an answer that took longer may be out of date. */
+/** Half of the heartbeat timeout. A response that takes longer may be stale. */
 const MAX_FENCE_MS = 4000;
 const MAX_LEASE_AGE_MS = 5000;
 
-/** The guard of an operator's activities. */
 export function createGuard(
   {
     kube,
@@ -64,7 +66,7 @@ export function createGuard(
         throw new TaskError(
           'stalled',
           'TemporalUnreachable',
-          'Temporal does not confirm that this attempt is still wanted',
+          'Temporal did not confirm that this attempt is still current',
         );
     },
     rival: createRival(kube, lease && { ...lease, namespace: leaseNamespace ?? lease.namespace }),
@@ -75,7 +77,7 @@ interface Lease extends KubeObject {
   spec?: { holderIdentity?: string; renewTime?: string; leaseDurationSeconds?: number };
 }
 
-/** One Lease in one namespace: whoever may write it can stop the operator. */
+/** Reads one Lease in one namespace. Anyone who can write that Lease can stop the operator. */
 function createRival(
   kube: KubeClient,
   lease: { namespace: string; name: string } | undefined,

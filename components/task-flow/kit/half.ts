@@ -9,7 +9,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { Tracing } from '../../../runtime/tracing/tracing.js';
 import type { OperatorConfig } from './config.js';
 
-/** What the bridge and the worker of an operator are built from. */
+/** Dependencies shared by an operator's bridge and worker. */
 export interface HalfParts {
   operator: Operator;
   config: OperatorConfig;
@@ -23,16 +23,16 @@ export interface HalfParts {
   tracing: Tracing;
 }
 
-/** The bridge or the worker, running. */
+/** A running bridge or worker. */
 export interface Half {
-  /** What is missing before it is ready. */
+  /** Returns the reasons why the component is not ready. */
   notReady(): string[];
-  /** Rejects when it cannot go on. */
+  /** Rejects if the component fails. */
   done: Promise<unknown>;
   stop(): Promise<void>;
 }
 
-/** What all of Temporal's workers in an operator share. */
+/** Options shared by all Temporal workers in an operator. */
 export const workerOptions = ({
   config,
   temporal: { connection, namespace, dataConverter },
@@ -41,7 +41,7 @@ export const workerOptions = ({
   namespace,
   dataConverter,
   maxConcurrentActivityTaskExecutions: config.concurrency,
-  // A cancel reaches an activity only with the answer to a heartbeat.
+  // An activity learns of a cancellation only from the response to a heartbeat.
   maxHeartbeatThrottleInterval: '300ms',
   shutdownGraceTime: '5s',
   shutdownForceTime: '20s',

@@ -1,4 +1,7 @@
-/** The task-flow kit, `drover/operator`: Kubernetes operators whose work survives them. See docs/operator-kit/guide.md. */
+/**
+ * The task-flow kit, `drover/operator`, for Kubernetes operators whose work survives restarts. See
+ * docs/operator-kit/guide.md.
+ */
 export { z } from 'zod';
 
 export { defineKind, resourceType } from '../../../api/task-flow/kind.js';

@@ -20,7 +20,7 @@ import { startWorker } from './worker.js';
 
 const TEMPORAL_CHECK_MS = 10_000;
 
-/** Reads the settings, runs the operator, and ends the process. */
+/** Reads the settings, runs the operator and exits the process. */
 export function runAsProgram(operator: Operator): Promise<void> {
   const program = programOf(operator);
   return runProgram({ program, component: program.name, run: (context) => run(operator, context) });
@@ -49,7 +49,7 @@ async function run(
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (err) =>
-      log.error({ err }, 'encryption keys cannot be read again: the ones read before stay in use'),
+      log.error({ err }, 'cannot reload the encryption keys; the previously loaded keys remain in use'),
   });
   const [cluster, temporal] = await Promise.all([
     readClusterUid(kube).then(clusterId),

@@ -15,7 +15,7 @@ import { operatorQueue, waitsQueue } from '../../../workflows/task-flow/contract
 import { workerOptions } from './half.js';
 import type { Half, HalfParts } from './half.js';
 
-/** Starts the half that runs entities, the functions of definitions and the sweep. */
+/** Starts the operator's worker, which runs the workflows, the functions of the definitions and the sweep. */
 export async function startWorker(parts: HalfParts): Promise<Half> {
   const { cluster, config, operator, workflows } = parts;
   const options: SweepOptions = {
@@ -73,7 +73,7 @@ async function keepSweeping(options: SweepOptions, everyMs: number, signal: Abor
   setMaxListeners(0, signal);
   while (!signal.aborted) {
     await sweep(options, signal).catch((error: unknown) => {
-      if (!signal.aborted) options.log.warn({ err: error }, 'the sweep failed; the next one follows');
+      if (!signal.aborted) options.log.warn({ err: error }, 'the sweep failed; retrying at the next interval');
     });
     await pause(everyMs, signal);
   }

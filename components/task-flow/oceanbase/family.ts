@@ -1,4 +1,7 @@
-/** How clusters, zones, servers and parameters belong together. Labels, annotations and finalizers are those of ob-operator. */
+/**
+ * How clusters, zones, servers and parameters relate to each other. Labels, annotations and finalizers match
+ * ob-operator's.
+ */
 import { failed, isGoing, pending } from 'drover/operator';
 import type { Look, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
 import { connect } from './database/session.js';
@@ -29,7 +32,7 @@ export const annotationOf = (
     | 'ignore-deletion',
 ): string | undefined => metadata.annotations?.[`${API.group}/${name}`];
 
-/** The annotations that pass from a cluster to its zones and servers. */
+/** Returns the annotations that a cluster passes on to its zones and servers. */
 export const inheritedFrom = ({ metadata }: Resource): Record<string, string> =>
   Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(([key]) =>
@@ -40,65 +43,64 @@ export const inheritedFrom = ({ metadata }: Resource): Record<string, string> =>
 /** The name of the OBCluster of a zone, server or parameter. */
 export const clusterNameOf = ({ metadata }: Resource): string => metadata.labels?.['ref-obcluster'] ?? '';
 
-/** A session with the database of a zone, server or parameter. */
+/** Creates a session with the database that a zone, server or parameter belongs to. */
 export async function databaseOf(c: Look): Promise<Session> {
   const name = clusterNameOf(c.object);
   if (name === '')
     throw failed(
       'ClusterNotFound',
-      'metadata.labels.ref-obcluster is missing; it has to name an OBCluster of this namespace',
+      'metadata.labels.ref-obcluster is missing; it must name an OBCluster in this namespace',
     );
   return connect(c, name);
 }
 
-/** The zones, servers or parameters of the same cluster that are not being deleted. */
+/** Lists the zones, servers or parameters of the same cluster that are not being deleted. */
 export const kinOf = async <T extends Resource>(c: Look, type: ResourceType<T>): Promise<T[]> =>
   (await c.list(type, { 'ref-obcluster': clusterNameOf(c.object) })).filter((one) => !isGoing(one));
 
-/** For sorting. */
 export const oldestFirst = (a: Resource, b: Resource): number =>
   Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');
 
-/** A zone that has a pool could be stopped, but never emptied. */
+/** A zone that has a pool could be stopped but never emptied. */
 export const zoneInUse = ({ zone, name }: PoolRow): Pending =>
-  pending(`zone ${zone} still has the pool ${name}; take it out of its OBTenant first`, {
+  pending(`zone ${zone} still has the pool ${name}; remove the pool from its OBTenant first`, {
     reason: 'ZoneInUse',
   });
 
-/** Wakes a zone, server or parameter when its cluster changes. */
+/** A watch that reconciles a zone, server or parameter when its cluster changes. */
 export const ownCluster = {
   type: OBCluster,
   concerns: (cluster: Resource, object: Resource): boolean => cluster.metadata.name === clusterNameOf(object),
 };
 
-/** Whether a new zone or server prepares for the bootstrap, rather than joining a database that runs. */
+/** Whether a new zone or server is preparing for the bootstrap rather than joining a running database. */
 export async function isBeforeBootstrap(c: Look): Promise<boolean> {
   const cluster = await c.get(OBCluster, clusterNameOf(c.object));
   return cluster !== undefined && ['', 'new', 'failed'].includes(cluster.status?.status ?? '');
 }
 
-/** Whether there is no database left to clean up in (F7.6). */
+/** Whether the database is gone, so that there is nothing to clean up in it (F7.6). */
 export async function isClusterGone(c: Look, name = clusterNameOf(c.object)): Promise<boolean> {
   const cluster = await c.get(OBCluster, name);
-  // A protected cluster goes on serving after it was deleted.
+  // A protected cluster keeps serving after its deletion was requested.
   return cluster === undefined || (isGoing(cluster) && annotationOf(cluster, 'ignore-deletion') !== 'true');
 }
 
-/** Whether a server counts for its zone (F7.5). */
+/** Whether a server counts toward its zone's replicas (F7.5). */
 export const isSound = (server: ObjectOf<typeof OBServer>): boolean =>
   !isGoing(server) && !['observer unrecoverable', 'Failed'].includes(server.status?.status ?? '');
 
-/** The address under which the database knows a server, as its status shows it. */
+/** The address by which the database knows a server, taken from the server's status. */
 export const shownAddress = ({ status }: ObjectOf<typeof OBServer>): string =>
   status?.serviceIp || status?.podIp || '';
 
-/** Servers whose storage classes differ from those that are wanted are replaced. */
+/** A server is replaced when its storage classes differ from the desired ones. */
 export const storageClassesOf = ({ storage }: Template): string =>
   [storage.dataStorage, storage.redoLogStorage, storage.logStorage]
     .map(({ storageClass }) => storageClass ?? '')
     .join();
 
-/** For `until`: whether all objects have one of these statuses. Without statuses: whether there are no objects left. */
+/** For `until`: whether all objects have one of the given statuses. With no statuses: whether no objects are left. */
 export function allAre(
   objects: readonly (Resource & { status?: { status?: string } })[],
   ...statuses: string[]
@@ -110,5 +112,8 @@ export function allAre(
   );
 }
 
-/** A task of ob-operator for something that is not supported here. It keeps its place, so that a flow can be taken up at it. */
+/**
+ * A no-op for an ob-operator task that is not supported here. The task keeps its position, so that a flow can be
+ * resumed at it.
+ */
 export const NOTHING_TO_DO = { run: (): Promise<void> => Promise.resolve() };

@@ -8,18 +8,18 @@ import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 
-/** Writes what follows from the definitions of an operator. */
+/** Writes the CRDs, RBAC and reference that are generated from an operator's definitions. */
 export async function generate(
   { options, terminal }: CommandContext,
   module: string,
   folder: string,
 ): Promise<number> {
   const { default: operator } = (await import(pathToFileURL(module).href).catch((cause: unknown) => {
-    throw new CliError(`${module} cannot be loaded: ${errorMessage(cause)}`, { cause });
+    throw new CliError(`cannot load ${module}: ${errorMessage(cause)}`, { cause });
   })) as { default?: Operator };
   if (operator?.definitions === undefined)
-    throw new CliError(`${module} exports no operator`, {
-      hints: ['write: export default defineOperator({ … })'],
+    throw new CliError(`${module} does not export an operator`, {
+      hints: ['add: export default defineOperator({ … })'],
     });
   await mkdir(folder, { recursive: true });
   for (const [name, text] of Object.entries(operatorFiles(operator, options.namespace ?? 'drover-system'))) {

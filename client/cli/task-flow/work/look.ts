@@ -1,4 +1,4 @@
-/** `flow get`, `flow describe` and `flow watch`. */
+/** Implements `flow get`, `flow describe` and `flow watch`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { annotatedEpoch } from '../../../../api/core/epoch-annotation.js';
 import type { FlowObject } from '../../../../api/task-flow/kind.js';
@@ -57,13 +57,13 @@ export async function get(
   return name !== undefined && rows.length === 0 ? EXIT.error : EXIT.ok;
 }
 
-/** Shows what the workflow says; or, where that cannot be asked, the status. */
+/** Shows the state that the workflow reports or, if it cannot be queried, the object's status. */
 export async function describe(context: CommandContext, target: string): Promise<number> {
   const { terminal, say } = context;
   const cluster = await context.openCluster();
   const { object } = await findObject(cluster, target);
   const report = await askWorkflow(context, cluster, object).catch(() => undefined);
-  if (report === undefined) terminal.note('its workflow cannot be asked; this is what its status says');
+  if (report === undefined) terminal.note('cannot query the workflow; showing the object\'s status instead');
   terminal.out(
     describeFlow(report ?? object.status ?? {}, {
       target,
@@ -97,7 +97,7 @@ async function askWorkflow(
   }
 }
 
-/** Prints a line for each change, until the object comes to rest. */
+/** Prints a line for each change until the object is ready, fails, needs manual action or is deleted. */
 export async function watch(context: CommandContext, target: string): Promise<number> {
   const { terminal } = context;
   const cluster = await context.openCluster();
@@ -132,7 +132,7 @@ function exitCodeOf({ metadata, status = {} }: FlowObject): number | undefined {
     : undefined;
 }
 
-/** What its task waits for; without a flow, why it is not ready. */
+/** Returns what the current task is waiting for or, without a flow, why the object is not ready. */
 function waitOf({ status = {} }: FlowObject): string {
   const ready = conditionOf(status, 'Ready');
   return (status.operationContext ?? (ready?.status === 'True' ? undefined : ready))?.message ?? '';

@@ -11,7 +11,7 @@ import { table } from '../../core/render/table.js';
 
 export type SimFlags = Omit<FaultOptions, 'mode'>;
 
-/** Looks into the simulated database, or turns one of its knobs. */
+/** Inspects the simulated database, or adds or clears faults. */
 export async function sim(
   { dataDir, say, terminal }: CommandContext,
   what: string,
@@ -19,7 +19,7 @@ export async function sim(
 ): Promise<number> {
   const state = await readState(dataPaths(dataDir).state);
   if (!(await isAlive(state?.processes.oceanbase)))
-    throw new CliError(`no simulator of OceanBase runs in ${dataDir}`, {
+    throw new CliError(`the OceanBase simulator is not running in ${dataDir}`, {
       hints: [say('up --with oceanbase')],
     });
   const simulator = simulatorAt(state?.ports.oceanbase ?? 0);
@@ -42,7 +42,7 @@ export async function sim(
     const { data: fault } = faultSchema.safeParse({ ...flags, mode: what });
     if (fault === undefined)
       throw usageError(
-        `"${what}" is no fault, or --times or --ms is no whole number above 0`,
+        `"${what}" is not a known fault, or --times or --ms is not a positive integer`,
         ...Object.entries(FAULT_MODES).map((mode) => mode.join(': ')),
       );
     await simulator.addFault(fault);

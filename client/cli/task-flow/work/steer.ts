@@ -19,7 +19,7 @@ export interface SteerFlags {
 const ANSWER_MS = 120_000;
 const POLL_MS = 200;
 
-/** Sets an annotation, or creates a rescue and waits for its answer. */
+/** Sets an annotation, or creates a rescue and waits for its result. */
 export async function steer(
   context: CommandContext,
   verb: Verb,
@@ -42,7 +42,7 @@ export async function steer(
     return EXIT.ok;
   }
   if (rescue === undefined)
-    throw new CliError(`group ${kind.group} has no kind for rescues`, {
+    throw new CliError(`API group ${kind.group} has no rescue kind`, {
       hints: ['install all CRDs of its operator'],
     });
   if (verb === 'abandon')
@@ -73,14 +73,14 @@ export async function steer(
   for (const end = Date.now() + ANSWER_MS; Date.now() < end; await sleep(POLL_MS)) {
     const { status, message = '' } =
       (await kube.get<RescueObject>({ ...type, namespace, name }))?.status ?? {};
-    if (status === 'Failed') throw new CliError(`${verb} of ${target} was refused: ${oneLine(message)}`);
+    if (status === 'Failed') throw new CliError(`${verb} of ${target} was rejected: ${oneLine(message)}`);
     if (status !== 'Successful') continue;
     terminal.out(
-      `${verb} of ${target} is accepted (${rescue.kind} ${name})${message && `; ${oneLine(message)}`}`,
+      `${verb} of ${target} was accepted (${rescue.kind} ${name})${message && `; ${oneLine(message)}`}`,
     );
     return EXIT.ok;
   }
-  throw new CliError(`${rescue.kind} "${name}" has no answer yet`, {
-    hints: ['see whether the operator runs; the rescue holds for 15 minutes unless you delete it'],
+  throw new CliError(`${rescue.kind} "${name}" has not been processed yet`, {
+    hints: ['check that the operator is running; the rescue stays valid for 15 minutes unless you delete it'],
   });
 }

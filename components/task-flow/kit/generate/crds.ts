@@ -16,37 +16,37 @@ const STATUS: PrinterColumn = {
   name: 'Status',
   type: 'string',
   jsonPath: '.status.status',
-  description: 'What it is doing.',
+  description: 'The object\'s current activity or state.',
 };
 const AGE: PrinterColumn = {
   name: 'Age',
   type: 'date',
   jsonPath: '.metadata.creationTimestamp',
-  description: 'Time since its creation.',
+  description: 'Time since creation.',
 };
 const FLOW: PrinterColumn[] = [
   {
     name: 'Flow',
     type: 'string',
     jsonPath: '.status.operationContext.name',
-    description: 'The flow under way.',
+    description: 'The flow in progress.',
   },
   {
     name: 'Task',
     type: 'string',
     jsonPath: '.status.operationContext.task',
-    description: 'Its current task.',
+    description: 'The current task.',
   },
   {
     name: 'Retries',
     type: 'integer',
     jsonPath: '.status.operationContext.failureRule.retryCount',
-    description: 'Retries of the flow.',
+    description: 'Number of retries of the flow.',
     priority: 1,
   },
 ];
 
-/** The kinds of an operator, as CRDs and the reference are made from them. */
+/** Describes an operator's kinds in the form from which CRDs and the reference are generated. */
 export function descriptorsOf({ name, definitions, rescue }: Operator): KindDescriptor[] {
   return [...definitions.map(({ kind }) => kind), rescue].map((kind: Kind) => ({
     ...kind,
@@ -55,13 +55,13 @@ export function descriptorsOf({ name, definitions, rescue }: Operator): KindDesc
     scope: 'Namespaced',
     foreign: { system: name },
     spec: kind.spec.meta({
-      description: 'What is wanted.',
+      description: 'The desired state.',
       ...((kind === rescue || definitions.some((one) => one.kind === kind && one.run !== undefined)) &&
         IMMUTABLE),
     }),
     status: z
       .object({ ...(kind !== rescue && flowStatusSchema.shape), ...kind.status?.shape })
-      .describe('How far it is.'),
+      .describe('The observed state.'),
     columns: [STATUS, ...(kind.columns ?? []), ...(kind === rescue ? [] : FLOW), AGE],
     reviewed: true,
     access: [],
@@ -69,7 +69,7 @@ export function descriptorsOf({ name, definitions, rescue }: Operator): KindDesc
   }));
 }
 
-/** The CustomResourceDefinitions of an operator. */
+/** Builds the CustomResourceDefinitions of an operator. */
 export const crdsOf = (operator: Operator): TypedObject[] =>
   descriptorsOf(operator).map((descriptor) => {
     const made = crd(descriptor) as TypedObject;

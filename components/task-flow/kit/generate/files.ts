@@ -8,7 +8,10 @@ import { rolesOf } from './roles.js';
 const yaml = (objects: readonly object[]): string =>
   `# Generated from the definitions of the operator. Do not edit.\n${objects.map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false })).join('---\n')}`;
 
-/** What is generated for an operator, by file name. @param namespace where its accounts live */
+/**
+ * Generates an operator's files, keyed by file name.
+ * @param namespace the namespace of the operator's ServiceAccounts
+ */
 export const operatorFiles = (
   operator: Operator,
   namespace: string,

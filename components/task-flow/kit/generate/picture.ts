@@ -4,7 +4,7 @@ import type { AnyTask } from '../../../../api/task-flow/flow.js';
 const taskText = (task: AnyTask): string =>
   task.sort === 'each' ? `${task.name} (for each: ${task.tasks.map(taskText).join(', ')})` : task.name;
 
-/** The statuses of a kind as a Mermaid picture, and its flows as a table. */
+/** Renders the statuses of a kind as a Mermaid diagram, and its flows as a table. */
 export function flowsSection({ kind, flows, idle, initial, deletion }: Definition): string {
   const id = (status: string): string => `s${kind.statuses.indexOf(status)}`;
   const rows = flows.map((flow) => ({

@@ -1,4 +1,4 @@
-/** The rights of an operator, from what its definitions say they own, write, read and watch. */
+/** Generates an operator's RBAC from the kinds that its definitions own, write, read and watch. */
 import type { ResourceType } from '../../../../api/task-flow/kind.js';
 import type { Operator } from '../../../../api/task-flow/operator.js';
 import { installationName } from '../../../../crd-bridge/task-flow/review.js';
@@ -25,7 +25,7 @@ function rulesFor(types: readonly ResourceType[], verbs: string[], subresource =
   );
 }
 
-/** An account for the bridge and one for the worker, with their roles. Only the bridge may write a status. */
+/** Builds ServiceAccounts and roles for the bridge and the worker. Only the bridge may write status. */
 export function rolesOf(operator: Operator, namespace: string): TypedObject[] {
   const { definitions, rescue, replaces } = operator;
   const name = installationName(operator);

@@ -1,4 +1,4 @@
-/** Defaults and rules of an OBCluster (F7.2). */
+/** Defaulting and validation for OBCluster (F7.2). */
 import type { Resource, SpecOf, Violation } from 'drover/operator';
 import { annotationOf } from '../family.js';
 import type { OBCluster } from '../kinds/cluster.js';
@@ -11,9 +11,9 @@ type Metadata = Resource['metadata'];
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 const VOLUMES = ['dataStorage', 'redoLogStorage', 'logStorage'] as const;
-/** A volume of a Pod is called `<zone's name>-<6 characters>-data-file`, in at most 63 characters. */
+/** A Pod's volume is named `<zone name>-<6 characters>-data-file`, which must fit in 63 characters. */
 const MAX_ZONE_NAME = 46;
-/** Leaves room for `-standalone-svc` and for the names of the check Jobs. */
+/** Leaves space for the `-standalone-svc` suffix and for the names of the check Jobs. */
 const MAX_NAME = 48;
 
 export function defaults(spec: Spec): Spec {
@@ -53,7 +53,7 @@ export function validate(spec: Spec, metadata: Metadata): Violation[] {
       'metadata.name',
       `has ${metadata.name.length} characters; at most ${MAX_NAME} are allowed`,
     ),
-    ...rule(spec.userSecrets.root !== '', 'spec.userSecrets.root', 'is empty; it has to name a Secret'),
+    ...rule(spec.userSecrets.root !== '', 'spec.userSecrets.root', 'is empty; it must name a Secret'),
     ...distinct(
       topology.map(({ zone }) => zone),
       (index) => `spec.topology[${index}].zone`,
@@ -64,7 +64,7 @@ export function validate(spec: Spec, metadata: Metadata): Violation[] {
         ...rule(
           name.length <= MAX_ZONE_NAME && /^[a-z][-a-z0-9]*[a-z0-9]$/.test(name),
           `spec.topology[${index}].zone`,
-          `gives the name "${name}"; at most ${MAX_ZONE_NAME} lower-case letters, digits and "-" are allowed`,
+          `results in the name "${name}"; at most ${MAX_ZONE_NAME} lowercase letters, digits and "-" are allowed`,
         ),
         ...unsupported(k8sCluster, `spec.topology[${index}].k8sCluster`),
       ];
@@ -73,18 +73,18 @@ export function validate(spec: Spec, metadata: Metadata): Violation[] {
       rule(
         /^[_a-z0-9]*[a-z0-9]$/.test(name),
         `spec.parameters[${index}].name`,
-        `is "${name}"; lower-case letters, digits and "_" are allowed`,
+        `is "${name}"; only lowercase letters, digits and "_" are allowed`,
       ),
     ),
     ...rule(
       annotationOf({ metadata }, 'mode') !== 'standalone' || servers === 1,
       'spec.topology',
-      `has ${servers} servers; mode standalone allows one`,
+      `has ${servers} servers; standalone mode allows only one`,
     ),
     ...rule(
       annotationOf({ metadata }, 'single-pvc') !== 'true' || classes.size === 1,
       'spec.observer.storage',
-      `has ${classes.size} storage classes; single-pvc allows one`,
+      `has ${classes.size} storage classes; single-pvc allows only one`,
     ),
     ...unsupported(
       annotationOf({ metadata }, 'source-cluster-address'),
@@ -97,7 +97,7 @@ export function validate(spec: Spec, metadata: Metadata): Violation[] {
 function checkSizes({ observer: { resource, storage }, parameters }: Spec): Violation[] {
   const valueOf = (parameter: string): string =>
     parameters?.find(({ name }) => name === parameter)?.value ?? '0';
-  // The database counts in powers of two, and writes them without the "i".
+  // OceanBase uses binary units but writes them without the "i".
   const bytesOf = (parameter: string): number =>
     amountOf(
       valueOf(parameter)
@@ -108,13 +108,13 @@ function checkSizes({ observer: { resource, storage }, parameters }: Spec): Viol
     rule(
       amountOf(value) >= bytes,
       `spec.observer.${path}`,
-      `is ${value}; at least ${Math.ceil(bytes / GIB)}Gi are needed`,
+      `is ${value}; at least ${Math.ceil(bytes / GIB)}Gi is required`,
     );
   const within = (parameter: string, value: number | string): Violation[] =>
     rule(
       bytesOf(parameter) <= amountOf(value),
       'spec.parameters',
-      `${parameter} is "${valueOf(parameter)}"; it has to be a size of at most ${value}`,
+      `${parameter} is "${valueOf(parameter)}"; it must be a size of at most ${value}`,
     );
   const disk = Math.max(30 * GIB, 3 * bytesOf('memory_limit') || 0);
   return [

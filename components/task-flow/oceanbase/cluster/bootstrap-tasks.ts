@@ -1,4 +1,4 @@
-/** From nothing to a database that can be used. */
+/** Tasks that bootstrap a new cluster into a usable database. */
 import { createHash, randomBytes } from 'node:crypto';
 import {
   builders,
@@ -20,7 +20,10 @@ const { task, wait } = builders(OBCluster);
 const USERS = ['operator', 'monitor', 'proxyro'] as const;
 const MIN_VERSIONS: Record<string, string> = { standalone: '4.2.0.0', service: '4.2.1.4' };
 
-/** Runs a command in the cluster's image. The Job is named after the key, so a repeated attempt finds it and a retry gets another. */
+/**
+ * Runs a command in the cluster's image. The Job's name is derived from the idempotency key, so a repeated attempt
+ * finds the same Job and a retry creates a new one.
+ */
 async function check(
   c: Attempt<typeof OBCluster>,
   command: string[],
@@ -49,12 +52,12 @@ async function check(
         metadata: { name, labels },
         spec: claimSpec(storage.redoLogStorage.storageClass, '100Mi'),
       });
-    return pending(`Job ${name} has not ended`);
+    return pending(`Job ${name} has not finished`);
   }
   for (const claim of await c.children(PersistentVolumeClaim))
     await c.remove(PersistentVolumeClaim, refOf(claim));
   if (end.type === 'Failed')
-    throw failed('CheckFailed', `Job ${name} with image ${image} has failed; see its log`);
+    throw failed('CheckFailed', `Job ${name} with image ${image} failed; see its logs`);
   return undefined;
 }
 
@@ -122,7 +125,7 @@ export const bootstrap = task('bootstrap', {
       const first = (await c.list(OBServer, { 'ref-uid': metadata.uid ?? '' })).find(
         (server) => isSound(server) && server.status?.ready === true && shownAddress(server) !== '',
       );
-      if (first === undefined) return pending(`${metadata.name} has no server that is ready`);
+      if (first === undefined) return pending(`${metadata.name} has no ready server`);
       servers.push({ zone: spec.topology.zone, address: shownAddress(first) });
     }
     return db.run(c, 'bootstrap', { servers });

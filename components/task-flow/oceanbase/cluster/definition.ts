@@ -51,7 +51,7 @@ export const cluster = defineResource(OBCluster, {
   },
   select({ facts: { zones, parameters, inTheWay } }) {
     if (zones.unsupported.length > 0)
-      return pending(`no flow carries out a change of ${zones.unsupported.join(', ')}; set it back`, {
+      return pending(`changing ${zones.unsupported.join(', ')} is not supported; revert the change`, {
         reason: 'UnsupportedChange',
       });
     if (zones.missing.length > 0) return 'add obzone';

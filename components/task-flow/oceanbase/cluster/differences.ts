@@ -1,4 +1,4 @@
-/** How the children of a cluster differ from its spec. Pure. */
+/** Pure functions that compare a cluster's children with its spec. */
 import { isDeepStrictEqual } from 'node:util';
 import { isGoing } from 'drover/operator';
 import type { ObjectOf, SpecOf } from 'drover/operator';
@@ -15,9 +15,9 @@ export interface ZoneDifferences {
   missing: ZoneSpec[];
   surplus: Zone[];
   resized: Pair[];
-  /** Their storage classes have changed. */
+  /** Zones whose storage classes have changed. */
   moved: Pair[];
-  /** Paths of changes that no flow carries out (F7.8). */
+  /** Paths of changed fields that no flow can apply (F7.8). */
   unsupported: string[];
 }
 
@@ -47,7 +47,7 @@ const fixedFields = ({
   'spec.backupVolume': backupVolume,
 });
 
-/** Zones are matched by name, never counted. */
+/** Matches zones by name, never by count. */
 export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDifferences {
   const { clusterName, clusterId, backupVolume, serviceAccount } = spec;
   const all = spec.topology.map((topology): ZoneSpec => ({
@@ -70,7 +70,7 @@ export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDiffere
     ),
   );
   return {
-    // One that somebody has deleted goes first, and is then made anew.
+    // A zone that a user has deleted is re-created only after its deletion completes.
     missing: all.filter(({ topology }) => !zones.some((zone) => zone.spec.topology.zone === topology.zone)),
     surplus: zones.filter((zone) => !pairs.some((pair) => pair.zone === zone)),
     resized: pairs.filter(({ zone, wanted }) => zone.spec.topology.replica !== wanted.topology.replica),
@@ -84,7 +84,10 @@ export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDiffere
 
 type Parameter = ObjectOf<typeof OBParameter>;
 
-/** The parameters that no OBParameter has at their value, and the OBParameters that are no longer wanted. */
+/**
+ * Returns the parameters for which no OBParameter has the desired value, and the OBParameters that are no longer
+ * needed.
+ */
 export const parameterDifferences = (
   { parameters = [] }: Spec,
   present: readonly Parameter[],

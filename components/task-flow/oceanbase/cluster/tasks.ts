@@ -1,4 +1,4 @@
-/** What keeps the zones and parameters of a cluster as its spec says. */
+/** Tasks that reconcile a cluster's zones and parameters with its spec. */
 import { builders, isGoing, pending, refOf } from 'drover/operator';
 import type { Look, Pending, Ref } from 'drover/operator';
 import { connect } from '../database/session.js';
@@ -15,7 +15,10 @@ const differences = async (c: Context): Promise<ZoneDifferences> =>
   zoneDifferences(c.spec, await c.children(OBZone));
 const stayingZones = async (c: Context) => (await c.children(OBZone)).filter((zone) => !isGoing(zone));
 
-/** A zone with a pool could never be emptied. `select` has checked that, but the spec may have changed since. */
+/**
+ * Excludes zones that have a pool, because they could never be emptied. `select` checks this too, but the spec may have
+ * changed since then.
+ */
 export async function planDeletion(c: Context): Promise<{ delete: Ref[] }> {
   const inUse = (await (await connect(c, c.name)).list('pools')).map(({ zone }) => zone);
   return {
@@ -25,7 +28,7 @@ export async function planDeletion(c: Context): Promise<{ delete: Ref[] }> {
   };
 }
 
-/** Looks at the servers themselves: a zone says `running` until it has noticed its new spec. */
+/** Checks the servers directly, because a zone reports `running` until it has observed its new spec. */
 async function serversMatch(c: Context): Promise<true | Pending> {
   for (const { metadata, spec } of await stayingZones(c)) {
     const servers = await c.list(OBServer, { 'ref-uid': metadata.uid ?? '' });
@@ -34,7 +37,7 @@ async function serversMatch(c: Context): Promise<true | Pending> {
     ).length;
     if (fit !== spec.topology.replica || servers.length !== fit)
       return pending(
-        `${metadata.name} has ${servers.length} servers, of which ${fit} run as wanted; ${spec.topology.replica} are wanted`,
+        `${metadata.name} has ${servers.length} servers, of which ${fit} are running and up to date; ${spec.topology.replica} are desired`,
       );
   }
   return true;
@@ -100,7 +103,7 @@ export const waitTopologyMatch = wait('wait obzone topology match', { deadline: 
 export const rollZones = each('rolling update obzones', {
   items: async (c) => (await differences(c)).moved.map(({ zone }) => zone.metadata.name),
   tasks: [
-    // Never two zones at once, even where the flow was taken up in the middle of one.
+    // Never update two zones at once, even if the flow was resumed in the middle of one.
     waitTopologyMatch,
     task('modify obzone storage', {
       async run(c) {

@@ -1,4 +1,7 @@
-/** The one place that talks to a database. It speaks the HTTP protocol of the simulator; there is no driver for a real OceanBase. */
+/**
+ * The only module that connects to a database. It uses the simulator's HTTP protocol; there is no driver for a real
+ * OceanBase.
+ */
 import { failed, transient, unreachable } from 'drover/operator';
 import type { Peer } from 'drover/operator';
 
@@ -10,14 +13,17 @@ export interface Login {
 }
 
 export interface DatabaseClient {
-  /** @throws `failed` with the database's code where it refuses, `unreachable` where it does not answer */
+  /**
+   * @throws `failed` with the database's error code if it rejects the statement, or `unreachable` if it does not
+   *   respond
+   */
   send(
     call: Login & { statement: string; args: object; key?: string },
     signal: AbortSignal,
   ): Promise<unknown>;
-  /** How long a switchover waits for a side before it turns back, in milliseconds. */
+  /** How long a switchover waits for either side before it reverts, in milliseconds. */
   patienceMs: number;
-  /** How long after it was sent a statement may still take effect. */
+  /** How long a statement can still take effect after it was sent, in milliseconds. */
   statementMs: number;
 }
 
@@ -26,10 +32,10 @@ const TIMEOUT_MS = { read: 10_000, write: 240_000 };
 export const Database: Peer<DatabaseClient> = (env) => {
   const url = env.OCEANBASE_URL ?? '';
   if (!URL.canParse(url))
-    throw new Error(`OCEANBASE_URL is "${url}"; it has to be the address of the simulator`);
+    throw new Error(`OCEANBASE_URL is "${url}"; it must be the URL of the simulator`);
   const ms = (name: string, seconds: number): number => {
     const value = Number(env[name] ?? seconds);
-    if (!(value > 0)) throw new Error(`${name} is "${env[name] ?? ''}"; it has to be a number above 0`);
+    if (!(value > 0)) throw new Error(`${name} is "${env[name] ?? ''}"; it must be a positive number`);
     return value * 1000;
   };
   return {
@@ -44,10 +50,11 @@ export const Database: Peer<DatabaseClient> = (env) => {
       );
       signal.throwIfAborted();
       if (answer === undefined)
-        throw unreachable(`the database of OBCluster "${call.cluster.split('/')[1] ?? ''}" does not answer`);
+        throw unreachable(`the database of OBCluster "${call.cluster.split('/')[1] ?? ''}" is not responding`);
       if (answer.error === undefined) return answer.rows;
       const message = `${call.statement}: ${answer.error.message}`;
-      // A server that has only just started; or an earlier attempt's statement, which arrived between this one's look and act.
+      // Either a server has only just started, or an earlier attempt's statement arrived between this attempt's read
+      // and its write.
       throw ['ServerDown', 'AlreadyExists'].includes(answer.error.code)
         ? transient(message)
         : failed(answer.error.code, message);

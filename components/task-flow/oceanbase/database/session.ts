@@ -1,4 +1,7 @@
-/** Sessions with the database of an OBCluster. Passwords are read here, inside the task, and go nowhere else (F7.9). */
+/**
+ * Sessions with the database of an OBCluster. Passwords are read here, inside the task, and are never passed anywhere
+ * else (F7.9).
+ */
 import { failed, Secret, TaskError } from 'drover/operator';
 import type { Attempt, Look, ObjectOf } from 'drover/operator';
 import { OBCluster } from '../kinds/cluster.js';
@@ -9,24 +12,24 @@ import type { Statements, Tables } from './statements.js';
 export interface Session {
   login: Login;
   list: <T extends keyof Tables>(table: T) => Promise<Tables[T][]>;
-  /** It takes the attempt, so nothing that may only look can change a database. */
+  /** Requires an attempt, so that read-only functions cannot change a database. */
   run: <S extends keyof Statements>(attempt: Attempt, statement: S, args: Statements[S]) => Promise<void>;
 }
 
-/** The password in a Secret; empty where none is named. */
+/** Reads the password from a Secret. Returns an empty string if no Secret is named. */
 export async function passwordIn(c: Look, secret: string | undefined): Promise<string> {
   if (!secret) return '';
   const password = (await c.get(Secret, secret))?.data?.password;
   if (password === undefined)
-    throw failed('SecretNotFound', `there is no Secret "${secret}" with the key "password"; create it`);
+    throw failed('SecretNotFound', `Secret "${secret}" with the key "password" not found; create it`);
   return Buffer.from(password, 'base64').toString();
 }
 
-/** What the database of an OBCluster is known by. */
+/** The identifier of an OBCluster's database. */
 export const databaseId = ({ metadata }: ObjectOf<typeof OBCluster>): string =>
   [metadata.namespace, metadata.name, metadata.uid].join('/');
 
-/** A session with any login. */
+/** Creates a session for the given login. */
 export function sessionOf(c: Look, login: Login): Session {
   const database = c.use(Database);
   return {
@@ -43,11 +46,11 @@ export function sessionOf(c: Look, login: Login): Session {
   };
 }
 
-/** A session as root of the tenant `sys`. */
+/** Creates a session as root of the `sys` tenant. */
 export async function connect(c: Look, clusterName: string): Promise<Session> {
   const cluster = await c.get(OBCluster, clusterName);
   if (cluster === undefined)
-    throw failed('ClusterNotFound', `there is no OBCluster "${clusterName}" in this namespace`);
+    throw failed('ClusterNotFound', `OBCluster "${clusterName}" not found in this namespace`);
   return sessionOf(c, {
     cluster: databaseId(cluster),
     tenant: 'sys',
@@ -56,18 +59,18 @@ export async function connect(c: Look, clusterName: string): Promise<Session> {
   });
 }
 
-/** The answer; undefined where it fails for one of these reasons. */
+/** Resolves to the result, or to undefined if it fails with one of the given reasons. */
 export const unless = <T>(reasons: readonly string[], answer: Promise<T>): Promise<T | undefined> =>
   answer.catch((error: unknown) => {
     if (error instanceof TaskError && reasons.includes(error.reason)) return undefined;
     throw error;
   });
 
-/** The rows of a table; none before the bootstrap. */
+/** Lists the rows of a table. Returns no rows before the cluster is bootstrapped. */
 export const rowsOf = async <T extends keyof Tables>(db: Session, table: T): Promise<Tables[T][]> =>
   (await unless(['NotBootstrapped'], db.list(table))) ?? [];
 
-/** Whether the database itself says that it is bootstrapped. */
+/** Whether the database itself reports that it is bootstrapped. */
 export const isBootstrapped = async (db: Session): Promise<boolean> => (await rowsOf(db, 'zones')).length > 0;
 
 /** Whether a login is accepted. */

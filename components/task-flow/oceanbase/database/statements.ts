@@ -1,4 +1,4 @@
-/** What the operator asks of a database. */
+/** The queries and statements that the operator sends to a database. */
 import type { Login } from './client.js';
 
 export interface PoolRow {
@@ -27,14 +27,14 @@ export interface TenantSettings {
 export interface TenantRow extends TenantSettings {
   name: string;
   id: number;
-  /** The uid of the OBTenant that has created it. */
+  /** The uid of the OBTenant that created the tenant. */
   comment: string;
   role: 'PRIMARY' | 'STANDBY';
   switchoverStatus: string;
   source?: Pick<Login, 'cluster' | 'tenant'>;
 }
 
-/** A row of each table that can be listed. */
+/** The row type of each table that can be listed. */
 export interface Tables {
   zones: { name: string; status: 'ACTIVE' | 'INACTIVE' };
   servers: { address: string; zone: string; status: string };
@@ -46,7 +46,7 @@ export interface Tables {
 
 type Named<T = unknown> = { name: string } & T;
 
-/** The arguments of each statement that changes something. */
+/** The arguments of each write statement. */
 export interface Statements {
   bootstrap: { servers: { address: string; zone: string }[] };
   'add zone': { zone: string };
