@@ -1,4 +1,4 @@
-/** The kinds of OceanBase's ob-operator, looked after by task flows. See docs/operator-kit/oceanbase.md. */
+/** The kinds of OceanBase's ob-operator, implemented with task flows. See docs/operator-kit/oceanbase.md. */
 import { defineOperator, defineRescue } from 'drover/operator';
 import { cluster } from './cluster/definition.js';
 import { Database } from './database/client.js';

@@ -18,7 +18,10 @@ const setParameter = task('set obparameter', {
   },
 });
 
-/** The OBParameter that comes before this one for its parameter: that of the OBCluster, else the oldest. */
+/**
+ * Returns the name of another OBParameter that takes precedence for the same parameter: the one that the OBCluster
+ * owns, otherwise the oldest.
+ */
 async function rivalOf(c: Look<typeof OBParameter>): Promise<string | undefined> {
   const all = (await kinOf(c, OBParameter)).filter(
     ({ spec }) => spec.parameter.name === c.spec.parameter.name,
@@ -48,7 +51,7 @@ export const parameter = defineResource(OBParameter, {
             {
               path: 'spec.tenantName',
               reason: 'UnsupportedField',
-              message: `is "${tenantName}"; only parameters of a cluster are supported`,
+              message: `is "${tenantName}"; only cluster-level parameters are supported`,
             },
           ],
   },
@@ -67,7 +70,7 @@ export const parameter = defineResource(OBParameter, {
       });
     if (rival !== undefined)
       return pending(
-        `spec.parameter.name is "${spec.parameter.name}", which OBParameter "${rival}" sets; delete one of the two`,
+        `spec.parameter.name is "${spec.parameter.name}", which OBParameter "${rival}" already sets; delete one of the two`,
         { reason: 'ParameterConflict' },
       );
     return allHave(rows, spec.parameter.value) ? 'matched' : 'not match';

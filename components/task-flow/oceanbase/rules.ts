@@ -1,12 +1,12 @@
-/** Words for what is wrong with a spec. */
+/** Helpers that build validation errors for a spec. */
 import { failed, TaskError } from 'drover/operator';
 import type { Violation } from 'drover/operator';
 
-/** Nothing where the rule holds. */
+/** Returns no violations if the rule holds. */
 export const rule = (holds: boolean, path: string, message: string): Violation[] =>
   holds ? [] : [{ path, message }];
 
-/** For what ob-operator does and this operator does not (F7.8). */
+/** For ob-operator features that this operator does not support (F7.8). */
 export const unsupported = (value: unknown, path: string): Violation[] =>
   value ? [{ path, reason: 'UnsupportedField', message: 'is not supported; remove it' }] : [];
 
@@ -15,7 +15,7 @@ export const distinct = (values: readonly string[], path: (index: number) => str
     rule(
       values.indexOf(value) === index,
       path(index),
-      `is "${value}" a second time; each may be listed once`,
+      `is "${value}", which is a duplicate; each value may be listed only once`,
     ),
   );
 
@@ -28,11 +28,11 @@ export const unchanged = <Spec>(
     rule(
       spec[field] === old[field],
       `spec.${field}`,
-      `is "${String(spec[field])}"; it cannot change from "${String(old[field])}"`,
+      `is "${String(spec[field])}"; it cannot be changed from "${String(old[field])}"`,
     ),
   );
 
-/** Puts the path in the spec before the message of a definite failure. */
+/** Prefixes the message of a definite failure with a spec path. */
 export const about = <T>(path: string, work: Promise<T>): Promise<T> =>
   work.catch((error: unknown) => {
     throw error instanceof TaskError && error.kind === 'failed'

@@ -1,60 +1,60 @@
-/** A cluster, and the kinds that it is made of. */
+/** OBCluster and the kinds that make up a cluster. */
 import { defineKind, z } from 'drover/operator';
 import { API, column, open, quantity, setting, text } from './shared.js';
 
 const resource = z
-  .object({ cpu: quantity('Processors.').optional(), memory: quantity('Memory.') })
-  .describe('What the container gets.');
+  .object({ cpu: quantity('CPU.').optional(), memory: quantity('Memory.') })
+  .describe('Compute resources of the container.');
 const volume = z.object({
-  storageClass: text('Changing it replaces one server after the other.').optional(),
-  size: quantity('Its size.'),
+  storageClass: text('Storage class. Changing it replaces the servers one at a time.').optional(),
+  size: quantity('Size of the volume.'),
 });
 const template = z
   .object({
-    image: text('The image of OceanBase.'),
+    image: text('The OceanBase container image.'),
     resource,
     storage: z
       .object({
-        dataStorage: volume.describe('For data.'),
-        redoLogStorage: volume.describe('For the redo log.'),
-        logStorage: volume.describe('For log files.'),
+        dataStorage: volume.describe('Volume for data.'),
+        redoLogStorage: volume.describe('Volume for the redo log.'),
+        logStorage: volume.describe('Volume for log files.'),
       })
-      .describe('Its volumes.'),
-    podFields: open('Further fields of new Pods, their labels and annotations.').optional(),
+      .describe('The server\'s volumes.'),
+    podFields: open('Additional fields, labels and annotations for new Pods.').optional(),
   })
-  .describe('What each server is made of.');
+  .describe('Template for each server.');
 const monitor = z
-  .object({ image: text('The image of the agent.'), resource })
-  .describe('A monitoring agent beside each new server.')
+  .object({ image: text('The agent\'s container image.'), resource })
+  .describe('A monitoring sidecar for each new server.')
   .optional();
 
 const identity = {
-  clusterName: text('The name of the cluster in the database; names of children begin with it.'),
-  clusterId: z.int().min(0).default(0).describe('Its number.'),
+  clusterName: text('The name of the cluster in the database; also the prefix of child object names.'),
+  clusterId: z.int().min(0).default(0).describe('Numeric ID of the cluster.'),
 };
 const podOptions = {
   backupVolume: z
-    .object({ volume: open('A volume of a Pod.') })
-    .describe('Mounted in each new server.')
+    .object({ volume: open('A Pod volume.') })
+    .describe('Backup volume, mounted in each new server.')
     .optional(),
-  serviceAccount: text('The account of the Pods.').default('default'),
+  serviceAccount: text('The ServiceAccount of the Pods.').default('default'),
 };
 const placement = {
   zone: text('The name of the zone.'),
-  nodeSelector: z.record(z.string(), z.string()).describe('As in a Pod.').optional(),
-  affinity: open('As in a Pod.').optional(),
-  tolerations: z.array(open('A toleration.')).describe('As in a Pod.').optional(),
+  nodeSelector: z.record(z.string(), z.string()).describe('Node selector, as in a Pod spec.').optional(),
+  affinity: open('Affinity, as in a Pod spec.').optional(),
+  tolerations: z.array(open('A toleration.')).describe('Tolerations, as in a Pod spec.').optional(),
   k8sCluster: text('Not supported.').optional(),
 };
 const topology = z
   .object({
     ...placement,
-    replica: z.int().min(1).max(200).describe('How many servers it has.'),
+    replica: z.int().min(1).max(200).describe('Number of servers in the zone.'),
     observer: template.optional(),
     monitor,
   })
   .describe('A zone.');
-const image = text('The image that runs.').default('');
+const image = text('The image that is running.').default('');
 const clusterName = column('ClusterName', '.spec.clusterName');
 
 export type Template = z.infer<typeof template>;
@@ -68,24 +68,24 @@ export const OBCluster = defineKind({
     ...podOptions,
     observer: template,
     monitor,
-    parameters: z.array(setting).describe('Parameters of the database.').optional(),
-    topology: z.array(topology).min(1).describe('Its zones.'),
+    parameters: z.array(setting).describe('Database parameters.').optional(),
+    topology: z.array(topology).min(1).describe('The cluster\'s zones.'),
     userSecrets: z
       .object({
-        root: text('Of root; you create it.'),
-        proxyro: text('Created if missing.').optional(),
-        monitor: text('Created if missing.').optional(),
-        operator: text('Created if missing.').optional(),
+        root: text('Secret for root; you must create it.'),
+        proxyro: text('Secret for proxyro; created if missing.').optional(),
+        monitor: text('Secret for monitor; created if missing.').optional(),
+        operator: text('Secret for operator; created if missing.').optional(),
       })
-      .describe('Secrets with the key `password`, by user.'),
-    scenario: text('Accepted, without effect.').default('htap'),
+      .describe('Names of Secrets with the key `password`, by user.'),
+    scenario: text('Accepted but ignored.').default('htap'),
   }),
   status: z.object({
     image,
     obzones: z
-      .array(z.object({ zone: text('Its OBZone.'), status: text('Its status.') }))
+      .array(z.object({ zone: text('Name of the OBZone.'), status: text('Status of the OBZone.') }))
       .default([])
-      .describe('Its zones.'),
+      .describe('The cluster\'s zones.'),
     parameters: z.array(setting).default([]).describe('The parameters that have an OBParameter.'),
   }),
   statuses: [
@@ -105,7 +105,7 @@ export const OBCluster = defineKind({
 export const OBZone = defineKind({
   ...API,
   kind: 'OBZone',
-  description: 'A zone of a cluster. Its OBCluster creates it.',
+  description: 'A zone of a cluster. Created by its OBCluster.',
   spec: z.object({
     ...identity,
     ...podOptions,
@@ -116,9 +116,9 @@ export const OBZone = defineKind({
   status: z.object({
     image,
     observers: z
-      .array(z.object({ server: text('Its address.'), status: text('Its status.') }))
+      .array(z.object({ server: text('Address of the server.'), status: text('Status of the server.') }))
       .default([])
-      .describe('Its servers.'),
+      .describe('The zone\'s servers.'),
   }),
   statuses: [
     'new',
@@ -136,7 +136,7 @@ export const OBZone = defineKind({
 export const OBServer = defineKind({
   ...API,
   kind: 'OBServer',
-  description: 'A server with its Pod and volumes. Its OBZone creates it.',
+  description: 'A server with its Pod and volumes. Created by its OBZone.',
   spec: z.object({
     ...identity,
     ...podOptions,
@@ -146,13 +146,13 @@ export const OBServer = defineKind({
   }),
   status: z.object({
     image,
-    podPhase: text('The phase of its Pod.').default(''),
-    ready: z.boolean().default(false).describe('Whether its Pod is ready.'),
-    podIp: text('The last address of its Pod.').default(''),
-    serviceIp: text('The address of its Service, if it has one.').optional(),
-    nodeIp: text('The address of its node.').default(''),
-    nodeName: text('Its node.').optional(),
-    obStatus: text('What the database says of it.').optional(),
+    podPhase: text('Phase of the server\'s Pod.').default(''),
+    ready: z.boolean().default(false).describe('Whether the server\'s Pod is ready.'),
+    podIp: text('Last known IP address of the Pod.').default(''),
+    serviceIp: text('IP address of the server\'s Service, if it has one.').optional(),
+    nodeIp: text('IP address of the node.').default(''),
+    nodeName: text('Name of the node.').optional(),
+    obStatus: text('Status of the server as reported by the database.').optional(),
   }),
   statuses: [
     'new',
@@ -170,18 +170,18 @@ export const OBServer = defineKind({
 export const OBParameter = defineKind({
   ...API,
   kind: 'OBParameter',
-  description: 'A parameter that is kept at a value. Its OBCluster creates it.',
+  description: 'A database parameter that is kept at a given value. Created by its OBCluster.',
   spec: z.object({
     ...identity,
     tenantName: text('Not supported.').optional(),
     tenantId: z.int().describe('Not supported.').optional(),
-    parameter: setting.describe('What is wanted.'),
+    parameter: setting.describe('The parameter and its desired value.'),
   }),
   status: z.object({
     parameter: z
       .array(setting.extend({ zone: text('The zone.'), server: text('The server.') }))
       .default([])
-      .describe('Its value on each server.'),
+      .describe('The parameter\'s value on each server.'),
   }),
   statuses: ['new', 'pending ob', 'matched', 'not match'],
   columns: [

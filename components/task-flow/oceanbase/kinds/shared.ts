@@ -1,4 +1,4 @@
-/** What the schemas of all kinds share. Names of fields are those of ob-operator. */
+/** Schema helpers shared by all kinds. Field names match ob-operator's. */
 import { z } from 'drover/operator';
 import type { Kind } from 'drover/operator';
 
@@ -9,7 +9,7 @@ const QUANTITY = /^(\d+(?:\.\d+)?)(m|[kMGTP]|[KMGTP]i)?$/;
 
 export const text = (description: string): z.ZodString => z.string().describe(description);
 
-/** An object that is passed on as it is. */
+/** An object that is passed through unchanged. */
 export const open = (description: string): z.ZodType<Record<string, unknown>> =>
   z.looseObject({}).meta(OPEN).describe(description);
 
@@ -19,7 +19,7 @@ export const quantity = (description: string): z.ZodType<number | string> =>
     .meta(OPEN)
     .describe(description);
 
-/** The value of a Kubernetes quantity. */
+/** Parses a Kubernetes quantity. */
 export function amountOf(value: number | string = 0): number {
   const [, digits, suffix] = QUANTITY.exec(String(value)) ?? [];
   if (suffix === undefined) return Number(value);
@@ -30,7 +30,7 @@ export function amountOf(value: number | string = 0): number {
   );
 }
 
-export const setting = z.object({ name: text('Its name.'), value: text('Its value.') });
+export const setting = z.object({ name: text('Name of the setting.'), value: text('Value of the setting.') });
 
 export const column = (name: string, jsonPath: string): NonNullable<Kind['columns']>[number] => ({
   name,

@@ -1,4 +1,4 @@
-/** Tenants, and operations on them. */
+/** Tenants and tenant operations. */
 import { defineKind, z } from 'drover/operator';
 import { API, column, open, quantity, setting, text } from './shared.js';
 
@@ -6,28 +6,28 @@ const count = (description: string): z.ZodInt => z.int().describe(description);
 
 const unit = z
   .object({
-    maxCPU: quantity('Most processors.'),
+    maxCPU: quantity('Maximum CPU.'),
     memorySize: quantity('Memory.'),
-    minCPU: quantity('Fewest processors.').optional(),
-    maxIops: count('Most operations a second.').optional(),
-    minIops: count('Fewest operations a second.').optional(),
-    iopsWeight: count('Its share of the disk.').optional(),
-    logDiskSize: quantity('Room for its log.').optional(),
+    minCPU: quantity('Minimum CPU.').optional(),
+    maxIops: count('Maximum IOPS.').optional(),
+    minIops: count('Minimum IOPS.').optional(),
+    iopsWeight: count('Relative share of disk I/O.').optional(),
+    logDiskSize: quantity('Size of the log disk.').optional(),
   })
   .describe('The size of a unit.');
 const replicaType = z
   .object({
     name: text('Full or Readonly.'),
-    replica: count('How many replicas.'),
+    replica: count('Number of replicas.'),
     isActive: z.boolean().describe('Whether the zone holds a replica.'),
   })
   .describe('The replica in the zone.');
 const credentials = z
   .object({
-    root: text('Of root.').optional(),
-    standbyRo: text('Of the user that standbys read the log as.').optional(),
+    root: text('Secret for root.').optional(),
+    standbyRo: text('Secret for the user that standbys use to read the log.').optional(),
   })
-  .describe('Secrets with the key `password`.')
+  .describe('Names of Secrets with the key `password`.')
   .optional();
 
 export const OBTenant = defineKind({
@@ -36,38 +36,38 @@ export const OBTenant = defineKind({
   description: 'A tenant of a cluster: a primary, or the standby of another tenant.',
   spec: z.object({
     obcluster: text('The OBCluster, in the same namespace.'),
-    tenantName: text('Its name in the database.').regex(
+    tenantName: text('The tenant\'s name in the database.').regex(
       /^[_a-zA-Z][_a-zA-Z0-9]{0,127}$/,
-      'must be letters, digits and "_", and not begin with a digit',
+      'must consist of letters, digits and "_", and must not start with a digit',
     ),
-    unitNum: count('Units in each zone.').min(1),
-    forceDelete: z.boolean().default(false).describe('Drop it without the recycle bin.'),
-    charset: text('Its character set.').default('utf8mb4'),
-    collate: text('Its collation, at its creation.').optional(),
-    connectWhiteList: text('Who may connect.').default('%'),
+    unitNum: count('Number of units in each zone.').min(1),
+    forceDelete: z.boolean().default(false).describe('Drop the tenant without using the recycle bin.'),
+    charset: text('The tenant\'s character set.').default('utf8mb4'),
+    collate: text('The tenant\'s collation; applies only at creation.').optional(),
+    connectWhiteList: text('Client addresses that are allowed to connect.').default('%'),
     pools: z
       .array(
         z.object({
           zone: text('The zone.'),
-          priority: count('Leaders are in the zones of the highest.').default(1),
+          priority: count('Leaders are placed in the zones with the highest priority.').default(1),
           type: replicaType.optional(),
           resource: unit,
         }),
       )
       .min(1)
-      .describe('Its resources, by zone.'),
-    tenantRole: text('PRIMARY or STANDBY, at its creation. The status says what it is now.').default(
+      .describe('The tenant\'s resource pools, by zone.'),
+    tenantRole: text('PRIMARY or STANDBY; applies only at creation. The status shows the current role.').default(
       'PRIMARY',
     ),
     source: z
       .object({
-        tenant: text('The OBTenant of its primary.').optional(),
+        tenant: text('The OBTenant of the primary.').optional(),
         restore: open('Not supported.').optional(),
       })
       .describe('Where a standby gets its data.')
       .optional(),
     credentials,
-    scenario: text('Accepted, without effect.').optional(),
+    scenario: text('Accepted but ignored.').optional(),
     parameters: z.array(setting).describe('Not supported.').optional(),
     variables: z.array(setting).describe('Not supported.').optional(),
   }),
@@ -76,26 +76,26 @@ export const OBTenant = defineKind({
       .array(
         z.object({
           zoneList: text('The zone.'),
-          unitNum: count('How many units.'),
+          unitNum: count('Number of units.'),
           unitConfig: unit,
           type: replicaType,
           units: z.array(open('A unit.')).describe('Always empty.'),
         }),
       )
       .default([])
-      .describe('Its pools in the database.'),
+      .describe('The tenant\'s resource pools in the database.'),
     tenantRecordInfo: z
       .object({
-        tenantID: count('Its number.'),
-        primaryZone: text('Where its leaders are.'),
-        locality: text('Where its replicas are.'),
-        poolList: text('Its pools.'),
-        connectWhiteList: text('Who may connect.').optional(),
-        charset: text('Its character set.').optional(),
+        tenantID: count('Numeric ID of the tenant.'),
+        primaryZone: text('Zones that hold the tenant\'s leaders.'),
+        locality: text('Placement of the tenant\'s replicas.'),
+        poolList: text('The tenant\'s resource pools.'),
+        connectWhiteList: text('Client addresses that are allowed to connect.').optional(),
+        charset: text('The tenant\'s character set.').optional(),
       })
-      .describe('What the database says of it.')
+      .describe('The tenant as reported by the database.')
       .optional(),
-    tenantRole: text('Its role in the database.').optional(),
+    tenantRole: text('The tenant\'s current role in the database.').optional(),
     credentials,
   }),
   statuses: [
@@ -125,7 +125,7 @@ export const OBTenant = defineKind({
 export const OBTenantOperation = defineKind({
   ...API,
   kind: 'OBTenantOperation',
-  description: 'One operation on tenants of its namespace.',
+  description: 'A one-time operation on tenants in the same namespace.',
   spec: z.object({
     type: text('SWITCHOVER, FAILOVER or CHANGE_PASSWORD.'),
     switchover: z
@@ -143,7 +143,7 @@ export const OBTenantOperation = defineKind({
       .object({ tenant: text('The OBTenant.'), secretRef: text('The Secret with the new password.') })
       .describe('For CHANGE_PASSWORD.')
       .optional(),
-    force: z.boolean().describe('Fail over although the primary is alive.').optional(),
+    force: z.boolean().describe('Fail over even if the primary is alive.').optional(),
   }),
   status: z.object({
     primaryTenant: open('The first tenant, as it was at the start.').optional(),

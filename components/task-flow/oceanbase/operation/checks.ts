@@ -1,4 +1,4 @@
-/** What is checked before an operation has any effect (F8.1). */
+/** Checks that run before an operation has any side effect (F8.1). */
 import { failed } from 'drover/operator';
 import type { Look, SpecOf } from 'drover/operator';
 import { connect, passwordIn, unless } from '../database/session.js';
@@ -17,12 +17,15 @@ export function tenantsOf({ type, switchover, failover, changePwd }: SpecOf<Oper
   return type === 'CHANGE_PASSWORD' && changePwd !== undefined ? [changePwd.tenant] : [];
 }
 
-/** The Secret with the new password. @throws `SecretNotFound` for an empty name, which would stand for an empty password */
+/**
+ * Returns the name of the Secret with the new password.
+ * @throws `SecretNotFound` if the name is empty, which would otherwise mean an empty password
+ */
 export function newSecretOf({ changePwd }: SpecOf<Operation>): string {
   if (changePwd?.secretRef) return changePwd.secretRef;
   throw failed(
     'SecretNotFound',
-    'spec.changePwd.secretRef is ""; it has to name a Secret with the key "password"',
+    'spec.changePwd.secretRef is ""; it must name a Secret with the key "password"',
   );
 }
 
@@ -30,7 +33,7 @@ function demandRole(tenant: Found | undefined, role: string): void {
   if (tenant !== undefined && tenant.row.role !== role)
     throw failed(
       'WrongRole',
-      `OBTenant "${tenant.object.metadata.name}" is ${tenant.row.role}; it has to be ${role}`,
+      `OBTenant "${tenant.object.metadata.name}" is ${tenant.row.role}; it must be ${role}`,
     );
 }
 
@@ -47,7 +50,7 @@ export async function checkOperation(c: Look<Operation>): Promise<void> {
   if (names.length === 0)
     throw failed(
       'UnsupportedType',
-      `spec.type is "${type}"; allowed are SWITCHOVER with spec.switchover, FAILOVER with spec.failover, CHANGE_PASSWORD with spec.changePwd`,
+      `spec.type is "${type}"; allowed: SWITCHOVER with spec.switchover, FAILOVER with spec.failover, CHANGE_PASSWORD with spec.changePwd`,
     );
   if (type === 'CHANGE_PASSWORD') newSecretOf(c.spec);
   await about(`spec.${SECTIONS[type]}`, checkTenants(c, names));
@@ -55,7 +58,7 @@ export async function checkOperation(c: Look<Operation>): Promise<void> {
 
 async function checkTenants(c: Look<Operation>, names: readonly string[]): Promise<void> {
   const { type, changePwd } = c.spec;
-  // What a silent side means is for the flow to decide.
+  // The flow decides how to handle an unreachable side.
   const [first, second] = await Promise.all(
     names.map((name) => unless(['PeerUnreachable'], findTenant(c, name))),
   );
@@ -66,7 +69,7 @@ async function checkTenants(c: Look<Operation>, names: readonly string[]): Promi
   await passwordIn(c, changePwd?.secretRef);
 }
 
-/** Promoting the standby of another tenant would leave that one with two primaries. */
+/** Promoting the standby of a different tenant would leave that tenant with two primaries. */
 export function checkPair(primary: Found, standby: Found): void {
   if (!follows(standby, primary))
     throw failed(
@@ -75,7 +78,7 @@ export function checkPair(primary: Found, standby: Found): void {
     );
 }
 
-/** The source is the one that the database names: after a switchover the spec is out of date (F8.7). */
+/** Uses the source that the database reports, because the spec is out of date after a switchover (F8.7). */
 export async function checkPrimaryIsDown(c: Look<Operation>, { row: { source } }: Found): Promise<void> {
   if (source === undefined || c.spec.force === true) return;
   const [, cluster = ''] = source.cluster.split('/');
@@ -86,6 +89,6 @@ export async function checkPrimaryIsDown(c: Look<Operation>, { row: { source } }
   if (tenants?.some(({ name, role }) => name === source.tenant && role === 'PRIMARY') === true)
     throw failed(
       'PrimaryAlive',
-      `tenant ${source.tenant} of OBCluster "${cluster}" answers as the primary; use SWITCHOVER, or set spec.force`,
+      `tenant ${source.tenant} of OBCluster "${cluster}" is still responding as the primary; use SWITCHOVER, or set spec.force`,
     );
 }

@@ -1,16 +1,16 @@
-/** The next move of a switchover, from what was just read of both sides (F8.4, F8.5). Pure. */
+/** Pure functions that choose the next move of a switchover from the roles just read on both sides (F8.4, F8.5). */
 
-/** `switching`: it answers, and is between two roles. */
+/** `switching`: the tenant responds but is between roles. `silent`: its role cannot be read. */
 export type Reading = 'PRIMARY' | 'STANDBY' | 'switching' | 'silent';
 
 export interface Situation {
-  /** The tenant that is to be demoted. */
+  /** The tenant to demote. */
   primary: Reading;
-  /** The tenant that is to be promoted. */
+  /** The tenant to promote. */
   standby: Reading;
   /** Whether a statement to that side may have taken effect, or still may. */
   sent: { primary: boolean; standby: boolean };
-  /** Whether the time that a switchover waits for a side has passed. */
+  /** Whether the switchover's timeout for waiting on a side has expired. */
   isOverdue: boolean;
 }
 
@@ -22,22 +22,29 @@ export type Move =
   | 'wait'
   | 'switched'
   | 'revert'
-  /** All is as it was before. */
+  /** Both tenants have their original roles. */
   | 'unchanged'
   | 'two primaries';
 
-/** On the way to the new roles. The standby is promoted only when the primary has just been read as a standby. */
+/**
+ * Chooses the next move toward the new roles. The standby is promoted only if the old primary was just read as a
+ * standby.
+ */
 export function forward({ primary, standby, sent, isOverdue }: Situation): Move {
   if (standby === 'PRIMARY') return afterPromotion(primary);
   if (primary === 'PRIMARY' && standby === 'silent')
     return isOverdue && !sent.primary && !sent.standby ? 'unchanged' : 'wait';
-  // The standby may have writes that the primary cannot get: once its promotion is sent, there is no way back.
+  // Once the promotion is sent, the switchover cannot be reverted: the standby may have writes that the primary cannot
+  // receive.
   if (isOverdue && !sent.standby && primary !== 'silent' && standby !== 'switching') return 'revert';
   if (standby !== 'STANDBY') return 'wait';
   return primary === 'PRIMARY' ? 'demote' : primary === 'STANDBY' ? 'promote' : 'wait';
 }
 
-/** On the way back. It never ends while neither side is primary, nor while a statement may still change that. */
+/**
+ * Chooses the next move of a revert. A revert never ends while neither side is primary, or while a statement could
+ * still change the roles.
+ */
 export function backward({ primary, standby, sent }: Situation): Move {
   if (standby === 'PRIMARY') return afterPromotion(primary);
   if (standby === 'switching' || sent.standby) return 'wait';

@@ -1,4 +1,4 @@
-/** Carries out the moves of `switch-table.ts`: each attempt reads both sides, and makes one. */
+/** Executes the moves from `switch-table.ts`. Each attempt reads both sides and makes one move. */
 import { builders, goTo, pending, TaskError } from 'drover/operator';
 import type { Attempt, Look, Pending, Step } from 'drover/operator';
 import { Database } from '../database/client.js';
@@ -19,24 +19,24 @@ const STATEMENTS = {
   restore: { side: 'primary', statement: 'switchover to primary' },
 } as const;
 
-/** What has to outlive an attempt (F8.3). Times are milliseconds since the epoch. */
+/** State that must survive between attempts (F8.3). Times are Unix timestamps in milliseconds. */
 interface Notes {
-  /** Recorded before a statement leaves, so that an attempt that is lost is known to have perhaps sent it. */
+  /** Recorded before a statement is sent, so that the next attempt knows that a lost attempt may have sent it. */
   sending?: keyof typeof STATEMENTS;
-  /** When a side was last sent something that may still take effect. */
+  /** When each side was last sent a statement that may still take effect. */
   sent: Partial<Record<Side, number>>;
-  /** When something was first found in the way. The time that the operator itself is away is no reason to turn back. */
+  /** When the switchover was first found to be blocked. Downtime of the operator itself is not a reason to revert. */
   hinderedSince?: number;
-  /** Known for certain: no statement has ever left. */
+  /** True only if it is certain that no statement was ever sent. */
   untouched?: boolean;
-  /** The last refusal. */
+  /** The last error from a rejected statement. */
   cause?: string;
 }
 
 const tenantOf = ({ spec }: Look<Operation>, side: Side): string => spec.switchover?.[`${side}Tenant`] ?? '';
 
 function notesOf(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, now: number): Notes {
-  // Nobody knows what was sent before the operation was taken up.
+  // If the operation was resumed from another workflow or operator, it is unknown what was sent before.
   const notes = (c.notes as Notes | undefined) ?? {
     untouched: !c.takenUp && c.status === 'RUNNING',
     sent: c.takenUp ? { primary: now, standby: now } : {},
@@ -45,7 +45,7 @@ function notesOf(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, 
   return { ...notes, sent: { ...notes.sent, ...doubt } };
 }
 
-/** A cancel or a deletion turns a switchover back, unless the promotion may have been sent (F8.5). */
+/** Cancellation or deletion reverts a switchover, unless the promotion may already have been sent (F8.5). */
 export const afterCut = (
   c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>,
 ): 'REVERTING' | 'finish' => (notesOf(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish');
@@ -56,12 +56,12 @@ async function read(c: Look<Operation>, side: Side): Promise<Reading> {
     return row.switchoverStatus === 'NORMAL' ? row.role : 'switching';
   } catch (error) {
     if (!(error instanceof TaskError)) throw error;
-    c.log.warn(`the role of ${tenantOf(c, side)} cannot be read: ${error.message}`);
+    c.log.warn(`cannot read the role of ${tenantOf(c, side)}: ${error.message}`);
     return 'silent';
   }
 }
 
-/** As when the namespace is deleted, where no rescue can be created any more. */
+/** This happens when the namespace is deleted, at which point a rescue can no longer be created. */
 async function areClustersGone(c: Look<Operation>): Promise<boolean> {
   for (const name of tenantsOf(c.spec)) {
     const tenant = await c.get(OBTenant, name);
@@ -72,7 +72,7 @@ async function areClustersGone(c: Look<Operation>): Promise<boolean> {
 
 export const switchRoles = task('switch tenants role', {
   skippable: false,
-  // It must not give up while there is no primary.
+  // The task must not give up while there is no primary.
   deadline: '87600h',
   async run(c) {
     const { patienceMs, statementMs } = c.use(Database);
@@ -104,7 +104,7 @@ export const switchRoles = task('switch tenants role', {
           ? send(c, move, notes, reason)
           : pending(roles, { notes: { ...notes, sending: move, untouched: false } });
       case 'wait':
-        // It would keep the tenants from the failover that is needed.
+        // Waiting would keep the tenants locked and block the failover that is needed.
         if (notes.untouched === true && primary === 'silent' && (isOverdue || isReverting))
           return goTo('FAILED', {
             reason: 'PrimaryUnreachable',
@@ -130,7 +130,7 @@ export const switchRoles = task('switch tenants role', {
   },
 });
 
-/** A statement without an answer throws, and the next attempt is told that it was interrupted. */
+/** If the statement gets no response, this throws, and the next attempt sees `interrupted`. */
 async function send(
   c: Attempt<Operation>,
   move: keyof typeof STATEMENTS,
@@ -140,7 +140,7 @@ async function send(
   const { side, statement } = STATEMENTS[move];
   try {
     const tenant = await findTenant(c, tenantOf(c, side));
-    // A side may have been silent when the operation was checked.
+    // A side may have been unreachable when the operation was first checked.
     if (move === 'demote') checkPair(tenant, await findTenant(c, tenantOf(c, 'standby')));
     if (move === 'promote') checkPair(await findTenant(c, tenantOf(c, 'primary')), tenant);
     await tenant.db.run(c, statement, { name: tenant.row.name });
@@ -152,7 +152,7 @@ async function send(
     });
   }
   const sent = move === 'promote' ? { ...notes.sent, standby: Date.now() } : notes.sent;
-  return pending(`proving the new role of ${tenantOf(c, side)}`, {
+  return pending(`verifying the new role of ${tenantOf(c, side)}`, {
     notes: { sent, cause: move === 'restore' ? notes.cause : undefined },
   });
 }

@@ -1,4 +1,4 @@
-/** FAILOVER and CHANGE_PASSWORD. */
+/** Tasks for FAILOVER and CHANGE_PASSWORD. */
 import { builders, goTo, pending, refOf, TaskError } from 'drover/operator';
 import type { Look } from 'drover/operator';
 import { canLogIn, ensureUser } from '../database/session.js';
@@ -20,7 +20,7 @@ export const activateStandby = task('activate standby tenant', {
       await checkPrimaryIsDown(c, tenant);
       return await tenant.db.run(c, 'activate standby', { name: tenant.row.name });
     } catch (error) {
-      // FAILED says that nothing has changed, which nobody knows once an attempt was lost.
+      // FAILED implies that nothing has changed, which cannot be known once an attempt has been lost.
       if (!(error instanceof TaskError) || error.kind !== 'failed' || c.interrupted || c.takenUp) throw error;
       return goTo('FAILED', { reason: error.reason, message: error.message });
     }
@@ -47,7 +47,7 @@ export const changePassword = task('change tenant root password', {
       await old
         .run(c, 'set password', { user: 'root', password: renewed.login.password })
         .catch(async (error: unknown) => {
-          // The statement of a lost attempt may have arrived just before this one.
+          // A lost attempt's statement may have arrived just before this one.
           if (!(await canLogIn(renewed))) throw error;
         });
     }
@@ -57,6 +57,6 @@ export const changePassword = task('change tenant root password', {
       });
     return object.status?.credentials?.root === secret
       ? undefined
-      : pending(`OBTenant ${object.metadata.name} does not show the new Secret yet`);
+      : pending(`the status of OBTenant ${object.metadata.name} does not show the new Secret yet`);
   },
 });

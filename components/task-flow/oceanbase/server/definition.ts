@@ -45,7 +45,7 @@ export const server = defineResource(OBServer, {
   async observe(c) {
     const { pod, address, serviceIp } = await t.locate(c);
     const afterLoss = t.afterLoss(c.object);
-    // A lost Pod is dealt with without the database, which may be down for that very reason.
+    // A lost Pod is handled without querying the database, which may be down because of that loss.
     if (pod === undefined)
       return {
         facts: { afterLoss, hasPod: false, obStatus: '' },
@@ -73,7 +73,7 @@ export const server = defineResource(OBServer, {
   select({ facts: { afterLoss, hasPod, obStatus } }) {
     if (!hasPod) return afterLoss;
     if (obStatus === '') return 'new';
-    return obStatus === 'ACTIVE' ? 'running' : pending(`the database says that it is ${obStatus}`);
+    return obStatus === 'ACTIVE' ? 'running' : pending(`the database reports the server as ${obStatus}`);
   },
   flows: [
     flow('prepare observer for bootstrap', {

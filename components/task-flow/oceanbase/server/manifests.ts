@@ -1,4 +1,4 @@
-/** The Pod, claims and Service of a server. */
+/** The Pod, PersistentVolumeClaims and Service of a server. */
 import type { Look, Manifest, ObjectOf, PersistentVolumeClaim, Pod, Service } from 'drover/operator';
 import { annotationOf, clusterNameOf } from '../family.js';
 import type { OBServer } from '../kinds/cluster.js';
@@ -117,7 +117,7 @@ export function podOf(c: Context, serviceIp: string | undefined): Manifest<Objec
   };
 }
 
-/** What `podFields` may set. */
+/** The Pod spec fields that `podFields` may set. */
 const POD_FIELDS = [
   'schedulerName',
   'priorityClassName',

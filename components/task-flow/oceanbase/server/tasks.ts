@@ -19,18 +19,18 @@ import { claimsOf, podOf, serviceOf } from './manifests.js';
 type Context = Look<typeof OBServer>;
 const { task, wait } = builders(OBServer);
 
-/** Behind a Service a server keeps its address, so a new Pod can take the place of a lost one. */
+/** A server behind a Service keeps its address, so a new Pod can replace a lost one. */
 const hasFixedAddress = (server: Resource): boolean =>
   ['service', 'standalone'].includes(annotationOf(server, 'mode') ?? '');
 const keepsClaims = (c: Context): boolean => annotationOf(c.object, 'independent-pvc-lifecycle') === 'true';
 
-/** The status that the loss of the Pod leads to (F7.5). */
+/** The status that a server moves to when it loses its Pod (F7.5). */
 export const afterLoss = (server: Resource): 'recover observer' | 'observer unrecoverable' =>
   hasFixedAddress(server) ? 'recover observer' : 'observer unrecoverable';
 
 export const isLost = (pod: ObjectOf<typeof Pod>): boolean => isGoing(pod) || pod.status?.phase === 'Failed';
 
-/** The Pod of a server, unless it is lost, and the address at which the server answers. */
+/** Returns a server's Pod, unless it is lost, and the server's address. */
 export async function locate(
   c: Context,
 ): Promise<{ pod?: ObjectOf<typeof Pod>; serviceIp?: string; address?: string }> {
@@ -78,7 +78,7 @@ export const waitBootstrapped = wait('wait obcluster bootstrapped', {
   deadline: '35m',
   async until(c) {
     if (await isBootstrapped(await databaseOf(c))) return true;
-    // The database does not know it yet, so it can simply begin again.
+    // The database does not know this server yet, so the server can simply start over.
     if ((await locate(c)).pod === undefined)
       return goTo('new', { reason: 'PodLost', message: `Pod ${c.name} is gone` });
     return pending('the database is not bootstrapped yet');
@@ -91,7 +91,8 @@ export const addServer = task('add server', {
     if (address === undefined) return podLost(c);
     const db = await databaseOf(c);
     if ((await db.list('servers')).some((row) => row.address === address)) return undefined;
-    // Recorded first: if the Pod vanishes, nothing else says which server has to be taken out again.
+    // Record the address first: if the Pod disappears, nothing else identifies the server that must be removed from the
+    // database.
     if (c.notes !== address) return pending(`adding ${address}`, { notes: address });
     return db.run(c, 'add server', { address, zone: c.spec.zone });
   },
@@ -103,7 +104,7 @@ export const waitActive = wait('wait observer active in cluster', {
     if (address === undefined) return podLost(c);
     const row = (await (await databaseOf(c)).list('servers')).find((one) => one.address === address);
     return (
-      row?.status === 'ACTIVE' || pending(`the database says that ${address} is ${row?.status ?? 'unknown'}`)
+      row?.status === 'ACTIVE' || pending(`the database reports ${address} as ${row?.status ?? 'unknown'}`)
     );
   },
 });
@@ -115,10 +116,10 @@ export const deletePod = task<{ lost: Ref[] }>('delete pod', {
 });
 
 export const waitPodDeleted = wait('wait for pod deleted', {
-  until: async (c) => !(await c.children(Pod)).some(isGoing) || pending(`Pod ${c.name} is still there`),
+  until: async (c) => !(await c.children(Pod)).some(isGoing) || pending(`Pod ${c.name} still exists`),
 });
 
-/** The database's row of a server that is to go. The address of a lost Pod may belong to another server by now. */
+/** Returns the database row of the server being deleted. The address of a lost Pod may now belong to another server. */
 async function rowToDelete(c: Step<typeof OBServer>) {
   const live = (await locate(c)).address;
   const address = live ?? (typeof c.notes === 'string' ? c.notes : shownAddress(c.object));
@@ -139,7 +140,7 @@ export const deleteInCluster = task('delete observer in cluster', {
 export const waitDeletedInCluster = wait('wait observer deleted in cluster', {
   deadline: '168h',
   until: async (c) =>
-    (await rowToDelete(c)) === undefined || pending('the database is still moving its units away'),
+    (await rowToDelete(c)) === undefined || pending('the database is still migrating units off the server'),
 });
 
 export const cleanUp = task('clean owned resources', {

@@ -30,10 +30,10 @@ export const tenant = defineResource(OBTenant, {
   admission: { validate, validateChange: (spec, old) => unchanged(spec, old, ['obcluster', 'tenantName']) },
   observe,
   select({ spec, facts }) {
-    // It is not made again: an empty tenant in its place would hide that its data is gone.
+    // The tenant is not re-created, because an empty replacement would hide the data loss.
     if (facts === undefined)
       return pending(
-        `the database no longer has this tenant ${spec.tenantName}; reset the status to creating for an empty one`,
+        `tenant ${spec.tenantName} no longer exists in the database; reset the status to creating to create an empty one`,
         { reason: 'TenantNotFound' },
       );
     const { row, pools } = facts;
@@ -50,7 +50,7 @@ export const tenant = defineResource(OBTenant, {
     const ignored = (['parameters', 'variables'] as const).find((field) => (spec[field] ?? []).length > 0);
     return ignored === undefined
       ? 'running'
-      : pending(`no flow applies spec.${ignored}; remove it`, { reason: 'UnsupportedChange' });
+      : pending(`spec.${ignored} is not supported; remove it`, { reason: 'UnsupportedChange' });
   },
   flows: [
     flow('create tenant', {

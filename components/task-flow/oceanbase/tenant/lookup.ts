@@ -1,4 +1,4 @@
-/** An OBTenant in its database. */
+/** Looks up an OBTenant in its database. */
 import { failed } from 'drover/operator';
 import type { Look, ObjectOf } from 'drover/operator';
 import type { Login } from '../database/client.js';
@@ -13,23 +13,23 @@ type Tenant = ObjectOf<typeof OBTenant>;
 
 export interface Found {
   object: Tenant;
-  /** As root of `sys`, in the tenant's own cluster. */
+  /** A session as root of `sys` in the tenant's own cluster. */
   db: Session;
   row: TenantRow;
 }
 
 export const STANDBY_USER = 'standbyro';
 
-/** What the database has under the name of a tenant. */
+/** The result of looking up a tenant's name in the database. */
 export interface LookedUp extends Omit<Found, 'row'> {
-  /** Whoever has made it. */
+  /** The row with that name, regardless of who created it. */
   row?: TenantRow;
   isOwn: boolean;
-  /** The name of another OBTenant that looks after the row. */
+  /** The name of another OBTenant that manages the row. */
   rival?: string;
 }
 
-/** Finds the row of that name, and whose it is. */
+/** Finds the row with the tenant's name and determines which OBTenant owns it. */
 export async function lookUp(c: Look, object: Tenant): Promise<LookedUp> {
   const db = await connect(c, object.spec.obcluster);
   const row = (await rowsOf(db, 'tenants')).find(({ name }) => name === object.spec.tenantName);
@@ -39,8 +39,8 @@ export async function lookUp(c: Look, object: Tenant): Promise<LookedUp> {
 }
 
 /**
- * The OBTenant that has created a row; without that one, the oldest that has adopted it. Numbers of tenants start over in each
- * database, so that of an OBTenant which is older than its cluster proves nothing.
+ * Returns the OBTenant that created a row or, if there is none, the oldest one that adopted it. Tenant IDs start over
+ * in each database, so the ID in an OBTenant that is older than its cluster proves nothing.
  */
 async function ownerOf(c: Look, object: Tenant, row: TenantRow): Promise<Tenant | undefined> {
   if (row.comment === object.metadata.uid) return object;
@@ -56,36 +56,39 @@ async function ownerOf(c: Look, object: Tenant, row: TenantRow): Promise<Tenant 
   return namesakes.find(({ metadata }) => metadata.uid === row.comment) ?? namesakes.find(hasAdopted);
 }
 
-/** Whether an OBTenant has had a row, so that it does not adopt another. */
+/** Whether an OBTenant has ever had a row. If so, it must not adopt another one. */
 export const hasHadRow = ({ status }: Tenant): boolean => Boolean(status?.tenantRecordInfo?.tenantID);
 
-/** @throws the failure `TenantNotFound` unless both the OBTenant and its row exist; `TenantExists` */
+/**
+ * @throws a `TenantNotFound` failure unless both the OBTenant and its row exist, or `TenantExists` if another OBTenant
+ *   manages the row
+ */
 export async function findTenant(c: Look, name: string): Promise<Found> {
   const object = await c.get(OBTenant, name);
   if (object === undefined)
-    throw failed('TenantNotFound', `there is no OBTenant "${name}" in this namespace`);
+    throw failed('TenantNotFound', `OBTenant "${name}" not found in this namespace`);
   const found = await lookUp(c, object);
   refuseOthersRow(found);
   const { db, row, isOwn } = found;
   if (row === undefined || (!isOwn && hasHadRow(object)))
     throw failed(
       'TenantNotFound',
-      `the database has no tenant ${object.spec.tenantName} of OBTenant "${name}"`,
+      `the database has no tenant ${object.spec.tenantName} for OBTenant "${name}"`,
     );
   return { object, db, row };
 }
 
-/** @throws the failure `TenantExists` where another OBTenant looks after the row */
+/** @throws a `TenantExists` failure if another OBTenant manages the row */
 export function refuseOthersRow({ object, rival }: LookedUp): void {
   if (rival !== undefined)
     throw failed('TenantExists', `tenant ${object.spec.tenantName} belongs to OBTenant "${rival}"`);
 }
 
-/** The Secret with the present password of root. */
+/** The Secret with the current root password. */
 export const rootSecretOf = ({ spec, status }: Tenant): string | undefined =>
   status?.credentials?.root || spec.credentials?.root;
 
-/** A session inside a tenant. */
+/** Creates a session inside a tenant. */
 export const enter = async (
   c: Look,
   { db, row }: Found,
@@ -94,7 +97,7 @@ export const enter = async (
 ): Promise<Session> =>
   sessionOf(c, { cluster: db.login.cluster, tenant: row.name, user, password: await passwordIn(c, secret) });
 
-/** How a standby reads the log of a primary. */
+/** Returns the login that a standby uses to read a primary's log. */
 export const logSource = async (c: Look, primary: Found, standby: Tenant): Promise<Login> =>
   (
     await enter(
@@ -105,6 +108,6 @@ export const logSource = async (c: Look, primary: Found, standby: Tenant): Promi
     )
   ).login;
 
-/** Whether the database says that one tenant reads the log of another. */
+/** Whether the database reports that the first tenant reads the log of the second. */
 export const follows = ({ row: { source } }: Found, { db, row }: Found): boolean =>
   source?.cluster === db.login.cluster && source.tenant === row.name;

@@ -8,7 +8,10 @@ import type { Found } from './lookup.js';
 
 type Shown = ShownOf<typeof OBTenant>;
 
-/** What the database says of a tenant. In status `running` a row is adopted, unless the object has had another one. */
+/**
+ * Reads a tenant's state from the database. In status `running`, the object adopts an existing row unless it has had
+ * one before.
+ */
 export async function observe(
   c: Look<typeof OBTenant>,
 ): Promise<{ facts: { row: TenantRow; pools: PoolRow[] } | undefined; status?: Shown }> {
@@ -52,7 +55,10 @@ function shownPool({ zone, unitNum, unit }: PoolRow, locality: string): Shown['r
   };
 }
 
-/** CHANGE_PASSWORD names its Secret in an annotation, and a person may in the spec. Either counts once the database accepts it (F8.8). */
+/**
+ * CHANGE_PASSWORD names its Secret in an annotation, and a user may name one in the spec. Either takes effect once the
+ * database accepts its password (F8.8).
+ */
 async function presentRootSecret(c: Look<typeof OBTenant>, tenant: Found): Promise<string | undefined> {
   const shown = rootSecretOf(c.object);
   const named = annotationOf(c.object, 'root-secret') ?? c.spec.credentials?.root;

@@ -11,7 +11,7 @@ import { enter, findTenant, logSource, lookUp, refuseOthersRow, STANDBY_USER } f
 import { isStandby, poolName, sourceOf, wantedPools, wantedSettings } from './wanted.js';
 
 type Context = Attempt<typeof OBTenant>;
-/** A failed creation does not clear what was there before it. */
+/** Records the pools that already existed, so that a failed creation does not delete them. */
 type Creation = { poolsBefore: string[] };
 const { task, wait } = builders(OBTenant);
 
@@ -24,7 +24,7 @@ export async function planCreation(c: Look<typeof OBTenant>): Promise<Creation> 
 const nameIsTaken = ({ spec }: Look<typeof OBTenant>): TaskError =>
   failed(
     'TenantExists',
-    `spec.tenantName is "${spec.tenantName}", which the database has already; use another name, or reset the status to running to adopt it`,
+    `spec.tenantName is "${spec.tenantName}", which already exists in the database; use another name, or reset the status to running to adopt it`,
   );
 
 export const checkTenant = wait('check tenant', {
@@ -70,7 +70,7 @@ export const checkPrimary = wait('check primary tenant ls integrity', {
     const name = sourceOf(c.spec);
     return (
       (await c.get(OBTenant, name))?.status?.status === 'running' ||
-      pending(`spec.source.tenant is "${name}"; no OBTenant of that name is running`)
+      pending(`spec.source.tenant is "${name}"; no OBTenant with that name is running`)
     );
   },
 });
@@ -97,14 +97,14 @@ async function dropFreePools(c: Context, keep: readonly string[] = []): Promise<
   }
 }
 
-/** After a definite failure, clears what the flow has made. The first error is the one that is reported. */
+/** After a definite failure, drops the pools that the flow created. The original error is the one reported. */
 const withClear = (work: (c: Context) => Promise<void>) => async (c: Attempt<typeof OBTenant, Creation>) => {
   try {
     await work(c);
   } catch (error) {
     if (error instanceof TaskError && error.kind === 'failed')
       await dropFreePools(c, c.plan.poolsBefore).catch((later: unknown) =>
-        c.log.warn(`pools are left until the tenant is deleted: ${String(later)}`),
+        c.log.warn(`cannot drop the pools, so they remain until the tenant is deleted: ${String(later)}`),
       );
     throw error;
   }
@@ -122,7 +122,7 @@ async function ensureTenant(c: Context, source?: Login): Promise<void> {
       source,
     });
   } else if (!isOwn && !(c.takenUp && row.comment === '')) {
-    // ob-operator leaves no comment on what it creates.
+    // ob-operator sets no comment on the tenants that it creates.
     throw nameIsTaken(c);
   }
 }
@@ -147,7 +147,7 @@ export const createUsers = task('create user with credential secrets', {
   },
 });
 
-/** Brings these settings to what the spec says, in one statement. */
+/** Updates the given settings to match the spec, in one statement. */
 async function alter(c: Context, fields: readonly (keyof TenantSettings)[]): Promise<void> {
   const { db, row } = await findTenant(c, c.name);
   const wanted = wantedSettings(c.spec);
@@ -199,7 +199,7 @@ export const deletePools = task('delete pool', {
 export const deleteTenant = task('delete tenant', {
   async run(c) {
     const { db, row, isOwn } = await lookUp(c, c.object);
-    // An OBTenant that has failed because its name was taken must not take the other tenant with it.
+    // An OBTenant that failed because its name was taken must not drop the other tenant.
     if (row !== undefined && !isOwn) return;
     if (row !== undefined) await db.run(c, 'drop tenant', { name: row.name, force: c.spec.forceDelete });
     await dropFreePools(c);

@@ -1,4 +1,4 @@
-/** The spec of a tenant in the words of the database, and its rules. Pure. */
+/** Pure functions that translate a tenant's spec into database settings and validate it. */
 import type { Resource, SpecOf, Violation } from 'drover/operator';
 import type { PoolRow, TenantSettings } from '../database/statements.js';
 import { amountOf } from '../kinds/shared.js';
@@ -50,7 +50,7 @@ export function wantedSettings(spec: Spec): TenantSettings {
 
 export const isStandby = ({ tenantRole }: Spec): boolean => tenantRole.toUpperCase() === 'STANDBY';
 
-/** The name of the OBTenant that a standby is made from; the spec may put the namespace before it. */
+/** The name of the OBTenant that a standby is created from. The spec may prefix it with the namespace. */
 export const sourceOf = ({ source }: Spec): string => source?.tenant?.split('/').at(-1) ?? '';
 
 export function validate(spec: Spec, { name, namespace = '' }: Resource['metadata']): Violation[] {
@@ -60,17 +60,17 @@ export function validate(spec: Spec, { name, namespace = '' }: Resource['metadat
     ...rule(
       spec.tenantName.toLowerCase() !== 'sys',
       'spec.tenantName',
-      'is "sys", which belongs to the cluster; use another name',
+      'is "sys", which is reserved for the cluster; use another name',
     ),
     ...rule(
       /^[a-z0-9][-.a-z0-9]*$/.test(spec.obcluster),
       'spec.obcluster',
-      `is "${spec.obcluster}"; it has to be the name of an OBCluster in the same namespace`,
+      `is "${spec.obcluster}"; it must be the name of an OBCluster in the same namespace`,
     ),
     ...rule(
       /^(primary|standby)$/i.test(spec.tenantRole),
       'spec.tenantRole',
-      `is "${spec.tenantRole}"; allowed are PRIMARY, STANDBY`,
+      `is "${spec.tenantRole}"; allowed: PRIMARY, STANDBY`,
     ),
     ...distinct(
       spec.pools.map(({ zone }) => zone),
@@ -81,15 +81,15 @@ export function validate(spec: Spec, { name, namespace = '' }: Resource['metadat
         rule(
           amountOf(resource[field]) > 0,
           `spec.pools[${index}].resource.${field}`,
-          `is ${resource[field]}; it has to be more than 0`,
+          `is ${resource[field]}; it must be greater than 0`,
         ),
       ),
     ),
-    ...rule(wantedSettings(spec).locality !== '', 'spec.pools', 'has no active pool; one is needed'),
+    ...rule(wantedSettings(spec).locality !== '', 'spec.pools', 'has no active pool; at least one is required'),
     ...rule(
       !isStandby(spec) || source !== '',
       'spec.source.tenant',
-      'is missing; a standby needs the OBTenant of its primary',
+      'is missing; a standby must name the OBTenant of its primary',
     ),
     ...rule(
       sourceOf(spec) !== name,
@@ -99,7 +99,7 @@ export function validate(spec: Spec, { name, namespace = '' }: Resource['metadat
     ...rule(
       [sourceOf(spec), `${namespace}/${sourceOf(spec)}`].includes(source),
       'spec.source.tenant',
-      `is "${source}"; only tenants of the same namespace are allowed`,
+      `is "${source}"; only tenants in the same namespace are allowed`,
     ),
   ];
 }

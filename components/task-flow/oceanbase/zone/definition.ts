@@ -36,9 +36,9 @@ export const zone = defineResource(OBZone, {
     if (state === undefined) return 'new';
     if (servers.filter(isSound).length < spec.topology.replica) return 'add observer';
     if (servers.length > spec.topology.replica) return 'delete observer';
-    // Somebody may have stopped it for maintenance.
+    // An administrator may have stopped the zone for maintenance.
     if (state !== 'ACTIVE')
-      return pending(`the database says that the zone is ${state}; reset the status to new to start it`, {
+      return pending(`the database reports the zone as ${state}; reset the status to new to start it`, {
         reason: 'ZoneStopped',
       });
     return servers.some((server) => isOutdated(server, spec)) ? 'rolling update servers' : 'running';

@@ -1,4 +1,4 @@
-/** Which servers come and which go. Decided once for a flow, from the objects that exist (F7.4). */
+/** Plans which servers to create and delete. Each plan is computed once per flow, from the existing objects (F7.4). */
 import { randomInt } from 'node:crypto';
 import { failed, refOf } from 'drover/operator';
 import type { Look, ObjectOf, Ref, SpecOf } from 'drover/operator';
@@ -16,7 +16,7 @@ export interface Shrinkage {
   delete: Ref[];
 }
 export interface Replacement {
-  /** Without `by`: its successor is there already. */
+  /** `by` is absent if the replacement server already exists. */
   replace: (Ref & { by?: string })[];
 }
 
@@ -35,13 +35,16 @@ export async function planGrowth(c: Context): Promise<Growth> {
   if (stray !== undefined)
     throw failed(
       'RestoredCopy',
-      `OBServer ${stray.metadata.name} belongs to an earlier OBZone of this name; no empty servers are made beside it`,
+      `OBServer ${stray.metadata.name} belongs to an earlier OBZone with this name; refusing to create empty servers next to it`,
     );
   const length = c.spec.topology.replica - (await c.children(OBServer)).filter(isSound).length;
   return { create: Array.from({ length }, () => drawName(c)) };
 }
 
-/** All that are going or broken; then those of the highest `deletion-priority`, and among equals the newest. */
+/**
+ * Deletes all terminating or broken servers first, then those with the highest `deletion-priority`, newest first among
+ * equals.
+ */
 export async function planShrinkage(c: Context): Promise<Shrinkage> {
   const servers = await c.children(OBServer);
   const priority = (server: Server): number => Number(annotationOf(server, 'deletion-priority')) || 0;
