@@ -1,4 +1,4 @@
-/** The OceanBase operator manages a simulated database, and is killed in the middle of every change. */
+/** The OceanBase operator manages a simulated database and is killed in the middle of every change. */
 import { deepStrictEqual } from 'node:assert';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const Execution = resourceType<{ status?: { phase?: string; message?: string } }
 
 type Demo = DemoTools & { space: Space };
 
-/** Does some work, and kills the operator when a statement has taken effect and its answer is still on the way. */
+/** Runs `work`, and kills the operator after a statement has taken effect but before its response arrives. */
 async function scene(
   { space, heading, out, report }: Demo,
   title: string,

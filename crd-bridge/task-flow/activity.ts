@@ -1,4 +1,4 @@
-/** What entities ask of the bridge. */
+/** Handles the requests that workflows send to the bridge. */
 import { finalizerOf } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { KubeError } from '../../kube/error.js';
@@ -11,9 +11,9 @@ import { statusDigest, withView } from './status.js';
 import { acquire } from './taking.js';
 
 const DONE = { kind: 'done' } as const;
-const VOID = { kind: 'failed', reason: 'NoSuchRescue', message: 'no rescue waits for an answer' } as const;
+const VOID = { kind: 'failed', reason: 'NoSuchRescue', message: 'no matching rescue is pending' } as const;
 
-/** The one activity of an operator's bridge. */
+/** Creates the only activity of an operator's bridge. */
 export const createBridgeActivity =
   (bridge: FlowBridge) =>
   async (call: FlowCall<BridgeRequest>): Promise<FlowReply> => {
@@ -25,7 +25,7 @@ export const createBridgeActivity =
     } catch (error) {
       bridge.log.warn(
         { kind: call.object.kind, object: keyOf({ metadata: call.object }), err: error },
-        `${call.request.op} failed; it is tried again`,
+        `${call.request.op} failed; retrying`,
       );
       return { kind: 'transient', ...troubleOf(error) };
     }
@@ -49,7 +49,7 @@ async function serve(
       await bridge.guard.fence();
       const why = await acquire(bridge, served, { ...object, spec: call.spec ?? object.spec });
       if (why === undefined || definition.run === undefined) return DONE;
-      // A run that may be halfway must not end for this.
+      // A run that may be halfway done must not fail just because it cannot get a lock.
       return call.takenUp === true || call.notes !== undefined
         ? { kind: 'stalled', ...why }
         : { kind: 'goTo', status: definition.run.failed, why };
@@ -85,8 +85,9 @@ async function mirror(
   await guard.fence();
   const write = (view: FlowView) =>
     writer.status(cache, refOf(object), (current) => {
-      // The entity sends one view at a time. Another status than before the fence may be that of a later view.
-      if (statusDigest(current) !== statusDigest(object)) throw new Error('the status has changed meanwhile');
+      // The workflow sends one view at a time. If the status has changed since before the fence, it may come from a
+      // later view.
+      if (statusDigest(current) !== statusDigest(object)) throw new Error('the status was changed concurrently');
       return withView(definition.kind, current, view, new Date(kube.now()));
     });
   const result = await write(request.view).catch((error: unknown) => {
@@ -97,7 +98,7 @@ async function mirror(
       reason: 'StatusRefused',
       message: error.message,
     });
-    // A field from `observe` that the CRD does not take must not stop the flow.
+    // A field from `observe` that the CRD rejects must not stop the flow.
     return write({ ...request.view, shown: undefined });
   });
   if (result.kind === 'gone') return result;
@@ -105,7 +106,7 @@ async function mirror(
   for (const event of request.events) events.record(object, { ...event, action: 'Flow' });
   if (request.isRepair && statusDigest(result.object) !== statusDigest(object)) {
     const message =
-      'the status was edited and has been put back; steer the flow with a rescue: retry, skip, reset, cancel or delete';
+      'the status was edited and has been restored; control the flow with a rescue: retry, skip, reset, cancel or delete';
     events.record(object, {
       type: 'Warning',
       action: 'Flow',

@@ -1,4 +1,4 @@
-/** A definition as the controller of entities sees it. */
+/** Adapts a definition to the entity controller. */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { isGoing } from '../../api/task-flow/context.js';
 import { finalizerOf, isEnd } from '../../api/task-flow/definition.js';
@@ -13,11 +13,11 @@ import { checkFreshness, isCopy } from './freshness.js';
 import type { FlowBridge, Served } from './parts.js';
 import { blankStatus, withView } from './status.js';
 
-/** Whether nobody is to look after an object any more. */
+/** Whether an object no longer needs a workflow. */
 export const isOver = ({ definition }: Served, object: FlowObject): boolean =>
   isEnd(definition, object.status?.status) || isAbandoned(definition.kind, object);
 
-/** What starts, follows and replaces the workflows of a definition needs to know. */
+/** Describes a definition to the controller that starts, tracks and replaces its workflows. */
 export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<FlowObject> {
   const { cache, definition } = served;
   const { kind } = definition;
@@ -34,7 +34,7 @@ export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<F
       over: isOver(served, object),
       deleting: isGoing(object),
       held: finalizer !== undefined && object.metadata.finalizers?.includes(finalizer) === true,
-      // The row tells of changes itself, annotations included.
+      // The flow controller signals changes itself, including changes to annotations.
       observed: Infinity,
       forceRelease: false,
     }),
@@ -44,7 +44,7 @@ export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<F
     withEnd: () => undefined,
     async held(object, reason, message) {
       bridge.events.record(object, { type: 'Warning', action: 'Reconcile', reason, message });
-      // The entity is asked to show itself again once it can be reached.
+      // Clearing the digest makes the bridge ask the workflow to rewrite the status once it is reachable.
       served.known.set(object.metadata.uid ?? '', '');
       await bridge.writer.status(cache, refOf(object), ({ status }) => ({
         ...blankStatus(kind),
@@ -75,10 +75,11 @@ async function prepareStart(
         type: 'Warning',
         action: 'Start',
         reason: 'RestoredCopy',
-        message: 'it is a copy of another object, so it begins as new',
+        message: 'this object is a copy of another object, so it starts as new',
       });
       await write(blankStatus(kind));
-      // The label of a restore stays for good, and the annotation of the workflow may be removed.
+      // The restore label stays forever, and the workflow annotation may be removed, so record that the copy has
+      // started.
       await writer.metadata(cache, refOf(object), ({ metadata }) => ({
         annotations: { ...metadata.annotations, [markKey(kind, 'begun')]: metadata.uid ?? '' },
       }));

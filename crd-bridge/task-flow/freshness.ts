@@ -1,4 +1,4 @@
-/** Whether a run or a rescue is meant now, and was not brought back by Git or by a restore (F1.4). */
+/** Checks that a run or rescue was requested recently and was not re-created by GitOps or a restore (F1.4). */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { isObject, parseJson } from '../../api/core/json.js';
@@ -9,7 +9,7 @@ import { isGitOps, restoreKey } from '../core/foreign-marks.js';
 
 const MAX_AHEAD_MS = 300_000;
 
-/** Whether an object that no workflow looks after yet is a copy of another one. */
+/** Whether an object that has no workflow yet is a copy of another object. */
 export function isCopy({ metadata }: Resource): boolean {
   if (annotatedEpoch(metadata) !== undefined) return false;
   const recorded = parseJson(metadata.annotations?.[ANNOTATIONS.workflow] ?? '');
@@ -20,24 +20,24 @@ export function isCopy({ metadata }: Resource): boolean {
   return isOfAnother || restoreKey(metadata) !== undefined;
 }
 
-/** Why a request may not begin; undefined where it may. */
+/** Returns the reason why a request may not start, or undefined if it may. */
 export function checkFreshness(kind: { group: string }, object: Resource, now: number): Refusal | undefined {
   if (isCopy(object))
     return {
       reason: 'RestoredCopy',
-      message: 'it is a copy of an earlier request; create a new one if it is still wanted',
+      message: 'this object is a copy of an earlier request; create a new one if it is still needed',
     };
   const key = markKey(kind, 'requested-at');
   const tooOld = (why: string): Refusal => ({
     reason: 'RequestTooOld',
-    message: `${why}; create a new one, with the present time (RFC 3339) in the annotation ${key}`,
+    message: `${why}; create a new one with the current time (RFC 3339) in the annotation ${key}`,
   });
   const stated = markOf(kind, object, 'requested-at');
   if (stated === undefined && isGitOps(object.metadata))
-    return tooOld('a GitOps tool keeps it, and it does not say when it was requested');
+    return tooOld('the object is managed by a GitOps tool and has no request time');
   const at = requestedAt(kind, object);
   const age = now - Date.parse(at);
   return age <= MAX_REQUEST_AGE_MS && age >= -MAX_AHEAD_MS
     ? undefined
-    : tooOld(`it was requested at "${at}" and had to begin within ${MAX_REQUEST_AGE_MS / 1000} s of that`);
+    : tooOld(`the request was made at "${at}" and did not start within ${MAX_REQUEST_AGE_MS / 1000} s`);
 }

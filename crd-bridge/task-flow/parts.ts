@@ -6,15 +6,15 @@ import type { RescueObject } from '../../api/task-flow/rescue.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { Services } from '../core/services.js';
 
-/** A kind that the bridge of an operator serves. */
+/** A kind that an operator's bridge manages. */
 export interface Served {
   definition: Definition;
   cache: Informer<FlowObject>;
-  /** By uid: a digest of the status as this process has last written or seen it. */
+  /** The digest of each object's status as this process last wrote or observed it, by uid. */
   known: Map<string, string>;
 }
 
-/** What the parts of an operator's bridge share. */
+/** Dependencies shared by the parts of an operator's bridge. */
 export interface FlowBridge extends Pick<
   Services,
   'cache' | 'cluster' | 'events' | 'gate' | 'kube' | 'log' | 'mutex' | 'temporal' | 'workflows' | 'writer'
@@ -25,14 +25,14 @@ export interface FlowBridge extends Pick<
   served: ReadonlyMap<string, Served>;
   rescues: Informer<RescueObject>;
   where: Services['runs']['where'];
-  /** How often a workflow that says nothing is looked up, in milliseconds. */
+  /** Interval between checks that a workflow with no activity is still running, in milliseconds. */
   silenceMs: number;
   hasAdmission: boolean;
-  /** Whether a signal may carry a verb, without a rescue object. */
+  /** Whether a signal may request an action without a rescue object. */
   takesSignals: boolean;
 }
 
-/** Reads an object from the API server, and tells the cache. */
+/** Reads an object from the API server and updates the cache. */
 export async function readLive<T extends Cacheable>(
   { kube }: Pick<FlowBridge, 'kube'>,
   cache: Informer<T>,
@@ -44,6 +44,6 @@ export async function readLive<T extends Cacheable>(
   return object;
 }
 
-/** The annotations of an object without one of them. */
+/** Returns an object's annotations without the given key. */
 export const annotationsWithout = ({ metadata }: Cacheable, key: string): Record<string, string> =>
   Object.fromEntries(Object.entries(metadata.annotations ?? {}).filter(([name]) => name !== key));

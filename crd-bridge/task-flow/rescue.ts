@@ -1,12 +1,12 @@
 /**
- * Rescue objects (F6.7). What a crash between two steps leaves:
+ * Handles rescue objects (F6.7). What a crash between two steps leaves behind:
  *
- * | crash after | leaves | mended by |
+ * | crash after | leaves | repaired by |
  * |---|---|---|
- * | the target's uid is recorded | a rescue without an answer | the next reconcile; it can no longer meet a later object of that name |
- * | the hint is sent | the same | it is sent again until the rescue has an answer |
- * | the entity has had it confirmed | a flow that stands still | the entity has the answer written, and acts only if it is `Successful` |
- * | delete: the finalizers are off | an abandoned object | the next reconcile deletes it by uid |
+ * | the target's uid is recorded | a rescue without a result | the next reconcile; the rescue can no longer match a later object with that name |
+ * | the hint is sent | the same | resending the hint until the rescue has a result |
+ * | the workflow has confirmed the rescue | a stopped flow | the workflow, which has the result written and acts only if it is `Successful` |
+ * | delete: the finalizers are removed | an abandoned object | the next reconcile, which deletes it by uid |
  */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { finalizerOf } from '../../api/task-flow/definition.js';
@@ -30,9 +30,9 @@ const REPEAT_MS = 5000;
 const isAnswered = ({ status }: RescueObject): boolean => (status?.status ?? '') !== '';
 
 const requesterOf = ({ hasAdmission, operator }: FlowBridge, rescue: RescueObject): string =>
-  `${(hasAdmission ? markOf(operator.rescue, rescue, 'requested-by') : undefined) ?? 'somebody unverified'} (${rescue.metadata.name})`;
+  `${(hasAdmission ? markOf(operator.rescue, rescue, 'requested-by') : undefined) ?? 'an unverified user'} (${rescue.metadata.name})`;
 
-/** What is wrong with a rescue, whatever state its target is in. */
+/** Validates a rescue, regardless of the state of its target. */
 function checkRescue(
   { hasAdmission, kube, operator, served }: FlowBridge,
   rescue: RescueObject,
@@ -45,7 +45,7 @@ function checkRescue(
   if (hasAdmission && markOf(operator.rescue, rescue, 'requested-by') === undefined)
     return {
       reason: 'NotAdmitted',
-      message: 'admission has not seen it, so nobody knows who asks; create it again',
+      message: 'the rescue bypassed the admission webhook, so the requester is unknown; create it again',
     };
   return (
     checkFreshness(operator.rescue, rescue, kube.now()) ??
@@ -59,11 +59,14 @@ function checkRescue(
   );
 }
 
-/** The flow that cleans up is for objects that are being deleted. */
+/** Excludes the deletion status, whose flow is only for objects that are being deleted. */
 const resetTargets = (served: Served | undefined): string[] =>
   served?.definition.kind.statuses.filter((status) => status !== served.definition.deletion?.status) ?? [];
 
-/** Writes the answer unless there is one. @returns whether the rescue is `Successful` */
+/**
+ * Writes the result of a rescue unless it already has one.
+ * @returns whether the rescue is `Successful`
+ */
 export async function answerRescue(
   bridge: FlowBridge,
   ref: { namespace: string | undefined; name: string; uid: string | undefined },
@@ -86,7 +89,9 @@ export async function answerRescue(
   return result.kind !== 'gone' && result.object.status?.status === 'Successful';
 }
 
-/** What a hint stands for, according to the API server; undefined where it stands for nothing. */
+/**
+ * Verifies a hint against the API server. Returns the rescue that it refers to, or undefined if there is no valid one.
+ */
 export async function confirmRescue(
   bridge: FlowBridge,
   served: Served,
@@ -115,7 +120,7 @@ export async function confirmRescue(
   return rescueOf(requesterOf(bridge, rescue), rescue.spec.type, rescue.spec.targetStatus);
 }
 
-/** What the bridge does with rescue objects. */
+/** The controller for rescue objects. */
 export const rescueWork = (bridge: FlowBridge): Work => ({
   wakes: [wakeOn(bridge.rescues, ({ object }) => [keyOf(object)])],
   due: () => bridge.rescues.list().map(keyOf),
@@ -132,7 +137,7 @@ export const rescueWork = (bridge: FlowBridge): Work => ({
   },
 });
 
-/** @returns the answer; undefined while it is still to come */
+/** @returns the result, or undefined while it is pending */
 async function carry(
   bridge: FlowBridge,
   served: Served,
@@ -148,7 +153,7 @@ async function carry(
     return {
       refusal: {
         reason: 'TargetNotFound',
-        message: `spec.targetResName is "${targetResName}"; there is no such ${kind.kind} in namespace ${namespace ?? ''}`,
+        message: `spec.targetResName is "${targetResName}"; no such ${kind.kind} exists in namespace ${namespace ?? ''}`,
       },
     };
   }
@@ -176,7 +181,7 @@ async function carry(
     return {
       refusal: {
         reason: 'Ended',
-        message: `it has ended as "${target.status?.status ?? ''}"; create a new object`,
+        message: `the object has already finished as "${target.status?.status ?? ''}"; create a new object`,
       },
     };
   const recorded = annotatedEpoch(target.metadata);
@@ -185,7 +190,10 @@ async function carry(
   return undefined;
 }
 
-/** Needs neither Temporal nor a worker. @returns what still holds the object */
+/**
+ * Deletes an object without cleanup. Needs neither Temporal nor a worker.
+ * @returns a message that lists the finalizers that still block the deletion, if any
+ */
 async function abandon(
   { kube, operator, writer }: FlowBridge,
   { cache, definition }: Served,
@@ -209,5 +217,5 @@ async function abandon(
   );
   return foreign(target).length === 0
     ? undefined
-    : `finalizers of others still hold it: ${foreign(target).join(', ')}`;
+    : `other finalizers still block the deletion: ${foreign(target).join(', ')}`;
 }

@@ -1,4 +1,4 @@
-/** Admission for the kinds of an operator. */
+/** Admission webhooks for an operator's kinds. */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import type { Definition } from '../../api/task-flow/definition.js';
@@ -14,10 +14,13 @@ import type { ReviewRequest, ReviewResponse, Rules } from '../core/review.js';
 import { differs, notTheBridge, PATHS, webhook } from '../webhook/configuration.js';
 import type { ConfigurationOptions, Webhook, WebhookConfiguration } from '../webhook/configuration.js';
 
-/** The name of an operator's webhook configurations, and what the names of its accounts, Service and Secret begin with. */
+/** The name of an operator's webhook configurations, and the name prefix of its ServiceAccounts, Service and Secret. */
 export const installationName = ({ name }: Operator): string => `${name}-operator`;
 
-/** Reviews of kinds with flows fail open, for the worker checks the same. Who asks for a rescue only admission knows: that fails closed. */
+/**
+ * Webhooks for kinds with flows fail open, because the worker repeats their checks. Webhooks for rescues fail closed,
+ * because only admission knows who made the request.
+ */
 export function flowWebhooks(operator: Operator, options: ConfigurationOptions): WebhookConfiguration[] {
   const { rescue } = operator;
   const kinds = operator.definitions.map(({ kind }) => kind);
@@ -31,7 +34,7 @@ export function flowWebhooks(operator: Operator, options: ConfigurationOptions):
       timeoutSeconds: 5,
       matchConditions: [{ name, expression }],
     });
-    // No namespace may opt out of that: its stamps would be believed all the same.
+    // No namespace may opt out of the rescue webhooks, because the annotations on its rescues would still be trusted.
     return of.includes(rescue) ? { ...made, namespaceSelector: {} } : made;
   };
   const specIsNew = 'request.operation != "UPDATE" || object.spec != oldObject.spec';
@@ -65,7 +68,7 @@ export function flowWebhooks(operator: Operator, options: ConfigurationOptions):
   ];
 }
 
-/** Answers what {@link flowWebhooks} asks. */
+/** Handles the admission requests from {@link flowWebhooks}. */
 export const flowRules =
   (operator: Operator, mayDo: AskAccess): Rules =>
   (path, request) => {
@@ -83,7 +86,7 @@ function fillDefaults(definition: Definition, { object }: ReviewRequest): Review
   const defaults = definition.admission?.defaults;
   if (object === undefined || defaults === undefined || !definition.kind.spec.safeParse(object.spec).success)
     return allowed();
-  // From the spec as it was sent: parsing would drop the fields that only an installed CRD knows.
+  // Default the spec as it was sent, because parsing would drop fields that only the installed CRD defines.
   return {
     allowed: true,
     warnings: [],
@@ -97,7 +100,7 @@ function reviewObject(definition: Definition, { object, oldObject }: ReviewReque
     if (markOf(kind, oldObject, 'ignore-deletion') !== 'true') return allowed();
     return refusedBy({
       reason: 'Protected',
-      message: `it is protected; remove the annotation ${markKey(kind, 'ignore-deletion')} first`,
+      message: `the object is protected; remove the annotation ${markKey(kind, 'ignore-deletion')} first`,
     });
   }
   const { spec, problems } = checkedSpec(definition, object);
@@ -106,7 +109,7 @@ function reviewObject(definition: Definition, { object, oldObject }: ReviewReque
   if (recorded !== undefined && recorded !== oldObject.metadata.annotations?.[ANNOTATIONS.workflow])
     return refusedBy({
       reason: 'Forged',
-      message: `only the operator writes the annotation ${ANNOTATIONS.workflow}; others may remove it`,
+      message: `only the operator may set the annotation ${ANNOTATIONS.workflow}; other users may only remove it`,
     });
   if (canonicalJson(object.spec) === canonicalJson(oldObject.spec)) return allowed();
   if (problems.length > 0) return responseTo(problems);
@@ -123,7 +126,7 @@ function stampRescue({ rescue }: Operator, { object, user }: ReviewRequest): Rev
   return { allowed: true, warnings: [], patch: object && annotationPatch(object, stamps) };
 }
 
-/** A rescue gives nobody a right that they do not have on its target (F6.8). */
+/** A rescue never lets a user do something that they lack permission to do on its target (F6.8). */
 async function reviewRescue(
   operator: Operator,
   request: ReviewRequest,
@@ -135,13 +138,13 @@ async function reviewRescue(
   if (spec === undefined)
     return refusedBy({
       reason: 'Invalid',
-      message: 'spec needs type, targetKind and targetResName, of at most 253 characters each',
+      message: 'spec requires type, targetKind and targetResName, each at most 253 characters',
     });
   const kind = definitionOf(operator, spec.targetKind)?.kind;
-  // The bridge refuses it, in its status.
+  // The bridge rejects this rescue and reports that in its status.
   if (kind === undefined) return allowed();
   const { namespace, user } = request;
-  // Abandoning also takes protection and finalizers off.
+  // Abandoning an object also removes its protection and finalizers, so it requires `update` too.
   for (const verb of spec.type === 'delete' ? ['delete', 'update'] : ['update']) {
     if (
       await mayDo(subjectOf(request), {
@@ -155,7 +158,7 @@ async function reviewRescue(
       continue;
     return refusedBy({
       reason: 'Forbidden',
-      message: `a rescue of type ${spec.type} needs the right to ${verb} ${kind.kind} "${spec.targetResName}", which ${user} does not have`,
+      message: `a rescue of type ${spec.type} requires permission to ${verb} ${kind.kind} "${spec.targetResName}", which ${user} does not have`,
     });
   }
   return allowed();

@@ -1,4 +1,6 @@
-/** The row of one definition: keeps a workflow for each object, and tells it when to look. */
+/**
+ * The controller for one definition: keeps a workflow running for each object and signals it when something changes.
+ */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { canonicalJson } from '../../api/core/json.js';
 import { isGoing } from '../../api/task-flow/context.js';
@@ -18,20 +20,22 @@ import { statusDigest } from './status.js';
 import { freeIfDone, takenWakes } from './taking.js';
 import { watchesOf } from './watches.js';
 
-/** Changes of watched objects within this time are one wake. */
+/** Changes to watched objects within this interval are merged into one refresh signal. */
 const MERGE_MS = 300;
 
-/** What an entity has been told. Losing it costs a signal. */
+/** What has been signaled to a workflow. Losing this record only costs an extra signal. */
 interface Told {
   wishes?: string;
   lookedAt: number;
   needsLook?: boolean;
 }
 
-/** An operator holds no keys. The input of its entities only names an object, and the object says who may act for it (F1.6). */
+/**
+ * An operator has no seal keys. A workflow's input only names an object, and the object names the workflow that may act
+ * for it (F1.6).
+ */
 const UNSEALED = { seal: () => '', verify: () => Promise.resolve({ kind: 'sealed' } as const) };
 
-/** What the bridge does with the objects of a definition. */
 export function flowWork(bridge: FlowBridge, served: Served): Work {
   const { cache, known } = served;
   const controller = createEntityController({
@@ -53,7 +57,7 @@ export function flowWork(bridge: FlowBridge, served: Served): Work {
     memories.delete(uid);
     known.delete(uid);
     controller.forget(uid);
-    // An entity that misses this finds out at its next look.
+    // A workflow that misses this signal finds out the next time it reads the object.
     signal(bridge, object, ENTITY_SIGNALS.retire).catch(() => undefined);
     return [];
   });
@@ -74,7 +78,7 @@ export function flowWork(bridge: FlowBridge, served: Served): Work {
         if ((await signal(bridge, object, name)) === 'notRunning') isClosed = true;
       });
       if (!isClosed) return sooner ?? again;
-      // Its workflow was ended from outside: the controller looks now, not when the silence has lasted.
+      // The workflow was closed externally. Reconcile now instead of waiting for the next periodic check.
       controller.forget(object.metadata.uid ?? '');
       return 0;
     },
@@ -90,7 +94,7 @@ async function signal(
   return recorded && workflows.signal(recorded.workflowId, name);
 }
 
-/** @returns after how many milliseconds a look that was put off is due */
+/** @returns the milliseconds until a deferred refresh signal is due */
 async function tell(
   served: Served,
   object: FlowObject,
@@ -117,7 +121,7 @@ async function tell(
   return undefined;
 }
 
-/** Whether a bridge that has just started has nothing to tell (F2.4). */
+/** Whether the status is up to date, so that a bridge that has just started does not need to signal (F2.4). */
 function showsWishes(served: Served, object: FlowObject): boolean {
   const { observedGeneration, conditions = [] } = object.status ?? {};
   const holds = (name: string): boolean =>
@@ -129,7 +133,9 @@ function showsWishes(served: Served, object: FlowObject): boolean {
   );
 }
 
-/** A protected object carries a finalizer, for when admission is not there to refuse its deletion (F6.2). */
+/**
+ * Keeps a finalizer on a protected object, in case the admission webhook is unavailable to reject its deletion (F6.2).
+ */
 async function keepProtection(
   { operator, writer }: FlowBridge,
   { cache, definition: { kind } }: Served,

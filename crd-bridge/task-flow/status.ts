@@ -1,19 +1,19 @@
-/** Lays what an entity shows into the status of its object. */
+/** Merges a workflow's view into the status of its object. */
 import { canonicalJson } from '../../api/core/json.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import type { FlowView } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/conditions.js';
 
-/** Changes with what a person might edit to steer a flow. */
+/** A digest of the status fields that a user might edit in an attempt to control a flow. */
 export function statusDigest({ status }: FlowObject): string {
   const { name, idx, task, taskStatus, targetStatus } = status?.operationContext ?? {};
   return canonicalJson([status?.status, name, idx, task, taskStatus, targetStatus]);
 }
 
-/** A status with nothing but the fields that the schema of a kind demands. */
+/** A status with only the fields that the kind's schema requires. */
 export const blankStatus = (kind: Kind): object => ({ ...kind.status?.parse({}), status: '' });
 
-/** The status with a view. Fields of the author that the view does not mention stay. */
+/** Returns the status with a view applied. The author's fields that the view omits are kept. */
 export function withView(kind: Kind, object: FlowObject, view: FlowView, now: Date): object {
   const present = object.status;
   const conditions = view.conditions.flatMap((condition) =>

@@ -1,6 +1,7 @@
 /**
- * A run takes an object by writing an annotation on it, under the resourceVersion at which the object was idle (F8.2). An entity
- * shows the status of a flow before the flow's first task, and every task reads the annotation: so the two never work at once.
+ * A run locks an object by writing an annotation on it, conditional on the resourceVersion at which the object was idle
+ * (F8.2). A workflow writes a flow's status before the flow's first task, and every task reads the annotation, so the
+ * run and the object's own workflow never work at the same time.
  */
 import { isGoing } from '../../api/task-flow/context.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
@@ -14,7 +15,10 @@ import { isOver } from './entity-kind.js';
 import { annotationsWithout, readLive } from './parts.js';
 import type { FlowBridge, Served } from './parts.js';
 
-/** Takes all that a run needs, in one order for all runs. @returns why that cannot be done */
+/**
+ * Locks all objects that a run needs, in the same order for all runs.
+ * @returns the reason if an object cannot be locked
+ */
 export async function acquire(
   bridge: FlowBridge,
   { definition }: Served,
@@ -40,7 +44,7 @@ export async function acquire(
       const status = current.status?.status ?? '';
       if (holder?.uid === uid) return undefined;
       if (holder !== undefined)
-        obstacle = `is taken by ${holder.kind} "${holder.name}"; wait for its end, cancel it, or give it up with "drover flow abandon"`;
+        obstacle = `is locked by ${holder.kind} "${holder.name}"; wait for it to finish, cancel it, or abandon it with "drover flow abandon"`;
       else if (isGoing(current)) obstacle = 'is being deleted';
       else if (!force && !idle.includes(status))
         obstacle = `has the status "${status}"; try again when it is "${idle[0]}"`;
@@ -57,7 +61,7 @@ export async function acquire(
   return undefined;
 }
 
-/** Frees an object whose holder has ended, was archived or is gone. */
+/** Unlocks an object whose lock holder has finished, was archived or no longer exists. */
 export async function freeIfDone(
   bridge: FlowBridge,
   { cache, definition: { kind } }: Served,
@@ -80,7 +84,7 @@ export async function freeIfDone(
   );
 }
 
-/** Brings up the objects that a run holds whenever that run changes. */
+/** Enqueues the objects that a run has locked whenever that run changes. */
 export const takenWakes = (bridge: FlowBridge, { cache, definition: { kind } }: Served): Wake[] =>
   [...bridge.served.values()]
     .filter(({ definition }) => definition.run?.takes !== undefined)

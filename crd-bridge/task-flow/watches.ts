@@ -1,4 +1,4 @@
-/** Which changes of other objects wake an entity (F2.4). */
+/** Decides which changes to other objects trigger a refresh of a workflow (F2.4). */
 import { canonicalJson } from '../../api/core/json.js';
 import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
 import { ownerLabelOf } from '../../api/task-flow/operator.js';
@@ -7,7 +7,7 @@ import { keyOf } from '../core/object-ref.js';
 import type { Wake } from '../core/row.js';
 import type { FlowBridge, Served } from './parts.js';
 
-/** What matters to others of an object of the operator: not the task that it is at. */
+/** The parts of an operator's object that matter to other objects. Excludes task progress and conditions. */
 function essenceOf({ metadata, status }: Resource & Pick<FlowObject, 'status'>): string {
   return canonicalJson([
     metadata.uid,
@@ -17,7 +17,10 @@ function essenceOf({ metadata, status }: Resource & Pick<FlowObject, 'status'>):
   ]);
 }
 
-/** The wakes for `owns` and `watch`. @param onWake called for each object that is to look */
+/**
+ * Creates the watch handlers for `owns` and `watch`.
+ * @param onChange called for each object that needs a refresh
+ */
 export function watchesOf(
   bridge: FlowBridge,
   { cache, definition }: Served,
@@ -32,7 +35,7 @@ export function watchesOf(
     const watched: Informer<Resource> = own ?? bridge.cache<Resource>({ apiVersion, kind, labelSelector });
     return {
       connect(queue) {
-        // What is there at the start is no news: the sweep finds what has changed while no bridge was watching.
+        // Ignore the initial list. The sweep finds changes that happened while no bridge was watching.
         let isListening = false;
         watched.onChange((change) => {
           if (!isListening) return;

@@ -1,4 +1,4 @@
-/** A cache cluster: Pods, and a ConfigMap that tells clients which of them are members. */
+/** A cache cluster: Pods, plus a ConfigMap that lists the members for clients. */
 import { builders, defineKind, defineOperator, defineRescue, defineResource, z } from 'drover/operator';
 import { ConfigMap, failed, isGoing, isPodReady, pending, Pod, refOf } from 'drover/operator';
 import type { Look, Ref } from 'drover/operator';
@@ -9,11 +9,11 @@ export const Cache = defineKind({
   kind: 'Cache',
   description: 'A cluster of cache servers.',
   spec: z.object({
-    replicas: z.int().min(1).max(50).describe('How many members it has.'),
-    image: z.string().describe('Changing it upgrades one member after the other.'),
-    restartedAt: z.string().default('').describe('Changing it restarts one member after the other.'),
+    replicas: z.int().min(1).max(50).describe('Number of members.'),
+    image: z.string().describe('Changing it upgrades the members one at a time.'),
+    restartedAt: z.string().default('').describe('Changing it restarts the members one at a time.'),
   }),
-  status: z.object({ ready: z.int().default(0).describe('How many members are ready.') }),
+  status: z.object({ ready: z.int().default(0).describe('Number of ready members.') }),
   statuses: ['new', 'running', 'growing', 'shrinking', 'restarting', 'upgrading', 'deleting'],
 });
 const { task, wait, each, flow } = builders(Cache);
@@ -25,7 +25,7 @@ const podOf = ({ spec }: Context, name: string) => ({
   spec: { containers: [{ name: 'cache', image: spec.image }] },
 });
 
-// A plan is drawn once. However often a task is repeated, these are the names and these are the Pods.
+// A plan is computed once, so a repeated task always uses the same names and the same Pods.
 async function planSize(c: Context) {
   const pods = await members(c);
   const length = c.spec.replicas - pods.length;

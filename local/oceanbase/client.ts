@@ -2,7 +2,7 @@ import type { LogEntry } from './database.js';
 import type { Fault, FaultOptions } from './faults.js';
 import type { Pool, Tenant } from './model.js';
 
-/** A cluster as the simulator shows it. */
+/** A cluster as the simulator reports it. */
 export interface ShownCluster {
   id: string;
   zones: Record<string, string>;
@@ -12,18 +12,21 @@ export interface ShownCluster {
   tenants: Record<string, Omit<Tenant, 'passwords'>>;
 }
 
-/** Looks into the simulator and turns its knobs. A `place` is a namespace, or `<namespace>/<name>` of an OBCluster. */
+/** Inspects the simulator and injects faults. A `scope` is a namespace, or the `<namespace>/<name>` of an OBCluster. */
 export interface SimulatorClient {
   log(place?: string): Promise<Omit<LogEntry, 'password'>[]>;
   clusters(place?: string): Promise<ShownCluster[]>;
   violations(place?: string): Promise<{ cluster: string; what: string }[]>;
   faults(): Promise<Fault[]>;
   addFault(fault: FaultOptions): Promise<Fault>;
-  /** Clears one fault, or all. @returns those that are left */
+  /**
+   * Clears one fault, or all of them.
+   * @returns the remaining faults
+   */
   clear(id?: number): Promise<Fault[]>;
 }
 
-/** A client for the simulator on a port of this machine. */
+/** Creates a client for the simulator on a local port. */
 export function simulatorAt(port: number): SimulatorClient {
   async function ask<T>(method: string, path: string, body?: object): Promise<T> {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, {

@@ -1,4 +1,4 @@
-/** Statements about zones, servers and parameters. */
+/** Statements for zones, servers and parameters. */
 import { demand, find, zonesOf } from './model.js';
 import type { Call, Statement, Tenant, World } from './model.js';
 
@@ -21,14 +21,14 @@ const PARAMETERS = {
   system_memory: '0M',
 };
 
-/** Makes a cluster of its first servers. */
+/** Creates a cluster from its initial servers. */
 export function bootstrap(world: World, { cluster: id, password, args }: Call): void {
   const servers = args.servers as Server[];
-  demand(!world.clusters.has(id), 'AlreadyExists', 'the cluster is bootstrapped already');
+  demand(!world.clusters.has(id), 'AlreadyExists', 'the cluster is already bootstrapped');
   demand(
     servers.length > 0 && servers.every(({ address }) => world.isAlive(address)),
     'ServerDown',
-    'not all servers answer',
+    'not all servers are responding',
   );
   const locality = servers.map(({ zone }) => `FULL{1}@${zone}`).join();
   const sys: Tenant = {
@@ -78,7 +78,7 @@ export const CLUSTER_STATEMENTS: Record<string, Statement> = {
     cluster.parameters.set(name, value === 'true' ? 'True' : value === 'false' ? 'False' : value);
   },
   'add zone'({ cluster }, { zone }: { zone: string }) {
-    demand(!cluster.zones.has(zone), 'AlreadyExists', `zone ${zone} exists`);
+    demand(!cluster.zones.has(zone), 'AlreadyExists', `zone ${zone} already exists`);
     cluster.zones.set(zone, 'INACTIVE');
   },
   'start zone': turnZone('ACTIVE'),
@@ -89,9 +89,9 @@ export const CLUSTER_STATEMENTS: Record<string, Statement> = {
     cluster.zones.delete(zone);
   },
   'add server'({ cluster, world }, { address, zone }: Server) {
-    demand(!cluster.servers.has(address), 'AlreadyExists', `server ${address} exists`);
+    demand(!cluster.servers.has(address), 'AlreadyExists', `server ${address} already exists`);
     demand(find(cluster.zones, 'zone', zone) === 'ACTIVE', 'ZoneInactive', `zone ${zone} is not started`);
-    demand(world.isAlive(address), 'ServerDown', `server ${address} does not answer`);
+    demand(world.isAlive(address), 'ServerDown', `server ${address} is not responding`);
     cluster.servers.set(address, zone);
   },
   'delete server'({ cluster, world }, { address }: Server) {

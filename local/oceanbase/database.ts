@@ -1,14 +1,14 @@
-/** Runs statements, and keeps the journal from which both the log and, after a restart, the state come. */
+/** Runs statements and keeps a journal. The journal provides the log and restores the state after a restart. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { bootstrap, CLUSTER_STATEMENTS } from './cluster-statements.js';
 import { demand, find, Refused } from './model.js';
 import type { Call, World } from './model.js';
 import { TENANT_STATEMENTS } from './tenant-statements.js';
 
-/** A statement that asked for a change. */
+/** A write statement. */
 export interface LogEntry extends Call {
   at: string;
-  /** Absent: it has taken effect. */
+  /** The error code. Absent if the statement took effect. */
   refused?: string;
 }
 
@@ -16,18 +16,18 @@ export type Answer = { rows: unknown } | { error: { code: string; message: strin
 
 export interface Database {
   run(call: Call): Answer;
-  /** With passwords; the server leaves them out. */
+  /** Includes passwords; the HTTP server strips them. */
   log: readonly LogEntry[];
   violations: readonly { cluster: string; what: string }[];
   clusters: World['clusters'];
 }
 
 const STATEMENTS = new Map(Object.entries({ ...CLUSTER_STATEMENTS, ...TENANT_STATEMENTS }));
-/** All that the database understands. */
+/** All statements that the database supports. */
 export const STATEMENT_NAMES = ['bootstrap', ...STATEMENTS.keys()];
 const OF_ANY_TENANT = ['list users', 'create user', 'set password'];
 
-/** Whether a statement changes nothing. */
+/** Whether a statement is read-only. */
 export const isRead = (statement: string): boolean => statement.startsWith('list ');
 
 function execute(world: World, call: Call): unknown {
@@ -42,7 +42,7 @@ function execute(world: World, call: Call): unknown {
   return find(STATEMENTS, 'statement', call.statement)({ world, cluster, session }, call.args as never);
 }
 
-/** Opens all clusters of a journal. */
+/** Restores all clusters from a journal. */
 export function openDatabase(journal: string, outside: Pick<World, 'isAlive' | 'has'>): Database {
   const violations: { cluster: string; what: string }[] = [];
   const world: World = {

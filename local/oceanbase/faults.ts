@@ -1,29 +1,29 @@
-/** The knobs of the simulator. */
+/** Fault injection for the simulator. */
 import { z } from 'zod';
 import { STATEMENT_NAMES } from './database.js';
 
 /** What each mode does to the calls that it matches. */
 export const FAULT_MODES = {
-  dead: 'no answer and no effect',
+  dead: 'no response and no effect',
   slow: 'the call takes `ms` longer',
   error: 'HTTP 500, no effect',
-  refuse: 'the database refuses',
-  lost: 'the effect happens, the answer is lost',
-  late: 'no answer; the effect happens when the fault is cleared',
-  'hold-before': 'the call waits before its effect until the fault is cleared',
-  'hold-after': 'the call waits after its effect until the fault is cleared',
+  refuse: 'the database rejects the statement',
+  lost: 'the call takes effect but the response is lost',
+  late: 'no response; the call takes effect when the fault is cleared',
+  'hold-before': 'the call blocks before taking effect, until the fault is cleared',
+  'hold-after': 'the call blocks after taking effect, until the fault is cleared',
   lag: 'the standby lags, so it cannot be promoted by a switchover',
-  stuck: 'the tenant is in the middle of a switch',
-  'never-ready': 'new Pods of servers do not start',
+  stuck: 'the tenant is stuck in the middle of a switchover',
+  'never-ready': 'new server Pods do not start',
 } as const;
 
 export type FaultMode = keyof typeof FAULT_MODES;
 
 export const faultSchema = z.strictObject({
   mode: z.enum(Object.keys(FAULT_MODES) as FaultMode[]),
-  /** A namespace, the name of an OBCluster, or `<namespace>/<name>`. Absent: all. */
+  /** A namespace, the name of an OBCluster, or `<namespace>/<name>`. If absent, matches all clusters. */
   cluster: z.string().optional(),
-  /** One statement, or `writes` for all that change something. Absent: all. */
+  /** One statement, or `writes` for all write statements. If absent, matches all statements. */
   statement: z.enum(['writes', ...STATEMENT_NAMES]).optional(),
   /** The `name` in the arguments: a tenant, pool or parameter. */
   name: z.string().optional(),
@@ -41,20 +41,20 @@ export interface Fault extends FaultOptions {
 export interface Faults {
   list(): Fault[];
   add(options: FaultOptions): Fault;
-  /** Clears one fault, or all. */
+  /** Clears one fault, or all of them. */
   clear(id?: number): void;
-  /** Counts a hit on the first fault of these modes that matches. */
+  /** Returns the first matching fault with one of these modes, and counts a hit on it. */
   hit(
     modes: readonly FaultMode[],
     at: { cluster: string; statements?: string[]; name?: unknown },
   ): (Fault & { cleared: Promise<void> }) | undefined;
 }
 
-/** Whether the id of a cluster is within a namespace, or is that of a name. */
+/** Whether a cluster id matches a scope: a namespace, a name, or `<namespace>/<name>`. */
 export const isWithin = (cluster: string, place: string | undefined): boolean =>
   place === undefined || `${cluster}/`.startsWith(`${place}/`) || cluster.split('/')[1] === place;
 
-/** Faults live in memory: a restart clears them. */
+/** Faults are kept in memory, so a restart clears them. */
 export function createFaults(): Faults {
   const entries = new Map<number, { fault: Fault; cleared: Promise<void>; release: () => void }>();
   let lastId = 0;

@@ -1,4 +1,4 @@
-/** The simulator of OceanBase as a process. */
+/** Entry point of the OceanBase simulator. */
 import { parseArgs } from 'node:util';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';

@@ -1,4 +1,7 @@
-/** What the simulated OceanBase holds. The simulator is an independent oracle: it shares no code with the operator. */
+/**
+ * The data model of the simulated OceanBase. The simulator is an independent oracle: it shares no code with the
+ * operator.
+ */
 
 export interface Pool {
   name: string;
@@ -13,7 +16,7 @@ export interface Tenant {
   comment: string;
   role: 'PRIMARY' | 'STANDBY';
   pools: string[];
-  /** Such as `FULL{1}@zone1,FULL{1}@zone2`. */
+  /** For example, `FULL{1}@zone1,FULL{1}@zone2`. */
   locality: string;
   primaryZone: string;
   whiteList: string;
@@ -45,17 +48,17 @@ export interface Call {
   key?: string;
 }
 
-/** What statements depend on beside their own cluster. */
+/** The state that statements depend on besides their own cluster. */
 export interface World {
   clusters: Map<string, Cluster>;
-  /** Whether a Pod answers at an address. */
+  /** Whether a Pod responds at an address. */
   isAlive: (address: string) => boolean;
   has: (fault: 'lag' | 'stuck', cluster: string, tenant: string) => boolean;
-  /** Something has happened that no operator may ever cause. */
+  /** Records an invariant violation, which no operator may ever cause. */
   violate: (cluster: string, what: string) => void;
 }
 
-/** The database says no. */
+/** The database rejected a statement. */
 export class Refused extends Error {
   readonly code: string;
 
@@ -65,12 +68,12 @@ export class Refused extends Error {
   }
 }
 
-/** @throws Refused unless the condition holds */
+/** @throws StatementRejectedError unless the condition holds */
 export function demand(holds: boolean, code: string, message: string): asserts holds {
   if (!holds) throw new Refused(code, message);
 }
 
-/** @throws Refused where there is none of that name */
+/** @throws StatementRejectedError if there is no entry with that name */
 export function find<T>(things: Map<string, T>, what: string, name: string): T {
   const found = things.get(name);
   demand(found !== undefined, 'NotFound', `${what} ${name} does not exist`);
@@ -81,5 +84,5 @@ export function find<T>(things: Map<string, T>, what: string, name: string): T {
 export const zonesOf = (locality: string): string[] =>
   locality.split(',').map((part) => part.split('@')[1] ?? '');
 
-/** A statement checks all that it demands before it changes anything. */
+/** A statement checks all its preconditions before it changes anything. */
 export type Statement = (at: { world: World; cluster: Cluster; session: Tenant }, args: never) => unknown;

@@ -4,7 +4,7 @@ const OPTIONS = Object.entries(FAULT_MODES)
   .map(([mode, means]) => `<option value="${mode}">${mode}: ${means.replaceAll('`', '')}</option>`)
   .join('');
 
-/** The knobs for a browser. The page uses the same routes as the command line. */
+/** A web page for injecting faults. It uses the same routes as the CLI. */
 export const PAGE = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -27,12 +27,12 @@ export const PAGE = `<!doctype html>
 </form>
 <h2>Faults</h2>
 <table><thead><tr><th>Fault<th>Cluster<th>Statement<th>Hits<tbody id="faults"></table>
-<h2>Newest changes</h2>
+<h2>Recent changes</h2>
 <table><thead><tr><th>Time<th>Cluster<th>Statement<th>Result<tbody id="log"></table>
 <script type="module">
   const form = document.querySelector('form');
-  const say = (text) => (document.querySelector('output').value = text);
-  async function ask(path, method, body) {
+  const showError = (text) => (document.querySelector('output').value = text);
+  async function request(path, method, body) {
     const response = await fetch(path, { method, body: JSON.stringify(body) });
     const answer = await response.json();
     if (!response.ok) throw new Error(answer.message);
@@ -47,19 +47,20 @@ export const PAGE = `<!doctype html>
     }
   }
   async function show() {
-    const [faults, log] = await Promise.all([ask('/faults'), ask('/log')]);
+    const [faults, log] = await Promise.all([request('/faults'), request('/log')]);
     fill('faults', faults.map((one) => [one.mode, one.cluster ?? 'all', one.statement ?? 'all', one.hits]));
     fill('log', log.slice(-15).reverse().map((one) =>
       [one.at.slice(11, 19), one.cluster.split('/', 2).join('/'), one.statement, one.refused ?? 'done']));
   }
-  const turn = (method, body) => ask('/faults', method, body).then(show).then(() => say(''), (error) => say(error.message));
-  form.onreset = () => void turn('DELETE');
+  const updateFaults = (method, body) =>
+    request('/faults', method, body).then(show).then(() => showError(''), (error) => showError(error.message));
+  form.onreset = () => void updateFaults('DELETE');
   form.onsubmit = (event) => {
     event.preventDefault();
     const given = [...form.elements].filter(({ name, value }) => name && value);
-    turn('POST', Object.fromEntries(given.map(({ name, type, value }) => [name, type === 'number' ? Number(value) : value])));
+    updateFaults('POST', Object.fromEntries(given.map(({ name, type, value }) => [name, type === 'number' ? Number(value) : value])));
   };
-  setInterval(() => show().catch(() => say('The simulator does not answer.')), 2000);
+  setInterval(() => show().catch(() => showError('The simulator is not responding.')), 2000);
   await show();
 </script>
 </html>`;

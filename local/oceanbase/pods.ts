@@ -1,4 +1,7 @@
-/** What the fake node lacks for OceanBase's Pods: volumes and addresses. It also tells the database which servers are alive. */
+/**
+ * Provides what the fake node lacks for OceanBase Pods: volumes and IP addresses. It also reports to the database which
+ * servers are alive.
+ */
 import { createHash } from 'node:crypto';
 import type { KubeClient } from '../../kube/client.js';
 import { createInformer } from '../../kube/informer.js';
@@ -20,7 +23,7 @@ interface Watched {
 const CLUSTER_LABEL = 'ref-obcluster';
 const RETRY_MS = 300;
 
-/** Each Pod has an address of its own, which a restart of the simulator does not change. */
+/** Each Pod has its own address, which stays the same across simulator restarts. */
 const addressOf = ({ metadata }: Watched): string =>
   `11.${createHash('sha256')
     .update(metadata.uid ?? '')
@@ -35,7 +38,10 @@ const keyOf = (kind: string, { metadata: { namespace, name } }: Watched): Object
   name,
 });
 
-/** Runs as long as the process. @returns whether a Pod answers at an address */
+/**
+ * Runs for the lifetime of the process.
+ * @returns a function that reports whether a Pod responds at an address
+ */
 export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(address: string) => boolean> {
   const watch = async (kind: string): Promise<Informer<Watched>> => {
     const informer = createInformer<Watched>({ kube, apiVersion: 'v1', kind, labelSelector: CLUSTER_LABEL });
@@ -69,7 +75,7 @@ export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(
       if (isServer)
         await faults.hit(['never-ready'], { cluster: `${namespace}/${labels[CLUSTER_LABEL] ?? ''}` })
           ?.cleared;
-      // The scheduler would wait for volumes that nobody provisions here.
+      // Bind the Pod directly: the scheduler would wait for volumes, and there is no provisioner here.
       const body = {
         apiVersion: 'v1',
         kind: 'Binding',
@@ -97,7 +103,7 @@ export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(
       );
 }
 
-/** Calls the handler for each change of an object, and again while it fails and the object stays as it is. */
+/** Calls the handler for each change to an object, and retries on failure as long as the object is unchanged. */
 function keep(informer: Informer<Watched>, handle: (object: Watched) => Promise<void>): void {
   const attempt = (object: Watched): void => {
     if (

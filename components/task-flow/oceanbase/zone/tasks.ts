@@ -16,11 +16,11 @@ import type { Growth, Replacement, Shrinkage } from './plans.js';
 
 const { task, wait, each } = builders(OBZone);
 
-/** What the database says of the zone; undefined where it does not have it. */
+/** Returns the zone's state in the database, or undefined if the database does not have the zone. */
 export const stateInDatabase = async (c: Look<typeof OBZone>): Promise<string | undefined> =>
   (await rowsOf(await databaseOf(c), 'zones')).find(({ name }) => name === c.spec.topology.zone)?.status;
 
-/** A task that sends a statement about the zone if the zone is in the state that calls for it. */
+/** Creates a task that sends a zone statement if the zone's state requires it. */
 const zoneTask = (
   name: string,
   statement: `${'add' | 'start' | 'stop' | 'delete'} zone`,
@@ -32,7 +32,7 @@ const zoneTask = (
       const db = await databaseOf(c);
       const { zone } = c.spec.topology;
       if (c.status === 'deleting') {
-        // A second OBZone for one zone takes only its own servers with it.
+        // If another OBZone exists for the same zone, deleting this one removes only its own servers.
         if ((await kinOf(c, OBZone)).some(({ spec }) => spec.topology.zone === zone)) return undefined;
         const pool = (await db.list('pools')).find((one) => one.zone === zone);
         if (pool !== undefined) return zoneInUse(pool);
@@ -74,7 +74,7 @@ export const waitBootstrapReady = wait('wait observer bootstrap ready', {
   },
 });
 
-/** A server that breaks meanwhile is not waited for: the next flow replaces it. */
+/** Does not wait for a server that breaks in the meantime; the next flow replaces it. */
 export const waitRunning = wait('wait observer running', {
   until: async (c) => allAre((await c.children(OBServer)).filter(isSound), 'running'),
 });
@@ -89,7 +89,7 @@ export const waitReplicaMatch = wait('wait replica match', {
   deadline: '168h',
   async until(c) {
     const servers = await c.children(OBServer);
-    // Units cannot move to servers that are missing: those have to be added first.
+    // Units cannot migrate to missing servers, so those must be added first.
     return servers.filter(isSound).length < c.spec.topology.replica || allAre(servers.filter(isGoing));
   },
 });
@@ -121,7 +121,7 @@ export const replaceServers = each<Replacement>('rolling replace observers', {
         const others = (await c.children(OBServer)).filter(
           (server) => isSound(server) && server.metadata.name !== c.item,
         );
-        // If its successor has broken, the old server stays, and a later flow tries again.
+        // If the replacement server has broken, keep the old one. A later flow tries again.
         if (old !== undefined && others.length >= c.spec.topology.replica) await c.remove(OBServer, old);
       },
     }),
