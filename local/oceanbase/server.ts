@@ -1,4 +1,4 @@
-/** The simulator over HTTP. docs/operator-kit/oceanbase.md lists the routes. */
+/** The simulator's HTTP server. docs/operator-kit/oceanbase.md lists the routes. */
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server } from 'node:http';
 import { json } from 'node:stream/consumers';
@@ -16,7 +16,7 @@ interface Parts {
   faults: Faults;
 }
 
-/** Undefined: the connection is cut without an answer. */
+/** Undefined means that the connection is closed without a response. */
 type Response = { code?: number; body: unknown } | undefined;
 
 const ON_CALLS = ['dead', 'slow', 'error', 'refuse', 'lost', 'late', 'hold-before', 'hold-after'] as const;
@@ -24,7 +24,7 @@ const ON_CALLS = ['dead', 'slow', 'error', 'refuse', 'lost', 'late', 'hold-befor
 const withoutSecrets = (key: string, value: unknown): unknown =>
   key.startsWith('password') ? undefined : value instanceof Map ? Object.fromEntries(value) : value;
 
-/** A server that does not listen yet. */
+/** Creates the server without starting to listen. */
 export const createSimulator = (parts: Parts): Server =>
   createServer({ keepAliveTimeout: 300_000 }, (request, response) => {
     if (request.url === '/') return void response.writeHead(200, { 'content-type': 'text/html' }).end(PAGE);
@@ -65,7 +65,7 @@ async function route(parts: Parts, request: IncomingMessage): Promise<Response> 
     case 'GET /readyz':
       return { body: { modes: FAULT_MODES, faults: faults.list() } };
     default:
-      return { code: 404, body: { message: 'there are /sql, /log, /violations, /clusters and /faults' } };
+      return { code: 404, body: { message: 'not found; the routes are /sql, /log, /violations, /clusters and /faults' } };
   }
 }
 

@@ -1,4 +1,4 @@
-/** Statements about pools, tenants, users and roles. */
+/** Statements for pools, tenants, users and roles. */
 import { demand, find, zonesOf } from './model.js';
 import type { Cluster, Pool, Statement, Tenant, World } from './model.js';
 
@@ -18,7 +18,7 @@ function checkPool({ servers }: Cluster, { zone, unitNum, unit }: Pool): void {
   demand(
     unit.maxCpu <= MAX_UNIT.maxCpu && unit.memory <= MAX_UNIT.memory,
     'UnitTooLarge',
-    `a unit of ${unit.maxCpu} CPUs and ${unit.memory / 2 ** 30} GiB fits no server; at most 16 CPUs and 64 GiB do`,
+    `a unit of ${unit.maxCpu} CPUs and ${unit.memory / 2 ** 30} GiB does not fit on any server; the maximum is 16 CPUs and 64 GiB`,
   );
 }
 
@@ -40,19 +40,19 @@ function checkSettings(cluster: Cluster, { name, pools, locality, primaryZone, c
   demand(
     ['utf8mb4', 'gbk', 'binary'].includes(charset),
     'UnknownCharset',
-    `charset ${charset} is none of utf8mb4, gbk, binary`,
+    `charset ${charset} is not one of utf8mb4, gbk, binary`,
   );
 }
 
 function logIn(world: World, { cluster, tenant, user, password }: Source): Tenant {
   const source = find(find(world.clusters, 'cluster', cluster).tenants, 'tenant', tenant);
-  demand(source.passwords.get(user) === password, 'AccessDenied', `the log source does not let ${user} in`);
+  demand(source.passwords.get(user) === password, 'AccessDenied', `the log source denied access to ${user}`);
   return source;
 }
 
 function switchable(world: World, cluster: Cluster, name: string, role: Tenant['role']): Tenant {
   const tenant = find(cluster.tenants, 'tenant', name);
-  demand(!world.has('stuck', cluster.id, name), 'SwitchInProgress', `tenant ${name} is switching already`);
+  demand(!world.has('stuck', cluster.id, name), 'SwitchInProgress', `tenant ${name} is already switching`);
   demand(tenant.role === role, 'WrongRole', `tenant ${name} is ${tenant.role}`);
   return tenant;
 }
@@ -66,7 +66,7 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
       switchoverStatus: world.has('stuck', cluster.id, tenant.name) ? 'SWITCHING' : 'NORMAL',
     })),
   'create pool'({ cluster }, pool: Pool) {
-    demand(!cluster.pools.has(pool.name), 'AlreadyExists', `pool ${pool.name} exists`);
+    demand(!cluster.pools.has(pool.name), 'AlreadyExists', `pool ${pool.name} already exists`);
     checkPool(cluster, pool);
     cluster.pools.set(pool.name, pool);
   },
@@ -85,9 +85,9 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
     cluster.pools.delete(name);
   },
   'create tenant'({ cluster, world }, { source, ...settings }: Settings & { source?: Source }) {
-    demand(!cluster.tenants.has(settings.name), 'AlreadyExists', `tenant ${settings.name} exists`);
+    demand(!cluster.tenants.has(settings.name), 'AlreadyExists', `tenant ${settings.name} already exists`);
     checkSettings(cluster, settings);
-    // Users are data, so a standby has those of its primary.
+    // Users are replicated data, so a standby shares the users of its primary.
     const passwords = source === undefined ? new Map([['root', '']]) : logIn(world, source).passwords;
     cluster.lastTenantId += 2;
     cluster.tenants.set(settings.name, {
@@ -108,12 +108,12 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
     cluster.tenants.delete(name);
   },
   'create user'({ session }, { user, password }: Login) {
-    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby takes no writes');
-    demand(!session.passwords.has(user), 'AlreadyExists', `user ${user} exists`);
+    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby does not accept writes');
+    demand(!session.passwords.has(user), 'AlreadyExists', `user ${user} already exists`);
     session.passwords.set(user, password);
   },
   'set password'({ session }, { user, password }: Login) {
-    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby takes no writes');
+    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby does not accept writes');
     find(session.passwords, 'user', user);
     session.passwords.set(user, password);
   },
@@ -132,7 +132,7 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
       .flatMap(({ tenants }) => [...tenants.values()])
       .filter(({ passwords }) => passwords === tenant.passwords);
     if (copies.some(({ role }) => role === 'PRIMARY'))
-      world.violate(cluster.id, `two primaries: ${name} was promoted beside another`);
+      world.violate(cluster.id, `two primaries: ${name} was promoted while another primary existed`);
     tenant.role = 'PRIMARY';
     delete tenant.source;
   },

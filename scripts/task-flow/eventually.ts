@@ -1,9 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** For what takes seconds on an idle machine. */
+/** A generous timeout for conditions that take seconds on an idle machine. */
 const patienceMs = (): number => Number(process.env.DROVER_TEST_PATIENCE ?? 400) * 1000;
 
-/** Asks until the answer is neither false nor undefined. @param what is waited for, for the error */
+/**
+ * Polls until the result is neither false nor undefined.
+ * @param what describes the condition, for the timeout error
+ */
 export async function eventually<T>(
   what: string | (() => string),
   ask: () => T | false | undefined | Promise<T | false | undefined>,
@@ -12,7 +15,7 @@ export async function eventually<T>(
   for (let pause = 20; ; pause = Math.min(pause * 1.1, 400)) {
     const answer = await ask();
     if (answer !== false && answer !== undefined) return answer;
-    if (Date.now() > end) throw new Error(`waited in vain for ${typeof what === 'string' ? what : what()}`);
+    if (Date.now() > end) throw new Error(`timed out waiting for ${typeof what === 'string' ? what : what()}`);
     await sleep(pause);
   }
 }

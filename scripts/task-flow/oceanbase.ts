@@ -1,4 +1,4 @@
-/** Clusters, tenants and operations on a stand. */
+/** Helpers for clusters, tenants and operations in a test environment. */
 import { Secret } from '../../api/task-flow/built-in.js';
 import type { SpecOf } from '../../api/task-flow/kind.js';
 import type { FaultOptions } from '../../local/oceanbase/faults.js';
@@ -9,7 +9,7 @@ import type { Space } from './space.js';
 
 export const PASSWORD = 'a-password-that-is-shown-nowhere';
 
-/** Zones `zone1`, `zone2` and so on, with so many servers each. */
+/** Zones `zone1`, `zone2` and so on, with the given number of servers each. */
 export const topologyOf = (...replicas: number[]): { zone: string; replica: number }[] =>
   replicas.map((replica, index) => ({ zone: `zone${index + 1}`, replica }));
 
@@ -54,7 +54,10 @@ export async function createCluster(
   });
 }
 
-/** A primary `<name>p` in cluster `east` and its standby `<name>s` in `west`, both ready. @returns the spec of their switchover */
+/**
+ * Creates a primary `<name>p` in cluster `east` and its standby `<name>s` in `west`, and waits until both are ready.
+ * @returns the spec for their switchover
+ */
 export async function createPair(
   space: Space,
   name: string,
@@ -68,7 +71,10 @@ export async function createPair(
   return { primaryTenant, standbyTenant };
 }
 
-/** Waits for the end of an operation. @returns the statuses that it has shown */
+/**
+ * Waits for an operation to finish.
+ * @returns the statuses that it went through
+ */
 export async function ended(space: Space, name: string): Promise<string[]> {
   await space.until(
     OBTenantOperation,
@@ -78,7 +84,7 @@ export async function ended(space: Space, name: string): Promise<string[]> {
   return space.trace(OBTenantOperation, name);
 }
 
-/** The roles of tenants, as the database has them. */
+/** Returns the roles of tenants as the database reports them. */
 export async function rolesOf({ stand, namespace }: Space, tenants: object): Promise<(string | undefined)[]> {
   const all = (await stand.simulator.clusters(namespace)).flatMap((cluster) =>
     Object.values(cluster.tenants),
@@ -86,7 +92,7 @@ export async function rolesOf({ stand, namespace }: Space, tenants: object): Pro
   return Object.values(tenants).map((name) => all.find((tenant) => tenant.name === name)?.role);
 }
 
-/** Statements that have reached a database a second time, whether it has refused them or not. */
+/** Returns the statements that reached a database more than once, whether or not they were rejected. */
 export async function repeatsIn({ stand, namespace }: Space): Promise<string[]> {
   const lines = (await stand.simulator.log(namespace)).map(
     ({ cluster, tenant, statement, args }) => `${cluster} ${tenant} ${statement} ${JSON.stringify(args)}`,
@@ -94,7 +100,7 @@ export async function repeatsIn({ stand, namespace }: Space): Promise<string[]> 
   return lines.filter((line, index) => lines.indexOf(line) < index);
 }
 
-/** Adds a fault for the clusters of a space, or for the one that `cluster` names. */
+/** Adds a fault for all clusters in the namespace, or only for the one that `cluster` names. */
 export async function inject(
   { stand: { simulator }, namespace }: Space,
   fault: FaultOptions,

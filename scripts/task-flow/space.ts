@@ -5,7 +5,7 @@ import type { ObjectKey } from '../../kube/object.js';
 import { eventually } from './eventually.js';
 import type { Stand } from './stand.js';
 
-/** Outlasts an API server that is being killed. */
+/** Retries a request while the API server is down, for example after it was killed. */
 const insist = <T>(work: () => Promise<T>): Promise<T> =>
   eventually('the API server', () =>
     work().then(
@@ -14,7 +14,7 @@ const insist = <T>(work: () => Promise<T>): Promise<T> =>
     ),
   ).then(([value]) => value);
 
-/** One namespace of a stand. */
+/** One namespace in a test environment. */
 export class Space {
   readonly stand: Stand;
   readonly namespace: string;
@@ -24,7 +24,7 @@ export class Space {
     this.namespace = namespace;
   }
 
-  /** Makes the namespace, and waits until Pods can be created in it. */
+  /** Creates the namespace and its default ServiceAccount, so that Pods can be created in it. */
   static async open(
     stand: Stand,
     { name = `t-${randomBytes(4).toString('hex')}`, labels = {} } = {},
@@ -79,7 +79,7 @@ export class Space {
     );
   }
 
-  /** Sets or removes an annotation of the operator's group. */
+  /** Sets or removes an annotation in the operator's API group. */
   mark(type: ResourceType, name: string, mark: string, value: string | null): Promise<void> {
     return this.patch(type, name, {
       metadata: { annotations: { [`${this.stand.operator.rescue.group}/${mark}`]: value } },
@@ -94,7 +94,7 @@ export class Space {
     return this.stand.traces.get(`${kind}/${this.namespace}/${name}`) ?? [];
   }
 
-  /** Waits until an object shows something, and is at least as new as it is now. */
+  /** Waits until an object satisfies a predicate, at its current resourceVersion or a later one. */
   async until<T extends FlowObject>(
     type: ResourceType<T>,
     name: string,
@@ -123,7 +123,10 @@ export class Space {
     );
   }
 
-  /** Waits for a condition with this reason. @returns its message */
+  /**
+   * Waits for a condition with this reason.
+   * @returns its message
+   */
   async says(type: ResourceType<FlowObject>, name: string, reason: string): Promise<string> {
     const find = ({ status }: FlowObject) => status?.conditions?.find((one) => one.reason === reason);
     return find(await this.until(type, name, (object) => find(object) !== undefined))?.message ?? '';
@@ -131,12 +134,15 @@ export class Space {
 
   async gone(type: ResourceType, name: string): Promise<void> {
     await eventually(
-      () => `the end of ${name}: ${this.trace(type, name).join()}`,
+      () => `the deletion of ${name}: ${this.trace(type, name).join()}`,
       () => this.trace(type, name).at(-1) === 'gone',
     );
   }
 
-  /** Waits for an Event. @returns its text */
+  /**
+   * Waits for an Event.
+   * @returns its message
+   */
   event(reason: string): Promise<string> {
     const type = { apiVersion: 'v1', kind: 'Event' };
     return eventually(
@@ -151,7 +157,10 @@ export class Space {
     );
   }
 
-  /** Creates a rescue. @returns `Successful`, or its message */
+  /**
+   * Creates a rescue and waits for its result.
+   * @returns `Successful`, or its message
+   */
   async rescue(
     type: string,
     { kind }: { kind: string },

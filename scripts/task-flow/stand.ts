@@ -1,4 +1,6 @@
-/** An operator on a control plane and a Temporal of its own: for tests, the fault harness, the benchmark and the demo. */
+/**
+ * An operator with its own control plane and Temporal server, for tests, the fault harness, the benchmark and the demo.
+ */
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
@@ -29,25 +31,25 @@ export interface Stand extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
   operator: Operator;
   kube: KubeClient;
   simulator: SimulatorClient;
-  /** The objects of the operator, by kind. */
+  /** The operator's objects, by kind. */
   caches: ReadonlyMap<string, Informer<FlowObject>>;
-  /** By `<kind>/<namespace>/<name>`: each status that an object has shown, and `gone`. */
+  /** Every status that each object went through, and `gone`, by `<kind>/<namespace>/<name>`. */
   traces: ReadonlyMap<string, string[]>;
   pidOf(name: ProcessName): Promise<number>;
-  /** SIGKILL. */
+  /** Sends SIGKILL and waits for the processes to exit. */
   kill(...names: ProcessName[]): Promise<void>;
-  /** Starts again what has died. */
+  /** Restarts the processes that have died. */
   revive(): Promise<unknown>;
   /** Stops the informers, and leaves the processes running. */
   stopWatching(): void;
   close(): Promise<void>;
 }
 
-/** The workflow that an object names as its own; empty if it names none. */
+/** The ID of the workflow recorded on an object, or an empty string if there is none. */
 export const workflowIdOf = (object: Resource | undefined): string =>
   annotatedEpoch(object?.metadata ?? {})?.workflowId ?? '';
 
-/** The example operator, as `up` takes it. */
+/** The example operator, in the form that `up` accepts. */
 export const cacheOperator = (env: Record<string, string> = {}): LocalOperator => ({
   name: cache.name,
   program: {
@@ -58,7 +60,7 @@ export const cacheOperator = (env: Record<string, string> = {}): LocalOperator =
   manifests: [...crdsOf(cache), ...rolesOf(cache, systemNamespace)],
 });
 
-/** Brings a stand up. By default it keeps nothing on disk. */
+/** Starts a test environment. By default it persists nothing to disk. */
 export async function openStand(operator: Operator, given: Omit<UpOptions, 'progress'>): Promise<Stand> {
   const options = { ephemeral: true, progress: () => undefined, ...given };
   const { endpoints, kubeconfig } = await up(options).catch(async (error: unknown) => {
@@ -85,7 +87,7 @@ export async function openStand(operator: Operator, given: Omit<UpOptions, 'prog
   await Promise.all(informers.map((informer) => informer.whenSynced()));
   async function pidOf(name: ProcessName): Promise<number> {
     const record = (await state())?.processes[name];
-    if (record === undefined || !(await isAlive(record))) throw new Error(`${name} does not run`);
+    if (record === undefined || !(await isAlive(record))) throw new Error(`${name} is not running`);
     return record.pid;
   }
   return {
@@ -102,7 +104,7 @@ export async function openStand(operator: Operator, given: Omit<UpOptions, 'prog
       for (const name of names) process.kill(await pidOf(name), 'SIGKILL');
       for (const name of names)
         await eventually(
-          `the end of ${name}`,
+          `${name} to exit`,
           async () => !(await isAlive((await state())?.processes[name])),
         );
     },

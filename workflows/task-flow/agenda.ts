@@ -1,4 +1,4 @@
-/** What an entity does next. */
+/** Decides which activities the workflow schedules next. */
 import type { FlowCall, FlowRequest } from './contract.js';
 import { endBackoff, SETTLE_MS } from './progress.js';
 import { placeOf, runningStrands, slotOf, stepOf } from './state.js';
@@ -6,7 +6,7 @@ import type { FlowRun, FlowState, Slot } from './state.js';
 import { heedDeletion } from './steering.js';
 import { digestOf, nextView } from './view.js';
 
-/** A call that is wanted. */
+/** A call that the workflow wants to schedule. */
 export interface Wish {
   slot: Slot;
   request: FlowRequest;
@@ -14,9 +14,9 @@ export interface Wish {
 }
 
 /**
- * Finds the calls that are due and records them as under way.
+ * Finds the calls that are due and records them as in progress.
  *
- * @returns these calls, and when to ask again if nothing happens before
+ * @returns those calls, and the time to check again if nothing happens earlier
  */
 export function takeDue(state: FlowState, now: number): { due: Wish[]; nextAt: number } {
   heedDeletion(state);
@@ -42,7 +42,7 @@ export function takeDue(state: FlowState, now: number): { due: Wish[]; nextAt: n
   return { due, nextAt };
 }
 
-/** The argument of the activity that carries out a request. */
+/** Builds the argument of the activity that executes a request. */
 export function callOf(state: FlowState, object: FlowCall['object'], request: FlowRequest): FlowCall {
   const { status, standing, spec, notes, interrupted, takenUp } = state;
   return { object, request, status, standing, spec, notes, interrupted, takenUp };
@@ -105,7 +105,9 @@ function flowWork(state: FlowState, run: FlowRun, now: number): Wish[] {
   });
 }
 
-/** While `decide` is not asked, this keeps the status fresh and notices a pause, its end, or a deletion. */
+/**
+ * While `decide` is not being called, `observe` keeps the status current and detects a pause, a resume or a deletion.
+ */
 function observation(state: FlowState): Wish[] {
   const isNeeded =
     state.run !== undefined ||
@@ -133,9 +135,9 @@ const isShown = (state: FlowState): boolean =>
 
 function mirror(state: FlowState): Wish[] {
   if (state.status === '' || state.calls.mirror !== undefined || isShown(state)) return [];
-  // While another controller is in charge, the status is its own.
+  // While another controller is in charge, that controller owns the status.
   if (state.standing.blocked?.reason === 'OriginalControllerRunning') return [];
-  // A new status is written together with the facts and the flow that belong to it.
+  // A new status is written together with its observed fields and its flow.
   if (!state.wasAsked && state.ending === undefined && state.unsettled.length === 0 && mayWork(state))
     return [];
   const view = nextView(state);

@@ -1,39 +1,45 @@
-/** What the entity of a task flow, an operator's worker, its bridge and the command line agree on. Histories hold only this data. */
+/**
+ * The contract between the task-flow workflow, an operator's worker, its bridge and the CLI. Workflow histories contain
+ * only this data.
+ */
 
 export const FLOW_WORKFLOW = 'flowEntity';
 
-/** Signals beside those of every entity. Anybody may send one, so none is believed without a look at the cluster. */
+/**
+ * Signals in addition to those of every entity. Any Temporal client can send one, so none is trusted without checking
+ * the cluster.
+ */
 export const FLOW_SIGNALS = {
-  /** Stops the flow until a person acts. */
+  /** Stops the flow until a user intervenes. */
   cancel: 'cancel',
   /** A {@link RescueHint}. */
   rescue: 'rescue',
-  /** Somebody else may have written the status. */
+  /** Another client may have written the status. */
   repair: 'repair',
 } as const;
 
-/** The query that answers with a {@link FlowReport}. */
+/** The query that returns a {@link FlowReport}. */
 export const STATE_QUERY = 'state';
 
-/** The status of an object whose flow has used up its retries. */
+/** The status of an object whose flow has exhausted its retries. */
 export const ARCHIVED = 'Failed';
 
-/** The longest time of a call that only reads, in milliseconds. */
+/** Timeout for a read-only call, in milliseconds. */
 export const LOOK_MS = 30_000;
 
-/** The queue of an operator's workflows and tasks. */
+/** The task queue for an operator's workflows and tasks. */
 export const operatorQueue = (cluster: string, operator: string): string =>
   `drover-${cluster}-op-${operator}`;
-/** The queue of what only reads, so that looks never hold up effects. */
+/** The task queue for read-only calls, so that they never delay side effects. */
 export const waitsQueue = (queue: string): string => `${queue}-waits`;
-/** The queue of the operator's bridge. */
+/** The task queue for the operator's bridge. */
 export const bridgeQueue = (queue: string): string => `${queue}-bridge`;
 
-/** What the workflow ids of a kind begin with. */
+/** The workflow ID prefix for a kind. */
 export const flowIdPrefix = (cluster: string, kind: { plural: string; group: string }): string =>
   `fl/${cluster}/${kind.plural}.${kind.group}/`;
 
-/** A stable CamelCase reason, and a sentence for a person. */
+/** A stable CamelCase reason and a human-readable message. */
 export interface Notice {
   reason: string;
   message: string;
@@ -58,7 +64,10 @@ export interface EachOutline {
   steps: StepOutline[];
 }
 
-/** A flow without its code. A flow under way keeps its outline, whatever a new version of the operator says. */
+/**
+ * A flow without its code. A flow in progress keeps its outline, even if a new version of the operator defines it
+ * differently.
+ */
 export interface FlowOutline {
   name: string;
   on: string;
@@ -69,7 +78,7 @@ export interface FlowOutline {
   /** Whether a failure ends the flow in `failureStatus`. */
   leavesOnFailure: boolean;
   maxRetry: number;
-  /** The first back-off. */
+  /** The initial backoff. */
   backoffMs: number;
   isDeletion: boolean;
   hasPlan: boolean;
@@ -77,19 +86,19 @@ export interface FlowOutline {
   takes: boolean;
 }
 
-/** What decides whether anything may be done for an object, as read from the API server. */
+/** Whether work on an object is blocked and whether the object is being deleted, as read from the API server. */
 export interface Standing {
-  /** Why nothing may begin: paused, protected, taken, invalid. */
+  /** Why no work may start: the object is paused, protected, locked (`Taken`) or invalid. */
   blocked?: Notice;
   deletion?:
     | { way: 'flow'; status: string }
     /** There is nothing to clean up. */
     | { way: 'release' }
-    /** The object is a run, whose flow says how it ends. */
+    /** The object is a run, and its flow decides how it ends. */
     | { way: 'finish' };
 }
 
-/** Where in a flow an attempt stands. */
+/** The position of an attempt in a flow. */
 export interface Place {
   task: string;
   /** The idempotency key. */
@@ -99,10 +108,10 @@ export interface Place {
   item?: string;
 }
 
-/** What the entity asks of the worker. */
+/** Requests from the workflow to the worker. `open` finds the point where the workflow starts. */
 export type WorkerRequest =
   | { op: 'open' }
-  /** Observes, and says what the status leads to. */
+  /** Calls `observe` and decides what follows from the status. */
   | { op: 'decide' }
   | { op: 'observe' }
   | { op: 'plan'; flow: string; previous?: unknown }
@@ -110,7 +119,7 @@ export type WorkerRequest =
   | { op: 'items'; place: Place }
   | { op: 'run' | 'until' | 'settle'; place: Place; timeoutMs: number };
 
-/** What the entity asks of the bridge. */
+/** Requests from the workflow to the bridge. */
 export type BridgeRequest =
   | { op: 'mirror'; view: FlowView; events: FlowEvent[]; isRepair: boolean }
   | { op: 'acquire' }
@@ -125,28 +134,31 @@ export interface FlowCall<R extends FlowRequest = FlowRequest> {
   object: { kind: string; namespace: string; name: string; uid: string };
   request: R;
   status: string;
-  /** What the entity believes. Where the object says otherwise, the worker does nothing and answers `changed`. */
+  /**
+   * The standing as the workflow last saw it. If the object's standing differs, the worker does nothing and replies
+   * `changed`.
+   */
   standing: Standing;
-  /** Of a run: the spec that it began with. */
+  /** For a run: the spec that it started with. */
   spec?: unknown;
   notes?: unknown;
-  /** Whether an attempt has ended without an answer since the notes were written. */
+  /** Whether an attempt has ended without a result since the notes were written. */
   interrupted?: boolean;
-  /** Whether the work was begun by another workflow or another operator. */
+  /** Whether the work was started by another workflow or another operator. */
   takenUp?: boolean;
 }
 
-/** Where the status of an object says that its flow stood. */
+/** The position in a flow that an object's status records. */
 export interface Resumption {
   flow: FlowOutline;
   index: number;
   retryCount: number;
   hasFailed: boolean;
-  /** Why it waited for a person, if it did. */
+  /** Why the flow was waiting for manual action, if it was. */
   heldFor?: string;
 }
 
-/** What a status leads to. */
+/** What follows from a status. */
 export type Decision =
   | { next: 'flow'; flow: FlowOutline }
   | { next: 'status'; status: string; why?: Notice }
@@ -154,22 +166,22 @@ export type Decision =
   | { next: 'terminal' }
   | { next: 'end'; succeeded: boolean };
 
-/** Why there is no answer yet. The call is made again. */
+/** Why a call has no result yet. The call is retried. */
 export type Setback =
-  /** May be over soon. The deadline runs. */
+  /** A temporary error. The deadline clock keeps running. */
   | ({ kind: 'transient' } & Notice)
-  /** Nothing is known: the peer is silent, or no worker has the task. The deadline stands still. */
+  /** The outcome is unknown: the peer is unreachable, or no worker defines the task. The deadline clock stops. */
   | ({ kind: 'stalled' } & Notice)
-  /** The process has died, or has given the attempt up. */
+  /** The worker process died or abandoned the attempt. */
   | { kind: 'lost' }
-  /** The lane is full. */
+  /** The object's lane (its concurrency group) is full. */
   | { kind: 'busy' }
-  /** The object does not name the caller. */
+  /** The object's annotation names a different workflow. */
   | { kind: 'foreign' }
   | { kind: 'gone' }
   | { kind: 'changed'; standing: Standing };
 
-/** What an activity has found or done. */
+/** The result of a call that completed. */
 export type Outcome =
   | { kind: 'done' }
   | ({ kind: 'failed' } & Notice)
@@ -184,7 +196,7 @@ export type Outcome =
       spec?: unknown;
       why?: Notice;
     }
-  /** The definition does not know the status, or the flow or task that it shows. */
+  /** The definition does not know the status, flow or task that the object's status names. */
   | { kind: 'unknown'; status: string; message: string }
   | { kind: 'decided'; decision: Decision }
   | { kind: 'planned'; generation: number; plan: unknown }
@@ -194,11 +206,14 @@ export type Outcome =
 /** The result of every activity. */
 export type FlowReply = (Outcome | Setback) & {
   generation?: number;
-  /** The author's fields of the status. */
+  /** The status fields that the operator's author defines. */
   shown?: object;
 };
 
-/** Names a rescue object; or says a verb, which counts only where the operator allows steering through Temporal. */
+/**
+ * Names a rescue object, or gives a verb. A verb is honored only if the operator allows control through Temporal
+ * signals.
+ */
 export interface RescueHint {
   name?: string;
   uid?: string;
@@ -206,7 +221,7 @@ export interface RescueHint {
   targetStatus?: string;
 }
 
-/** What a person has asked of a flow. */
+/** An action that a user has requested on a flow. */
 export type Rescue = { by: string } & (
   | { verb: 'retry' | 'skip' | 'cancel' }
   | { verb: 'reset'; targetStatus: string }
@@ -242,18 +257,18 @@ export interface ContextView {
   message?: string;
 }
 
-/** All that the status of an object shows. */
+/** Everything that the workflow writes to an object's status. */
 export interface FlowView {
   status: string;
   operationContext?: ContextView;
-  /** The object shows a context that the entity has not understood; it stays as it is. */
+  /** The workflow has not adopted the object's existing `operationContext`, so it is left unchanged. */
   keepsContext?: boolean;
   observedGeneration?: number;
   conditions: FlowCondition[];
   shown?: object;
 }
 
-/** The answer to {@link STATE_QUERY}. It has the context of an archived flow too. */
+/** The result of {@link STATE_QUERY}. Unlike the status, it includes the context of an archived flow. */
 export interface FlowReport extends FlowView {
   finished: { ms: number; skipped: boolean }[];
 }

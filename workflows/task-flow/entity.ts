@@ -1,4 +1,7 @@
-/** The one workflow of all operators. It runs no code of a definition, so no new version of an operator breaks a replay (F1.3). */
+/**
+ * The single workflow for all operators. It runs no code from a definition, so a new version of an operator never
+ * breaks replay (F1.3).
+ */
 import {
   ActivityCancellationType,
   CancellationScope,
@@ -25,12 +28,12 @@ import type { FlowState, Slot } from './state.js';
 import { steer, takeHint, wake } from './steering.js';
 import { reportOf } from './view.js';
 
-/** Events of history after which the workflow continues as new. */
+/** Number of history events after which the workflow continues as new. */
 const MAX_EVENTS = { betweenFlows: 500, inFlow: 2000 };
-/** An activity ends its own work at its timeout; Temporal's is only for one that cannot. */
+/** An activity enforces its own timeout. Temporal's timeout is only a backstop for one that cannot. */
 const TIMEOUT_MARGIN_MS = 20_000;
 
-/** Looks after one object: starts the calls that the state asks for, and feeds replies and signals back into it. */
+/** Manages one object: starts the calls that the state requires, and applies replies and signals to the state. */
 export async function flowEntity(input: EntityInput<unknown, FlowState>): Promise<EntityEnd> {
   const { kind, namespace, name, uid } = input.entity;
   const state =
@@ -54,7 +57,7 @@ export async function flowEntity(input: EntityInput<unknown, FlowState>): Promis
       );
   }
 
-  // Temporal's request to cancel holds the flow. The entity itself goes on (F6.5).
+  // A Temporal cancellation request puts the flow on hold. The workflow itself keeps running (F6.5).
   return CancellationScope.nonCancellable(async () => {
     for (;;) {
       for (const change of inbox.splice(0)) change();
@@ -66,14 +69,14 @@ export async function flowEntity(input: EntityInput<unknown, FlowState>): Promis
       for (const [slot, scope] of scopes)
         if (state.calls[slot]?.isCut === true && !scope.consideredCancelled) scope.cancel();
       for (const { slot, request } of due) start(slot, request);
-      // A timer that is far away would be replaced at the next reply anyway.
+      // Skip a distant timer, because the next reply would replace it anyway.
       setAlarm(scopes.size > 0 && nextAt - Date.now() > 60_000 ? Infinity : nextAt);
       await condition(() => inbox.length > 0);
     }
   });
 }
 
-/** One timer, which is replaced only when its time changes. */
+/** Manages a single timer, which is replaced only when its time changes. */
 function createAlarm(ring: () => void): (at: number) => void {
   let set: { at: number; scope: CancellationScope } | undefined;
   return (at) => {
@@ -129,7 +132,10 @@ function listen(state: FlowState, post: (change: () => void) => void): void {
   setHandler(defineQuery(STATE_QUERY), () => reportOf(state));
 }
 
-/** One attempt of an activity. The entity repeats it itself, so that it can show why and keep the deadline. */
+/**
+ * Runs one attempt of an activity. The workflow retries it itself, so that it can report the cause and enforce the
+ * deadline.
+ */
 async function perform(call: FlowCall): Promise<FlowReply> {
   const { request, object } = call;
   const isTask = request.op === 'run' || request.op === 'until';

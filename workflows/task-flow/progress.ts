@@ -1,20 +1,20 @@
-/** How a flow moves: from status to status, from task to task, and after a failure. */
+/** State transitions of a flow: between statuses, between tasks and after a failure. */
 import { ARCHIVED } from './contract.js';
 import type { FlowOutline, Notice } from './contract.js';
 import { announce, isWork, placeOf, runningStrands, stepOf, taskName } from './state.js';
 import type { FlowRun, FlowState, Slot, Strand } from './state.js';
 
 const MAX_BACKOFF_MS = 600_000;
-/** How long `settle` is tried. */
+/** How long `settle` is retried. */
 export const SETTLE_MS = 300_000;
 
-/** Sets the status. The object shows it before any further task begins (F5.3). */
+/** Sets the status. It is written to the object before another task starts (F5.3). */
 export function setStatus(state: FlowState, status: string): void {
   if (status !== state.status) state.unwritten.push(status);
   state.status = status;
 }
 
-/** Drops the flow, if there is one, and goes to a status. */
+/** Discards the current flow, if any, and moves to a status. */
 export function moveTo(state: FlowState, status: string, why?: Notice): void {
   cut(state);
   setStatus(state, status);
@@ -25,7 +25,7 @@ export function moveTo(state: FlowState, status: string, why?: Notice): void {
   delete state.settled;
 }
 
-/** Cancels what runs, and has what may have had an effect settled before anything else begins (F3.7). */
+/** Cancels running work. Attempts that may have had a side effect are settled before anything else starts (F3.7). */
 export function cut(state: FlowState): void {
   for (const [slot, call] of Object.entries(state.calls)) {
     if (call === undefined || !isWork(slot)) continue;
@@ -42,7 +42,7 @@ export function cut(state: FlowState): void {
   }
 }
 
-/** Begins a run of a flow, at its first task or where it is taken up. */
+/** Starts a run of a flow, at its first task or at the task where it resumes. */
 export function beginFlow(state: FlowState, flow: FlowOutline, now: number, index = 0): FlowRun {
   setStatus(state, flow.on);
   state.flowRuns += 1;
@@ -78,14 +78,17 @@ function enterTask(state: FlowState, run: FlowRun, index: number, now: number): 
   if (flow.isDeletion) state.ending = 'release';
 }
 
-/** Goes on after the current task. */
+/** Advances past the current task. */
 export function finishTask(state: FlowState, run: FlowRun, now: number, skipped = false): void {
   run.finished.push({ ms: now - run.since, skipped });
   if (run.failure?.index === run.index) delete run.failure;
   enterTask(state, run, run.index + 1, now);
 }
 
-/** A step of a strand has succeeded or failed. The task ends when no strand runs and none may begin (F3.1). */
+/**
+ * Records that a step of a strand succeeded or failed. The task ends when no strand is running and none can start
+ * (F3.1).
+ */
 export function endStep(state: FlowState, run: FlowRun, strand: Strand, now: number, failure?: Notice): void {
   delete strand.deadline;
   delete strand.stoppedAt;
@@ -103,7 +106,7 @@ export function endStep(state: FlowState, run: FlowRun, strand: Strand, now: num
   else if (!phases.includes('pending')) finishTask(state, run, now);
 }
 
-/** A counted failure: the flow's rule decides (F4). */
+/** Handles a counted failure according to the flow's failure rule (F4). */
 export function fail(state: FlowState, run: FlowRun, failure: Notice, now: number): void {
   const { flow } = run;
   const { reason } = failure;
@@ -125,7 +128,7 @@ export function fail(state: FlowState, run: FlowRun, failure: Notice, now: numbe
   }
 }
 
-/** Stands still until a person acts. */
+/** Puts the flow on hold until a user intervenes. */
 export function hold(
   state: FlowState,
   reason: NonNullable<FlowState['hold']>['reason'],
@@ -137,7 +140,7 @@ export function hold(
   announce(state, 'Warning', state.hold);
 }
 
-/** Tries the current task again in a new round. Items that have finished stay finished. */
+/** Retries the current task in a new round. Finished items are not repeated. */
 export function retryTask(state: FlowState, run: FlowRun): void {
   setStatus(state, run.flow.on);
   delete state.hold;
@@ -150,7 +153,7 @@ export function retryTask(state: FlowState, run: FlowRun): void {
   }));
 }
 
-/** Goes on after a back-off. A start-over keeps the plan unless the spec has changed (F2.2). */
+/** Continues after a backoff. A restart from the first task keeps the plan unless the spec has changed (F2.2). */
 export function endBackoff(state: FlowState, run: FlowRun, now: number): void {
   retryTask(state, run);
   if (run.flow.strategy !== 'retry over') return;

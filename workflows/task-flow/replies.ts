@@ -1,4 +1,4 @@
-/** Takes in the answer to a call. */
+/** Applies the replies of activities to the state. */
 import type { Decision, FlowReply, Outcome, Setback } from './contract.js';
 import { beginFlow, cut, endStep, fail, finishTask, hold, moveTo } from './progress.js';
 import { PACES, rest } from './rests.js';
@@ -8,14 +8,17 @@ import type { FlowRun, FlowState, Slot, Strand } from './state.js';
 import { forgetNotes, refusalOf, steer, takeGeneration, takeStanding } from './steering.js';
 import { digestOf } from './view.js';
 
-/** How long an object has to be gone, or to name another workflow, before its entity ends. */
+/** How long an object must be missing, or name another workflow, before this workflow ends. */
 const ABSENT_MS = { gone: 30_000, foreign: 60_000 };
 const SELECT_LOOP = { times: 10, withinMs: 60_000 };
-/** The time between two writes grows with the time that the last one took: under load, work comes before reports on it. */
+/**
+ * The interval between status writes grows with the duration of the last write, so that under load work takes priority
+ * over reporting.
+ */
 const MIRROR = { minMs: 500, perMs: 10, maxMs: 10_000 };
 const REMINDERS = { everyMs: 600_000, times: 100 };
 
-/** Lays the reply to the call of a slot into the state. */
+/** Applies the reply to a slot's call. */
 export function takeReply(state: FlowState, slot: Slot, reply: FlowReply, now: number): void {
   const call = state.calls[slot];
   delete state.calls[slot];
@@ -55,7 +58,7 @@ function takeSetback(ended: Ended, setback: Setback): void {
   switch (setback.kind) {
     case 'changed':
       takeStanding(state, setback.standing, now);
-      // Another controller moves the object on: its status is read again when that one has stopped.
+      // Another controller is advancing the object. Its status is read again after that controller stops.
       if (setback.standing.blocked?.reason === 'OriginalControllerRunning') {
         moveTo(state, state.status);
         state.unwritten = [];
@@ -128,14 +131,14 @@ function takeSettlement({ state, now }: Ended, reply: FlowReply): void {
     const { task, key } = first.place;
     announce(state, 'Warning', {
       reason: 'Unsettled',
-      message: `what task "${task}" began under key ${key} may still be under way`,
+      message: `the work that task "${task}" started under key ${key} may still be in progress`,
     });
   }
   state.unsettled.shift();
   delete state.rests.settle;
 }
 
-/** The outcome of what is no attempt, but moves the flow. */
+/** Applies the outcome of a call that advances the flow but is not a task attempt. */
 function takeMain(ended: Ended, outcome: Outcome): void {
   const { state, call, now } = ended;
   const { run } = state;
@@ -182,13 +185,14 @@ function open(state: FlowState, opened: Extract<Outcome, { kind: 'opened' }>, no
   const run = beginFlow(state, resume.flow, now, resume.index);
   run.retryCount = resume.retryCount;
   if (resume.heldFor !== undefined) hold(state, 'AwaitingRescue', resume.heldFor, now);
-  // Whoever ran it before may have called a task failed only because it was restarted: the task itself has to say.
+  // The previous owner may have marked the task as failed only because it was restarted, so run the task again to find
+  // out.
   else if (resume.hasFailed) run.retryAt = now + resume.flow.backoffMs;
 }
 
 function takeDecision(ended: Ended, decision: Decision): void {
   const { state, now } = ended;
-  // It has just observed.
+  // `decide` has just called `observe`.
   rest({ ...ended, slot: 'observe' }, PACES.observe);
   switch (decision.next) {
     case 'flow':
@@ -231,7 +235,7 @@ function mayChoose(state: FlowState, status: string, now: number): boolean {
   return false;
 }
 
-/** The outcome of a call that runs beside the flow. */
+/** Applies the outcome of a call that runs alongside the flow. */
 function takeAside(ended: Ended, outcome: Outcome): void {
   const { state, slot, call, now } = ended;
   const { request } = call;
@@ -249,7 +253,7 @@ function takeAside(ended: Ended, outcome: Outcome): void {
       now + Math.min(MIRROR.maxMs, Math.max(MIRROR.minMs, MIRROR.perMs * (now - call.startedAt)));
   } else if (outcome.kind === 'confirmed') {
     state.judged = { rescue: outcome.rescue, refusal: refusalOf(state, outcome.rescue) };
-    // The flow stands still until the answer is written, so that the verb meets the task that it was judged for.
+    // Stop the flow until the result is written, so that the verb applies to the task that it was validated against.
     if (state.judged.refusal === undefined) cut(state);
   } else {
     const { judged } = state;

@@ -1,4 +1,4 @@
-/** How long a slot rests between two calls. */
+/** Delays between consecutive calls in a slot. */
 import type { Notice } from './contract.js';
 import { announce } from './state.js';
 import type { FlowState, OpenCall, Slot } from './state.js';
@@ -11,7 +11,7 @@ export interface Ended {
   now: number;
 }
 
-/** The first rest doubles up to the longest. A wake ends a rest, once `minMs` have passed. */
+/** The delay starts at `firstMs` and doubles up to `maxMs`. A change signal ends it early, but not before `minMs`. */
 interface Pace {
   firstMs: number;
   maxMs: number;
@@ -22,17 +22,19 @@ const every = (ms: number, minMs = 0): Pace => ({ firstMs: ms, maxMs: ms, minMs 
 
 export const PACES = {
   trouble: { firstMs: 1000, maxMs: 60_000 },
-  /** The first call is repeated at once; one that kills every worker must not spin. */
+  /** The first retry is almost immediate, but a call that crashes every worker must not loop rapidly. */
   lost: { firstMs: 50, maxMs: 10_000 },
   busy: every(1000, 1000),
   look: { firstMs: 3000, maxMs: 30_000 },
-  /** Only to notice an object that went while no bridge was watching. */
+  /** Only needed to detect an object that was deleted while no bridge was watching. */
   idle: every(86_400_000),
   observe: every(600_000, 2000),
   blocked: every(30_000),
 } satisfies Record<string, Pace>;
 
-/** Lets the slot of a call rest. A new reason is also an Event, for schemas that prune conditions. */
+/**
+ * Delays the slot's next call. A new problem reason is also emitted as an Event, for CRD schemas that prune conditions.
+ */
 export function rest(
   { state, slot, call, now }: Ended,
   pace: Pace,
@@ -41,7 +43,7 @@ export function rest(
   const before = state.rests[slot];
   const isSame = before?.why?.reason === why?.reason;
   const since = (isSame ? before?.why?.since : undefined) ?? now;
-  // Calls that a wake has brought about say nothing about how long to wait.
+  // Calls triggered by a change signal do not increase the delay.
   const count = before === undefined || !isSame ? 0 : before.count + Number(call.startedAt >= before.until);
   state.rests[slot] = {
     until: now + Math.min(pace.maxMs, pace.firstMs * 2 ** count),

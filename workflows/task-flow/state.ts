@@ -1,6 +1,7 @@
 /**
- * All that an entity knows, as plain data. `agenda.ts` says what to do next, `replies.ts` and `steering.ts` take in what has
- * happened, `view.ts` says what is shown. None of them knows Temporal; `entity.ts` connects them to it.
+ * The workflow's entire state, as plain data. `scheduling.ts` decides what to do next, `replies.ts` and `steering.ts`
+ * apply what has happened, and `view.ts` computes the status. None of them depends on Temporal; `entity.ts` connects
+ * them to it. The state is carried across continue-as-new, so its property names must not change.
  */
 import type {
   FlowEvent,
@@ -14,130 +15,136 @@ import type {
   StepOutline,
 } from './contract.js';
 
-/** Something that has been so since a moment. */
+/** A notice and the time when it first applied. */
 export interface Since extends Notice {
   since: number;
 }
 
-/** A sequence of attempts: that of a task, or of one item of a fan-out. */
+/** A sequence of attempts for one task, or for one item of a fan-out. */
 export interface Strand {
   item?: string;
   /** Position in the sub-flow of an item. */
   step: number;
   phase: 'pending' | 'running' | 'successful' | 'failed';
   deadline?: number;
-  /** Since when the deadline stands still. */
+  /** When the deadline clock stopped. */
   stoppedAt?: number;
-  /** Whether an effect may be under way. */
+  /** Whether a side effect may be in progress. */
   isOpen?: boolean;
 }
 
-/** One run of a flow, start-overs included. */
+/** One run of a flow, including restarts from the first task. */
 export interface FlowRun {
   flow: FlowOutline;
   number: number;
   index: number;
   round: number;
   retryCount: number;
-  /** When the current task began. */
+  /** When the current task started. */
   since: number;
   plan?: unknown;
-  /** The generation that the plan was drawn for. Absent: it is still to be drawn. */
+  /** The generation that the plan was computed for. Absent until the plan is computed. */
   plannedFor?: number;
   hasAcquired: boolean;
-  /** Absent while the items of a fan-out are not known. */
+  /** Absent until the items of a fan-out are known. */
   strands?: Strand[];
   finished: { ms: number; skipped: boolean }[];
   /** The last failure, until its task has succeeded. */
   failure?: Notice & { index: number };
-  /** The end of the back-off. */
+  /** When the backoff ends. */
   retryAt?: number;
-  /** Whether the flow is to be asked what a cancel or a deletion means. */
+  /** Whether `onCut` must be called to decide how to handle a cancellation or deletion. */
   asksOnCut?: boolean;
 }
 
-/** At most one call is under way in each slot. */
+/** Each slot has at most one call in progress. */
 export type Slot = 'main' | 'observe' | 'mirror' | 'rescue' | 'settle' | `strand ${number}`;
 
-/** A call that is under way. */
+/** A call in progress. */
 export interface OpenCall {
   request: FlowRequest;
   startedAt: number;
-  /** How many wakes there had been when it began. */
+  /** The value of `FlowState.wakes` when the call started. */
   wakes: number;
-  /** It is being cancelled, and its answer no longer counts. */
+  /** The call is being canceled, and its reply is ignored. */
   isCut?: boolean;
 }
 
-/** The time between two calls of a slot. A wake ends it, but not before `notBefore`. */
+/** The delay between two calls in a slot. A change signal ends it early, but not before `notBefore`. */
 export interface Rest {
   until: number;
   notBefore: number;
   wakes: number;
-  /** Calls in a row that have brought no end. */
+  /** Number of consecutive calls without a final result. */
   count: number;
+  /** The reason for the delay. `isTrouble` marks a problem that users should know about, not an ordinary wait. */
   why?: Since & { isTrouble: boolean };
 }
 
 export interface FlowState {
-  /** `<uid>/<first run id>`: what keys begin with. */
+  /** `<uid>/<first run id>`: the prefix of idempotency keys and Event keys. */
   readonly keyPrefix: string;
   isOpen: boolean;
   status: string;
-  /** Why the object has its status, where somebody has said so. */
+  /** Why the object has its status, if a reason was given. */
   why?: Notice;
-  /** Whether the worker was asked what the status leads to. */
+  /** Whether the worker has been asked what follows from the current status. */
   wasAsked: boolean;
-  /** Set while the status leads nowhere. */
+  /** Set while the status has no next step. */
   settled?: 'idle' | 'terminal' | 'succeeded' | 'failed';
   generation: number;
   observedGeneration?: number;
   standing: Standing;
   shown?: object;
-  /** When the look began that has brought `shown`: a slow look must not replace a later one. */
+  /**
+   * Start time of the call that returned `shown`, the author's status fields. A slow read must not overwrite a later
+   * one.
+   */
   shownAt: number;
   spec?: unknown;
   notes?: unknown;
   interrupted?: boolean;
   takenUp?: boolean;
-  /** No task begins earlier: an attempt of the workflow before may still live. */
+  /** No task starts before this time, because an attempt from the previous workflow may still be running. */
   quietUntil: number;
 
   run?: FlowRun;
   flowRuns: number;
   hold?: Since & { reason: 'AwaitingRescue' | 'Archived' | 'SelectLoop' | 'StatusUnknown' };
-  /** What `select` has chosen in the last minute without coming to rest. */
+  /** The statuses that `select` chose in the last minute without the object becoming idle. */
   chosen: { status: string; at: number }[];
   unsettled: { place: Place; until?: number }[];
+  /** Whether the workflow has started to handle the object's deletion. */
   deletionHeeded?: boolean;
-  /** `release`: the finalizers are to come off. */
+  /** `release`: the finalizers are about to be removed. */
   ending?: 'release' | 'over';
-  /** Since when the object has been gone, or has named another workflow. */
+  /** When the object was first found to be missing or to name another workflow. */
   absentSince?: number;
 
   hints: RescueHint[];
-  /** The first hint, once it is judged and until its answer is written. */
+  /** The first hint, from when it is validated until its result is written. */
   judged?: { rescue: Rescue; refusal?: Notice };
 
-  /** Statuses that the object has yet to show, in order. */
+  /** Statuses that have not been written to the object yet, in order. */
   unwritten: string[];
-  /** A digest of the view that was written last. */
+  /** A digest of the last view that was written. */
   written?: string;
-  /** Changes of task before this time are written together. */
+  /** Task changes before this time are batched into one write. */
   nextWriteAt: number;
   needsRepair?: boolean;
   events: FlowEvent[];
   eventCount: number;
   remindedAt?: number;
 
+  /** Number of change notifications so far. Each one can end a delay early. */
   wakes: number;
-  /** The number of the last wake that came from the object itself. */
+  /** The value of `wakes` at the last change to the object itself. */
   urgentWake: number;
   calls: Partial<Record<Slot, OpenCall>>;
   rests: Partial<Record<Slot, Rest>>;
 }
 
-/** The state of an entity that has not seen its object yet. */
+/** The state of a workflow that has not read its object yet. */
 export const initialState = (keyPrefix: string): FlowState => ({
   keyPrefix,
   isOpen: false,
@@ -161,26 +168,23 @@ export const initialState = (keyPrefix: string): FlowState => ({
   rests: {},
 });
 
-/** Whether a slot carries the flow forward, as opposed to reporting on it. */
+/** Whether a slot advances the flow, as opposed to reporting on it. */
 export const isWork = (slot: string): boolean => slot === 'main' || slot.startsWith('strand');
 
-/** The slot of a strand. */
 export const slotOf = (run: FlowRun, strand: Strand): Slot => `strand ${run.strands?.indexOf(strand) ?? 0}`;
 
-/** The strands that have begun and not ended. */
 export const runningStrands = (run: FlowRun | undefined): Strand[] =>
   run?.strands?.filter(({ phase }) => phase === 'running') ?? [];
 
-/** The name of the current task. */
 export const taskName = (run: FlowRun): string => run.flow.tasks[run.index]?.name ?? '';
 
-/** What a strand is to do now; undefined after its last step. */
+/** The current step of a strand, or undefined after its last step. */
 export function stepOf(run: FlowRun, strand: Strand): StepOutline | undefined {
   const task = run.flow.tasks[run.index];
   return (task?.sort === 'each' ? task.steps : [task])[strand.step];
 }
 
-/** The place of a strand, or of the current task as a whole (F3.3). */
+/** The position of a strand, or of the current task as a whole (F3.3). */
 export function placeOf(state: FlowState, run: FlowRun, strand?: Strand): Place {
   const item = strand?.item === undefined ? '' : `/${strand.item}/${strand.step}`;
   return {
@@ -192,10 +196,10 @@ export function placeOf(state: FlowState, run: FlowRun, strand?: Strand): Place 
   };
 }
 
-/** So many Events wait for a bridge that is away; older ones are dropped. */
+/** Maximum number of Events that are queued while the bridge is unavailable. Older ones are dropped. */
 const MAX_EVENTS = 20;
 
-/** Queues an Event for the next write of the status. */
+/** Queues an Event for the next status write. */
 export function announce(state: FlowState, type: FlowEvent['type'], { reason, message }: Notice): void {
   state.eventCount += 1;
   const event = { type, reason, message, key: `${state.keyPrefix}/${state.eventCount}` };

@@ -1,13 +1,13 @@
-/** What comes from outside: wakes, changes of the object, and what people ask for (the table of F6.4). */
+/** Handles external input: change signals, changes to the object, and user requests (the table in F6.4). */
 import type { Notice, Rescue, RescueHint, Standing } from './contract.js';
 import { cut, finishTask, hold, moveTo, retryTask } from './progress.js';
 import { announce, runningStrands, taskName } from './state.js';
 import type { FlowState } from './state.js';
 
-/** The bridge repeats a hint until it is answered, so one that finds no room is not lost. */
+/** The bridge resends a hint until the rescue has a result, so a hint that does not fit in the queue is not lost. */
 const MAX_HINTS = 20;
 
-/** Something has changed. A change of the object itself is looked at without delay. */
+/** Records that something has changed. A change to the object itself is reconciled without delay. */
 export function wake(state: FlowState, from: 'object' | 'watch'): void {
   state.wakes += 1;
   if (from === 'object') state.urgentWake = state.wakes;
@@ -19,7 +19,7 @@ export function takeHint(state: FlowState, hint: RescueHint): void {
   if (!isKnown && state.hints.length < MAX_HINTS) state.hints.push(hint);
 }
 
-/** A new spec ends a back-off, and the holds that it may have mended. */
+/** A new spec ends the backoff and releases any hold that it may have resolved. */
 export function takeGeneration(state: FlowState, generation: number, now: number): void {
   if (generation <= state.generation) return;
   state.generation = generation;
@@ -33,7 +33,7 @@ export function takeGeneration(state: FlowState, generation: number, now: number
   }
 }
 
-/** The object was paused, taken, deleted, or is none of these any more. */
+/** Applies a change in whether the object is paused, locked or being deleted. */
 export function takeStanding(state: FlowState, standing: Standing, now: number): void {
   state.standing = standing;
   wake(state, 'object');
@@ -42,7 +42,7 @@ export function takeStanding(state: FlowState, standing: Standing, now: number):
   if (standing.blocked.reason === 'Taken') cut(state);
 }
 
-/** Begins what the deletion of the object calls for, unless it has to wait (F6.3). */
+/** Starts handling the object's deletion, unless it has to wait (F6.3). */
 export function heedDeletion(state: FlowState): void {
   const { deletion, blocked } = state.standing;
   const { run } = state;
@@ -62,10 +62,10 @@ export function heedDeletion(state: FlowState): void {
   }
 }
 
-/** Why a verb cannot be carried out now; undefined where it can. */
+/** Returns the reason why a verb cannot be applied now, or undefined if it can. */
 export function refusalOf(state: FlowState, { verb }: Rescue): Notice | undefined {
   const { run, status } = state;
-  const noFlow = `no flow runs in status "${status}"; use reset to go to another status`;
+  const noFlow = `no flow is running in status "${status}"; use reset to move to another status`;
   switch (verb) {
     case 'cancel':
       return undefined;
@@ -78,7 +78,7 @@ export function refusalOf(state: FlowState, { verb }: Rescue): Notice | undefine
       if (run.flow.tasks[run.index]?.skippable === true) return undefined;
       return {
         reason: 'NotSkippable',
-        message: `task "${taskName(run)}" may not be skipped; use retry or reset`,
+        message: `task "${taskName(run)}" cannot be skipped; use retry or reset`,
       };
     }
     case 'reset':
@@ -89,11 +89,11 @@ export function refusalOf(state: FlowState, { verb }: Rescue): Notice | undefine
         };
       return state.ending === undefined
         ? undefined
-        : { reason: 'Ended', message: `it has ended as "${status}"; create a new object` };
+        : { reason: 'Ended', message: `the object has already finished as "${status}"; create a new object` };
   }
 }
 
-/** Carries out a verb that {@link refusalOf} allows. */
+/** Applies a verb that {@link refusalOf} allows. */
 export function steer(state: FlowState, rescue: Rescue, now: number): void {
   const { run } = state;
   if (rescue.verb === 'cancel' && (run === undefined || state.hold !== undefined)) return;
@@ -123,7 +123,7 @@ export function steer(state: FlowState, rescue: Rescue, now: number): void {
   }
 }
 
-/** Notes live until the object comes to rest or is reset. */
+/** Notes are kept until the object becomes idle or is reset. */
 export function forgetNotes(state: FlowState): void {
   delete state.notes;
   delete state.interrupted;
