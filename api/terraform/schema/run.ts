@@ -151,7 +151,7 @@ const taskResultSchema = z.object({
   startedAt: time('When the task was called.'),
   completedAt: time('When the result was received.'),
   overrideBy: z.string().max(512).optional().describe('User who overrode the result.'),
-  overrideAt: time('When.'),
+  overrideAt: time('When the result was overridden.'),
 });
 
 const resourceSchema = z.object({
@@ -166,8 +166,8 @@ const triggerSchema = z.object({
   status: z.enum(['pending', 'triggered', 'skipped', 'failed']).describe('Outcome of the trigger.'),
   targetRun: z.string().max(253).optional().describe('Name of the triggered run.'),
   temporarilyDisabled: z.boolean().optional().describe('Whether a user disabled the trigger for this run.'),
-  disabledBy: z.string().max(512).optional().describe('Who.'),
-  disabledAt: time('When.'),
+  disabledBy: z.string().max(512).optional().describe('User who disabled the trigger.'),
+  disabledAt: time('When the trigger was disabled.'),
   errorMessage: z.string().max(1000).optional().describe('Why the trigger failed or was skipped.'),
 });
 
@@ -182,10 +182,10 @@ const deliverySchema = z.object({
 });
 
 const answerSchema = z.object({
-  user: z.string().max(512).describe('Who.'),
-  at: time('When.'),
+  user: z.string().max(512).describe('User who approved or rejected the plan.'),
+  at: time('When the decision was made.'),
   answer: z.enum(['approve', 'reject']).describe('The decision.'),
-  comment: z.string().max(1000).optional().describe('Why.'),
+  comment: z.string().max(1000).optional().describe('Comment from the user.'),
 });
 
 export const runStatusSchema = z
