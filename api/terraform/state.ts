@@ -1,59 +1,59 @@
 /**
- * What may be stored as a state (T8.4): whole, of the same lineage, of no lower serial. A state is opaque bytes: it is
- * looked through as a stream, and never written anew (T8.5).
+ * Validates states before they are stored (T8.4): a state must be complete, have the same lineage, and not have a lower
+ * serial. States are opaque bytes that are read as a stream and never serialized again (T8.5).
  */
 import type { Refusal } from '../core/refusal.js';
 import { MAX_STATE_BYTES } from './bounds.js';
 import { createPlaceReader, type FoundValue } from './json-paths.js';
 
-/** What is known of a state without reading its resources. */
+/** The metadata of a state. */
 export interface StateFacts {
   lineage: string;
   serial: number;
-  /** Of the engine that wrote it, as it says. */
+  /** The version of the engine that wrote the state, as recorded in it. */
   engineVersion: string;
   bytes: number;
 }
 
-/** Bytes of a state: the first, and the one after the last. */
+/** A byte range within a state. `end` is exclusive. */
 export interface ByteRange {
   start: number;
   end: number;
 }
 
-/** A whole state, or why the bytes are none. */
+/** A complete state, or the reason why the content is not one. */
 export type StateReading =
   | { kind: 'whole'; facts: StateFacts; serial: ByteRange; outputs?: ByteRange }
   | { kind: 'notWhole'; problem: string };
 
-/** Looks through a state, chunk by chunk. */
+/** Reads a state chunk by chunk. */
 export interface StateReader {
-  /** False once the bytes are known to be no whole state. */
+  /** Returns false once the content is known not to be a valid state. */
   push(chunk: Uint8Array): boolean;
   end(): StateReading;
 }
 
-/** One object that a state knows. */
+/** A resource instance in a state. */
 export interface StateInstance {
-  /** Which resource it is of, as {@link instanceKey} writes it. */
+  /** Identifies the instance. See {@link instanceKey}. */
   key: string;
-  /** It was replaced, and is still to be deleted. */
+  /** The instance was replaced and has not been deleted yet. */
   isDeposed: boolean;
-  /** Its attribute `id`, which tells it from an object that replaces it. */
+  /** The `id` attribute, which distinguishes the instance from its replacement. */
   id?: string;
 }
 
-/** Which resource is meant, whatever its keys look like: addresses are written with quotes and escapes. */
+/** Identifies a resource instance independently of the quoting and escaping in its address. */
 export interface InstanceName {
   /** Absent or empty in the root module. */
   module?: string;
   type: string;
   name: string;
-  /** The `for_each` key or `count` index; absent where there is none. */
+  /** The `for_each` key or `count` index, if any. */
   index?: string | number;
 }
 
-/** A name as a text that is equal only for the same resource. */
+/** Returns a string that is equal only for the same resource instance. */
 export const instanceKey = ({ module, type, name, index }: InstanceName): string =>
   JSON.stringify([module ?? '', type, name, index ?? null]);
 
@@ -79,9 +79,9 @@ const INSTANCE_PLACES = {
 } as const;
 
 /**
- * A reader for one state.
+ * Creates a reader for a single state.
  *
- * @param onInstance is told of each managed object; costs time on large states
+ * @param onInstance called for each managed resource instance; slows down reading large states
  */
 export function createStateReader(onInstance?: (instance: StateInstance) => void): StateReader {
   const found = new Map<string, FoundValue<string>>();
@@ -114,10 +114,10 @@ function judge(found: ReadonlyMap<string, FoundValue<string>>, bytes: number): S
   const lineage = valueOf(found.get('lineage'));
   const engineVersion = valueOf(found.get('engineVersion'));
   if (version !== 4) {
-    return { kind: 'notWhole', problem: `its version is ${JSON.stringify(version) ?? 'not said'}, not 4` };
+    return { kind: 'notWhole', problem: `its version is ${JSON.stringify(version) ?? 'missing'}, not 4` };
   }
   if (typeof serial !== 'number' || !Number.isSafeInteger(serial) || serial < 0) {
-    return { kind: 'notWhole', problem: 'its serial is no whole number from 0 to 2^53 - 1' };
+    return { kind: 'notWhole', problem: 'its serial is not an integer from 0 to 2^53 - 1' };
   }
   if (typeof lineage !== 'string' || lineage === '')
     return { kind: 'notWhole', problem: 'it has no lineage' };
@@ -135,7 +135,9 @@ const rangeOf = ({ start, end }: FoundValue<string>): ByteRange => ({ start, end
 const valueOf = (found: FoundValue<string> | undefined): unknown =>
   found?.text === undefined ? undefined : JSON.parse(found.text);
 
-/** Puts the fields of resources together: an instance may stand before the type of its resource. */
+/**
+ * Collects the fields of each resource before reporting it, because instances may appear before the resource's type.
+ */
 function collectInstances(
   onInstance: (instance: StateInstance) => void,
 ): (value: FoundValue<string>) => void {
@@ -179,9 +181,9 @@ const isIndex = (value: unknown): value is string | number =>
 const text = (value: unknown): string => (typeof value === 'string' ? value : '');
 
 /**
- * Why a whole state may not take the place of a stored one.
+ * Returns a refusal if a complete state must not replace the stored one.
  *
- * @param stored undefined where none is stored: then any lineage counts
+ * @param stored undefined if no state is stored, in which case any lineage is accepted
  */
 export function refuseState(
   { lineage, serial }: Pick<StateFacts, 'lineage' | 'serial'>,
@@ -197,7 +199,7 @@ export function refuseState(
   return serial < stored.serial
     ? {
         reason: 'StateRefused',
-        message: `the state has serial ${serial}; the stored one has ${stored.serial} already`,
+        message: `the state has serial ${serial}; the stored one already has ${stored.serial}`,
       }
     : undefined;
 }

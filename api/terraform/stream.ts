@@ -1,16 +1,16 @@
-/** What an engine says while it works: the lines of JSON that `plan -json` and `apply -json` write (T4.4). */
+/** Parses the JSON lines that `plan -json` and `apply -json` write (T4.4). */
 import { isObject, parseJson } from '../core/json.js';
 import type { Redactor } from '../core/redact.js';
 import type { Diagnostic, ResourceMove } from './operation-result.js';
 import { shownAddress } from './plan-facts.js';
 import { instanceKey } from './state.js';
 
-/** A line that matters. Lines of other types, and text that is no JSON, are for people alone. */
+/** A relevant line. Other line types and non-JSON text are only for human readers. */
 export type StreamEvent =
   | { type: 'move'; move: ResourceMove; key: string }
   | { type: 'diagnostic'; diagnostic: Diagnostic };
 
-/** Longest part of a summary or detail that is kept, in characters. */
+/** The maximum length of a summary or detail, in characters. */
 const MAX_TEXT = 2000;
 
 const STATUS = {
@@ -19,9 +19,12 @@ const STATUS = {
   apply_errored: 'failed',
 } as const;
 
-/** Reads a line; undefined where it does not matter. Resources are told by `hook.resource`, never by text for people. */
+/**
+ * Parses a line, or returns undefined if it is irrelevant. Resources are identified by `hook.resource`, never by the
+ * human-readable text.
+ */
 export function readStreamLine(line: string, redact: Redactor): StreamEvent | undefined {
-  // Most lines do not matter, and a line may be megabytes long.
+  // Filter before parsing: most lines are irrelevant, and a line can be megabytes long.
   if (!/"type":\s?"(apply_(start|complete|errored)|diagnostic)"/.test(line)) return undefined;
   const value = parseJson(line);
   if (!isObject(value)) return undefined;
@@ -39,7 +42,7 @@ function readMove(
   redact: Redactor,
 ): StreamEvent | undefined {
   const { resource, action, id_value: id } = hook;
-  // Data sources are read while an apply goes on; nothing comes of that.
+  // Ignore the data source reads during an apply, which change nothing.
   if (!isObject(resource) || !isAction(action) || typeof resource.addr !== 'string') return undefined;
   const index = resource.resource_key;
   return {

@@ -1,8 +1,8 @@
-/** Names that variables may have (T5.4). */
+/** Validates variable names, and prepares variable values for the engine (T5.4). */
 import type { Refusal } from '../core/refusal.js';
 import type { Variable } from './operation-terms.js';
 
-/** What the environment of an engine is built from; not for variables to set. */
+/** Environment variables that Drover sets for the engine. Workspace variables may not override them. */
 export const BUILT_ENVIRONMENT = [
   'PATH',
   'HOME',
@@ -15,7 +15,9 @@ export const BUILT_ENVIRONMENT = [
   'TF_CLI_CONFIG_FILE',
 ] as const;
 
-/** Names, and beginnings of names that end with `*`, which change where state, plugins, logs or code come from. */
+/**
+ * Environment variables that change where state, plugins, logs or code come from. A trailing `*` matches any suffix.
+ */
 export const REFUSED_ENVIRONMENT = [
   'TF_CLI_ARGS*',
   'TF_DATA_DIR',
@@ -32,9 +34,9 @@ export const REFUSED_ENVIRONMENT = [
 ] as const;
 
 const ENVIRONMENT_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
-/** As both engines name input variables. */
+/** The syntax of input variable names in both engines. */
 const TERRAFORM_NAME = /^[\p{ID_Start}_][\p{ID_Continue}-]*$/u;
-/** Names that the engines keep for themselves in a `module` block. */
+/** Names that the engines reserve in a `module` block. */
 const RESERVED_NAMES = new Set([
   'source',
   'version',
@@ -46,7 +48,7 @@ const RESERVED_NAMES = new Set([
   'locals',
 ]);
 
-/** Why a variable may not have its name; reason `InvalidVariable`. */
+/** Returns an `InvalidVariable` refusal if a variable's name is not allowed. */
 export function refuseVariableName({
   key,
   variableType,
@@ -57,30 +59,31 @@ export function refuseVariableName({
 
 function refuseEnvironmentName(key: string): string | undefined {
   if (!ENVIRONMENT_NAME.test(key)) {
-    return `environment variable ${JSON.stringify(key)}: a name has letters, digits and _, and does not begin with a digit`;
+    return `environment variable ${JSON.stringify(key)}: a name may contain only letters, digits and _, and must not start with a digit`;
   }
   const upper = key.toUpperCase();
   const isRefused = [...BUILT_ENVIRONMENT, ...REFUSED_ENVIRONMENT].some((name) =>
     name.endsWith('*') ? upper.startsWith(name.slice(0, -1)) : upper === name,
   );
   return isRefused
-    ? `environment variable ${key} is not for a workspace to set; refused are ` +
+    ? `environment variable ${key} cannot be set by a workspace; the reserved names are ` +
         [...BUILT_ENVIRONMENT, ...REFUSED_ENVIRONMENT].join(', ')
     : undefined;
 }
 
 function refuseTerraformName(key: string): string | undefined {
   if (!TERRAFORM_NAME.test(key)) {
-    return `variable ${JSON.stringify(key)}: a name has letters, digits, _ and -, and begins with a letter or _`;
+    return `variable ${JSON.stringify(key)}: a name may contain only letters, digits, _ and -, and must start with a letter or _`;
   }
   return RESERVED_NAMES.has(key)
-    ? `variable ${key} has a name that engines keep for themselves: ${[...RESERVED_NAMES].join(', ')}`
+    ? `variable ${key} has a name that the engines reserve: ${[...RESERVED_NAMES].join(', ')}`
     : undefined;
 }
 
 /**
- * The values of terraform variables as files that an engine reads. Files, as values may be too long for a command line,
- * which also everybody on the host can read. Each expression has its own: two in one file could enclose the value between them.
+ * Renders the terraform variables as variable files. Files are used because values may be too long for a command line,
+ * which every user on the host can also read. Each HCL expression gets its own file, because two expressions in one
+ * file could capture the value between them.
  */
 export function variableFiles(variables: readonly Variable[]): string[] {
   const own = variables.filter(({ variableType }) => variableType === 'terraform');
@@ -88,7 +91,7 @@ export function variableFiles(variables: readonly Variable[]): string[] {
     valueFormat === 'hcl' ? [] : `${key} = ${hclText(value)}\n`,
   );
   return [
-    // In parentheses an expression may have line breaks.
+    // Parentheses allow an expression to span lines.
     ...own.flatMap(({ key, value, valueFormat }) =>
       valueFormat === 'hcl' ? `${key} = (\n${value}\n)\n` : [],
     ),
@@ -96,11 +99,11 @@ export function variableFiles(variables: readonly Variable[]): string[] {
   ];
 }
 
-/** A text as the engines' language writes it. */
+/** Quotes a value as an HCL string literal. */
 export function hclText(value: string): string {
   const escaped = value.replaceAll(/["\\]|\p{Cc}|[$%]\{/gu, (part) => {
     if (part === '"' || part === '\\') return `\\${part}`;
-    // `$${` and `%%{` stand for what would else begin a template.
+    // `$${` and `%%{` escape sequences that would otherwise start a template.
     if (part.length === 2) return `${part[0]}${part}`;
     return HCL_ESCAPES[part] ?? `\\u${part.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
@@ -109,12 +112,12 @@ export function hclText(value: string): string {
 
 const HCL_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
-/** Shorter lines of a secret are found in ordinary text. */
+/** Shorter lines of a secret would match ordinary text. */
 const MIN_LINE = 8;
 
 /**
- * Texts that no log may show: sensitive values, the texts inside those that are expressions, and the lines of longer ones,
- * since engines pass on the output of programs line by line.
+ * Returns the strings to redact from logs: sensitive values, the string literals in sensitive expressions, and the
+ * individual lines of multi-line values, because engines relay subprocess output line by line.
  */
 export function secretTexts(variables: readonly Variable[]): string[] {
   return variables

@@ -1,4 +1,4 @@
-/** What the end of an operation means for its run: a pure function of what was found (T6.1, T8.7). */
+/** Pure functions that interpret an operation's result for its run (T6.1, T8.7). */
 import type { Diagnostic, OperationResult } from './operation-result.js';
 import type { OperationRecord } from './operation.js';
 
@@ -6,13 +6,13 @@ import type { OperationRecord } from './operation.js';
 export type PlanVerdict =
   | { phase: 'planned'; hasChanges: boolean }
   | { phase: 'failed' | 'cancelled'; reason: string; message: string }
-  /** Its runner is dead: it may be made once more. */
+  /** The runner is dead. The plan may be retried. */
   | { phase: 'lost'; message: string };
 
 /** How an apply ended. */
 export type ApplyVerdict =
   | { phase: 'applied' }
-  /** `hasNoEffect`: nothing was begun. `isPartial`: the state has changed. */
+  /** `hasNoEffect`: no change was started. `isPartial`: the state has changed. */
   | {
       phase: 'failed' | 'cancelled';
       reason: string;
@@ -20,18 +20,18 @@ export type ApplyVerdict =
       hasNoEffect?: true;
       isPartial?: true;
     }
-  /** What was done is not known: never resumed (T8.8). */
+  /** The effects are unknown. Such an apply is never resumed (T8.8). */
   | { phase: 'apply_unknown'; reason: 'StateIncomplete' | 'EngineKilled' | 'RunnerLost'; message: string };
 
-/** What an engine says when a plan was made from another state than there is: it has begun nothing then. */
+/** The errors that an engine reports, before it changes anything, when a plan was created from a different state. */
 const STALE = ['Saved plan is stale', 'Saved plan does not match the given state'];
 
-/** Judges a plan. The engine's exit code alone says whether anything changes. */
+/** Evaluates a plan's result. Only the engine's exit code determines whether there are changes. */
 export function judgePlan(result: OperationResult): PlanVerdict {
   const { end, interrupted, step } = result;
   if (result.plan !== undefined) return { phase: 'planned', hasChanges: result.plan.hasChanges };
   if (end.kind === 'runnerLost') {
-    return { phase: 'lost', message: 'the runner of the plan died before it had a result' };
+    return { phase: 'lost', message: 'the plan\'s runner died before it produced a result' };
   }
   switch (interrupted?.by) {
     case 'timeout':
@@ -41,12 +41,12 @@ export function judgePlan(result: OperationResult): PlanVerdict {
     case 'released':
       return { phase: 'cancelled', reason: 'Cancelled', message: interrupted?.reason ?? 'it was cancelled' };
     case 'outside':
-      return { phase: 'failed', reason: 'Interrupted', message: 'a signal from outside ended the plan' };
+      return { phase: 'failed', reason: 'Interrupted', message: 'an external signal interrupted the plan' };
     case undefined:
       break;
   }
   if (end.kind === 'refused') return { phase: 'failed', reason: end.reason, message: end.message };
-  const how = end.end.kind === 'exited' ? `exit code ${end.end.code}` : `it was ended by ${end.end.signal}`;
+  const how = end.end.kind === 'exited' ? `exit code ${end.end.code}` : `terminated by ${end.end.signal}`;
   const what = step === 'init' ? 'init' : 'plan';
   return {
     phase: 'failed',
@@ -56,8 +56,8 @@ export function judgePlan(result: OperationResult): PlanVerdict {
 }
 
 /**
- * Judges an apply, once its last whole state is final. What is worse counts: a state that lacks what was created is
- * unknown, whatever the exit code.
+ * Evaluates an apply's result, once its last complete state is final. The worse outcome wins: if the state lacks a
+ * created resource, the outcome is unknown regardless of the exit code.
  */
 export function judgeApply(result: OperationResult): ApplyVerdict {
   const { end, state } = result;
@@ -78,7 +78,7 @@ export function judgeApply(result: OperationResult): ApplyVerdict {
         : {
             phase: 'apply_unknown',
             reason: 'RunnerLost',
-            message: 'the runner died while the engine may have been at work',
+            message: 'the runner died while the engine may have been running',
           };
     case 'engine':
       break;
@@ -87,10 +87,10 @@ export function judgeApply(result: OperationResult): ApplyVerdict {
     return {
       phase: 'apply_unknown',
       reason: 'EngineKilled',
-      message: `the engine was ended by ${end.end.signal}${end.end.byUs ? ', as was asked for' : ''}`,
+      message: `the engine was terminated by ${end.end.signal}${end.end.byUs ? ', as requested' : ''}`,
     };
   }
-  // Codes of the engines are 0 and 1: with any other it has crashed, and has not saved what it knew.
+  // Engines exit with 0 or 1. Any other code means that the engine crashed without saving its state.
   if (end.end.code > 1) {
     return {
       phase: 'apply_unknown',
@@ -102,7 +102,7 @@ export function judgeApply(result: OperationResult): ApplyVerdict {
     return {
       phase: 'apply_unknown',
       reason: 'StateIncomplete',
-      message: `the engine left a state that is not whole: ${state.problem}`,
+      message: `the engine left an incomplete state: ${state.problem}`,
     };
   }
   const [first] = result.inDoubt;
@@ -110,13 +110,13 @@ export function judgeApply(result: OperationResult): ApplyVerdict {
     return {
       phase: 'apply_unknown',
       reason: 'StateIncomplete',
-      message: `${result.inDoubtCount} actions may have been carried out without the state saying so, such as ${first.action} ${first.address}`,
+      message: `${result.inDoubtCount} actions may have taken effect without being recorded in the state, such as ${first.action} ${first.address}`,
     };
   }
   return end.end.code === 0 ? { phase: 'applied' } : judgeFailed(result);
 }
 
-/** An engine that has ended with code 1, and whose state agrees with what it said. */
+/** Evaluates an apply that exited with code 1 and whose state matches its output. */
 function judgeFailed({ interrupted, diagnostics, serialGrew }: OperationResult): ApplyVerdict {
   const partial = serialGrew === true ? ({ isPartial: true } as const) : {};
   if (interrupted !== undefined) {
@@ -141,7 +141,7 @@ function judgeFailed({ interrupted, diagnostics, serialGrew }: OperationResult):
         return {
           phase: 'failed',
           reason: 'Interrupted',
-          message: interrupted.reason ?? 'a signal from outside interrupted the apply',
+          message: interrupted.reason ?? 'an external signal interrupted the apply',
           ...partial,
         };
     }
@@ -151,19 +151,19 @@ function judgeFailed({ interrupted, diagnostics, serialGrew }: OperationResult):
     return {
       phase: 'failed',
       reason: 'StalePlan',
-      message: `${stale.summary}: the state has changed since the plan was made`,
+      message: `${stale.summary}: the state has changed since the plan was created`,
       hasNoEffect: true,
     };
   }
   return {
     phase: 'failed',
     reason: 'ApplyFailed',
-    message: firstError(diagnostics) ?? 'the engine ended with exit code 1',
+    message: firstError(diagnostics) ?? 'the engine exited with code 1',
     ...partial,
   };
 }
 
-/** The first error with its place, in one line. */
+/** Formats the first error and its location as one line. */
 export function firstError(diagnostics: readonly Diagnostic[]): string | undefined {
   const error = diagnostics.find(({ severity }) => severity === 'error');
   if (error === undefined) return undefined;
@@ -173,14 +173,14 @@ export function firstError(diagnostics: readonly Diagnostic[]): string | undefin
   return place === undefined ? text : `${place}: ${text}`;
 }
 
-/** What an apply has come to by its record; undefined where it goes on or never began. */
+/** Evaluates an apply from its record. Returns undefined if it is in progress or never started. */
 export function judgeApplyRecord(record: OperationRecord): ApplyVerdict | undefined {
   switch (record.state) {
     case 'ended':
       return judgeApply(record.result);
     case 'lost':
       return record.found === undefined
-        ? { phase: 'apply_unknown', reason: 'RunnerLost', message: 'nobody has seen how the apply ended' }
+        ? { phase: 'apply_unknown', reason: 'RunnerLost', message: 'the outcome of the apply is unknown' }
         : judgeApply(record.found);
     case 'prepared':
     case 'started':

@@ -1,4 +1,4 @@
-/** Activities of Terraform runs, by where they are carried out and how long they may take (T17.1). */
+/** Activity proxies for Terraform runs, grouped by task queue and timeout (T17.1). */
 import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
 import { cutSummary } from '../core/text.js';
@@ -6,16 +6,16 @@ import { iacQueues } from './contract.js';
 import type { ExecutionPlace } from './contract.js';
 import type { TfExecutingActivities, TfHostActivities, TfMainActivities } from './contract-activities.js';
 
-/** A cluster, as every input names it. */
+/** Any workflow input, since all of them name their cluster. */
 interface OfCluster {
   cluster: string;
 }
 
-/** All of them give a sign of life each second: another worker goes on where one has died. */
+/** All activities heartbeat once per second, so another worker takes over soon after one dies. */
 const SIGN_OF_LIFE = '8s';
 const RETRY = { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 
-/** What the server answers in a moment. While it is away, it is asked again. */
+/** Short server calls. They are retried for as long as the server is unavailable. */
 export function serverActivities(
   { cluster }: OfCluster,
   summary: string,
@@ -30,10 +30,13 @@ export function serverActivities(
   });
 }
 
-/** Attempts at fetching that may be lost; those that found a place silent are counted by the activity (T5.2). */
+/**
+ * The attempts allowed for failures of the fetch activity itself. The activity counts retries of an unreachable source
+ * separately (T5.2).
+ */
 const FETCH_ATTEMPTS = 5;
 
-/** Fetching: nothing is left behind by one that is let go. */
+/** The fetch activity. Cancellation does not wait for it, because an abandoned fetch leaves nothing behind. */
 export function fetchActivities({ cluster }: OfCluster): Pick<TfMainActivities, 'tfFetch'> {
   return proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
@@ -45,7 +48,7 @@ export function fetchActivities({ cluster }: OfCluster): Pick<TfMainActivities, 
   });
 }
 
-/** Calls that go to others: the activity knows how often it tries, and when to give up. */
+/** Calls to external services. The activity itself counts its attempts and decides when to give up. */
 export function outwardActivities(
   { cluster }: OfCluster,
   summary: string,
@@ -60,7 +63,10 @@ export function outwardActivities(
   });
 }
 
-/** The start of an operation. A cancel waits for an attempt under way, so that it is known what was begun. */
+/**
+ * The activity that starts an operation. Cancellation waits for a running attempt, so that the workflow knows whether
+ * the operation started.
+ */
 export function startActivities(
   { cluster, place }: OfCluster & { place: ExecutionPlace },
   summary: string,
@@ -75,7 +81,7 @@ export function startActivities(
   });
 }
 
-/** Queue on which operations are started. */
+/** Returns the task queue on which operations are started. */
 export function startQueue(cluster: string, place: ExecutionPlace): string {
   const queues = iacQueues(cluster);
   switch (place.mode) {
@@ -88,13 +94,13 @@ export function startQueue(cluster: string, place: ExecutionPlace): string {
   }
 }
 
-/** How long a watch may take beyond its wait. */
+/** How long a watch activity may run beyond its wait time. */
 const WATCH_GRACE_MS = 30_000;
 
 /**
- * Watching on the host itself, which also brings home what a dead runner has left.
+ * The watch activity on the operation's host, which also recovers the data of a crashed runner.
  *
- * @param queueMs how long its queue may be silent before the watch fails
+ * @param queueMs how long the host's task queue may go unpolled before the watch fails
  */
 export function hostActivities(
   { cluster, place }: OfCluster & { place: ExecutionPlace },
@@ -111,7 +117,7 @@ export function hostActivities(
   });
 }
 
-/** Watching what the server says, where the host does not answer. */
+/** The fallback watch, which reads the server's record when the host does not respond. */
 export function recordActivities(
   { cluster }: OfCluster,
   waitMs: number,
@@ -126,7 +132,7 @@ export function recordActivities(
   });
 }
 
-/** Results of tasks, which may be waited for. */
+/** The activity that reads, or waits for, task results. */
 export function taskActivities(
   { cluster }: OfCluster,
   waitMs: number,

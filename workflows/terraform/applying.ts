@@ -8,7 +8,7 @@ import { briefDoubts, movedRows, settledRows } from './resources.js';
 import { cancelledEnd, pinOf } from './run-context.js';
 import type { RunContext } from './run-context.js';
 
-/** Applies the plan, once and never again. */
+/** Applies the plan, at most once. */
 export async function applyPlan(run: RunContext): Promise<RunEnd> {
   const { status } = run;
   status.enter('restoring_plan');
@@ -17,7 +17,10 @@ export async function applyPlan(run: RunContext): Promise<RunEnd> {
   return judgeEnd(run, end);
 }
 
-/** Takes over what an apply tells while it goes on, and says when it takes too long to stop, or to save (T7.7, T8.6). */
+/**
+ * Copies an apply's progress into the status, and raises a problem if stopping or saving the state takes too long
+ * (T7.7, T8.6).
+ */
 function createWatch(run: RunContext): { news: (news: OperationNews) => void; close: () => void } {
   const { status, times, trouble } = run;
   const scope = new CancellationScope();
@@ -29,15 +32,15 @@ function createWatch(run: RunContext): { news: (news: OperationNews) => void; cl
     scope.run(() => condition(() => false, ms, { summary })).then(then, () => undefined);
   };
 
-  /** The engine was interrupted, by a person or by its runner. */
+  /** Called when a user or the runner has interrupted the engine. */
   function stopping(): void {
     if (isStopping) return;
     isStopping = true;
     if (run.state.operation !== undefined) run.state.operation.interruptedAt ??= now();
-    after(times.stuck, 'waits for the interrupted engine', () => {
+    after(times.stuck, 'waiting for the interrupted engine', () => {
       trouble.begin(
         'Stuck',
-        'the engine was interrupted and does not end. It may be waiting for a resource; if it never ends, kill it: what it did is then not known',
+        'the engine was interrupted but has not exited. It may be waiting for a resource; if it never exits, kill it, which leaves the outcome of the apply unknown',
       );
     });
   }
@@ -56,10 +59,10 @@ function createWatch(run: RunContext): { news: (news: OperationNews) => void; cl
     if (step === 'saving_state' && !isSaving) {
       isSaving = true;
       status.set('stateSaved', false);
-      after(times.remind, 'waits for the state', () => {
+      after(times.remind, 'waiting for the state to be saved', () => {
         trouble.begin(
           'Saving',
-          'the engine has ended, and its state is not saved yet: it is tried again until it is; see drover-server and the host',
+          'the engine has exited, but its state is not saved yet; saving is retried until it succeeds; check drover-server and the host',
         );
       });
     }
@@ -75,15 +78,14 @@ function createWatch(run: RunContext): { news: (news: OperationNews) => void; cl
   };
 }
 
-/** What an apply has come to. */
 function judgeEnd(run: RunContext, { verdict, inDoubt, outputs, state }: OperationEndNews): RunEnd {
   const { status } = run;
   if (verdict.kind === 'revoked') {
     return run.isCancelled()
       ? cancelledEnd(run)
-      : { phase: 'failed', reason: 'NotStarted', message: `the apply was not begun: ${verdict.reason}` };
+      : { phase: 'failed', reason: 'NotStarted', message: `the apply did not start: ${verdict.reason}` };
   }
-  if (verdict.kind === 'plan') throw new Error('a plan instead of an apply');
+  if (verdict.kind === 'plan') throw new Error('expected the result of an apply, but got that of a plan');
   const judged = verdict.verdict;
   const hasBegun = judged.phase === 'applied' || !('hasNoEffect' in judged);
   if (hasBegun || state !== undefined) {

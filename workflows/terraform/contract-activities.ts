@@ -1,4 +1,7 @@
-/** Activities of Terraform runs on workers and hosts (T17.1). Expected ends are values; what is thrown is tried again. */
+/**
+ * The activities of Terraform runs on workers and hosts (T17.1). Expected outcomes are returned as values. Thrown
+ * errors are retried.
+ */
 import type { EngineIdentity } from '../../api/terraform/engine.js';
 import type { OperationRecord } from '../../api/terraform/operation.js';
 import type { ResourceMove } from '../../api/terraform/operation-result.js';
@@ -8,95 +11,98 @@ import type { ApplyVerdict, PlanVerdict } from '../../api/terraform/verdict.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type { ExecutionPlace, RunEvent, TaskResult, TaskStage, Waiting } from './contract.js';
 
-/** Why something is not done, in a stable word and for a person. */
+/** A rejection, with a machine-readable reason and a human-readable message. */
 export interface Refused {
   kind: 'refused';
   reason: string;
   message: string;
 }
 
-/** What became of a grant. */
+/** The result of requesting the workspace's slot. */
 export type GrantAnswer =
   | { kind: 'granted'; turn: number }
-  /** Somebody else has the slot: a run, a person's engine, a recovery; or the workspace is locked. */
+  /** The slot is held by another run, a user's engine or a recovery, or the workspace is locked. */
   | ({ kind: 'held'; by: 'run' | 'user' | 'recovery' | 'lock' } & Waiting);
 
-/** What was fetched for a run. */
+/** The result of fetching a run's inputs. */
 export type FetchAnswer = { kind: 'fetched'; lineage: string; serial: number; commit?: string } | Refused;
 
-/** What became of the start of an operation. */
+/** The result of starting an operation. */
 export type StartAnswer =
-  /** A runner has it, now or since before. `host`: its name, for a person. */
+  /** A runner has the operation, either now or from an earlier attempt. `host` is the host's display name. */
   | { kind: 'started'; hostId: string; host: string }
-  /** The host has as many engines as it may have (T2.5). */
+  /** The host is running its maximum number of engines (T2.5). */
   | { kind: 'full'; message: string }
   | Refused;
 
-/** How far an operation is. What is large or secret stays in the store. */
+/** The progress of an operation. Large and secret data stays in the store. */
 export interface OperationNews {
   operation: OperationId;
   revision: number;
   host?: string;
   step?: OperationStep;
-  /** How far each action on a resource is that was begun; 200 at most. */
+  /** The progress of each started resource action, at most 200. */
   moves: ResourceMove[];
-  /** Last sign of life of its runner. */
+  /** The runner's last heartbeat. */
   heartbeatAt?: string;
   isInterrupted?: boolean;
   state: OperationRecord['state'];
-  /** Once it is over. */
+  /** Set once the operation has finished. */
   end?: OperationEndNews;
 }
 
-/** What an operation tells its run while it goes on. */
+/** The report that an operation's workflow sends to its run while it is in progress. */
 export interface OperationTold {
   operation: OperationId;
   news?: OperationNews;
-  /** What it waits for; absent while it goes on. */
+  /** What the operation is waiting for. Absent while it makes progress. */
   waiting?: Waiting & { since: string };
 }
 
-/** How an operation ended, judged by the worker from what the store has (`judgePlan`, `judgeApply`). */
+/**
+ * How an operation ended, as the worker evaluates it from the stored record (`evaluatePlanResult`,
+ * `evaluateApplyResult`).
+ */
 export interface OperationEndNews {
   verdict:
     | { kind: 'plan'; verdict: PlanVerdict; plan?: { digest: string; facts: PlanFacts } }
     | { kind: 'apply'; verdict: ApplyVerdict }
-    /** It was not begun, and never will be. */
+    /** The operation did not start, and never will. */
     | { kind: 'revoked'; reason: string };
   engine?: EngineIdentity;
-  /** Newest final state. */
+  /** The latest final state. */
   state?: { serial: number; lineage: string; resourceCount: number };
   inDoubt: InDoubt[];
   inDoubtCount: number;
-  /** Outputs of the final state that are not sensitive, as JSON; 1 KiB in all. */
+  /** The non-sensitive outputs of the final state, as JSON. At most 1 KiB in total. */
   outputs?: Record<string, string>;
 }
 
-/** On the main queue `taskQueues(cluster).worker`. */
+/** The activities on the main task queue, `taskQueues(cluster).worker`. */
 export interface TfMainActivities {
-  /** Takes the slot of its workspace for a pinned run: the turn is raised by compare-and-set (T3.3). */
+  /** Acquires the workspace's slot for a pinned run, by incrementing the turn with compare-and-set (T3.3). */
   tfGrant: (task: { run: string }) => Promise<GrantAnswer>;
   /**
-   * Gives it back, in its turn; the server keeps it for a recovery where the end of the apply is not known, and refuses
-   * while an apply may be under way (T3.4, T8.8).
+   * Releases the slot that was acquired in `turn`. The server holds the slot for recovery if the apply's outcome is
+   * unknown, and rejects the request while an apply may be in progress (T3.4, T8.8).
    */
   tfRelease: (task: { run: string; turn: number }) => Promise<{ kind: 'free' } | { kind: 'recovery' }>;
-  /** Reads configuration, variables, outputs of others as the account of the workspace, and stores them (T5). */
+  /** Reads the configuration, variables and remote outputs as the workspace's service account, and stores them (T5). */
   tfFetch: (task: { run: string }) => Promise<FetchAnswer>;
-  /** Revokes what was not begun (T15.2). */
+  /** Revokes an operation that has not started (T15.2). */
   tfRevoke: (task: {
     run: string;
     operation: OperationId;
     reason: string;
   }) => Promise<{ kind: 'revoked' } | { kind: 'begun' }>;
-  /** Of an operation whose host does not answer: what the store says. Answers like `tfWatchOperation`. */
+  /** Like `tfWatchOperation`, but reads only the store. Used when the operation's host does not respond. */
   tfWatchRecord: (task: WatchTask) => Promise<OperationNews>;
-  /** Calls one task: its row is made, the request sent until it is acknowledged (T10.2, T10.3). */
+  /** Calls one task: creates its result record, and sends the request until it is acknowledged (T10.2, T10.3). */
   tfSendTask: (task: { run: string; stage: TaskStage; task: string }) => Promise<TaskResult>;
   /**
-   * Results of a stage, as the store has them. Decides what is over time (T10.5).
+   * Returns the stored task results of a stage, and times out overdue tasks (T10.5).
    *
-   * @param task.seen digest of those that are known: waits for others, as long as `waitMs`
+   * @param task.seen the digest of the known results; waits up to `waitMs` for them to change
    */
   tfTaskResults: (task: {
     run: string;
@@ -104,9 +110,9 @@ export interface TfMainActivities {
     seen?: string;
     waitMs?: number;
   }) => Promise<TaskResult[]>;
-  /** Ends what has no result yet as `cancelled`. */
+  /** Marks the tasks that have no result yet as `cancelled`. */
   tfCancelTasks: (task: { run: string; stage: TaskStage }) => Promise<TaskResult[]>;
-  /** Tells one target (T11.3). Throws while another attempt may help. */
+  /** Notifies one target (T11.3). Throws if a retry may help. */
   tfDeliver: (task: {
     run: string;
     event: RunEvent;
@@ -116,40 +122,45 @@ export interface TfMainActivities {
   }) => Promise<DeliveryAnswer>;
 }
 
-/** On the executing queue: `iacQueues(cluster).local`, that of a pool, or for k8s the main one. */
+/**
+ * The activities on the executing task queue: `iacQueues(cluster).local`, a pool's queue, or the main queue in k8s
+ * mode.
+ */
 export interface TfExecutingActivities {
-  /** Prepares the operation and hands it to a runner; adopts one that has it already (T7.4). */
+  /** Prepares the operation and hands it to a runner, or adopts the runner that already has it (T7.4). */
   tfStartOperation: (task: {
     run: string;
     operation: OperationId;
     place: ExecutionPlace;
-    /** When a host was first asked, in milliseconds since the epoch: the oldest gets room first. */
+    /**
+     * When the operation first tried to start, in milliseconds since the Unix epoch. The oldest gets capacity first.
+     */
     since?: number;
-    /** How long a full host may wait for room before it answers. */
+    /** How long a full host may wait for capacity before it responds. */
     waitMs?: number;
   }) => Promise<StartAnswer>;
 }
 
-/** On the queue of a host; for k8s the main one. */
+/** The activities on a host's task queue, or on the main queue in k8s mode. */
 export interface TfHostActivities {
   /**
-   * Waits for a revision above the one that is known and answers with what is new: at once when the operation is over,
-   * else after 2 s, growing to a minute. Brings home what a dead runner has left (T7.4).
+   * Waits for a revision newer than the known one, and returns the update. It returns immediately when the operation
+   * has finished, and otherwise after 2 s, growing to a minute. It also recovers the data of a crashed runner (T7.4).
    */
   tfWatchOperation: (task: WatchTask) => Promise<OperationNews>;
 }
 
-/** What is known already. */
+/** The input of a watch. `revision` is the last known revision. */
 export interface WatchTask {
   run: string;
   operation: OperationId;
   revision: number;
   place: ExecutionPlace;
-  /** How long to wait for something new, in milliseconds. */
+  /** How long to wait for a change, in milliseconds. */
   waitMs: number;
 }
 
-/** What came of a delivery. */
+/** The result of a notification delivery. */
 export interface DeliveryAnswer {
   status: 'success' | 'failed';
   responseStatusCode?: number;

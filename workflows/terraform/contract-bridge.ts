@@ -1,6 +1,6 @@
 /**
- * What the bridge does for Terraform runs, on its own queue. Each verifies that the workflow which asks is the one that
- * the bridge has recorded for the object, before anything else; all may be repeated.
+ * The activities that the bridge runs for Terraform runs, on its own task queue. Each first verifies that the calling
+ * workflow is the one that the bridge has recorded for the object. All are idempotent.
  */
 import type { EngineName } from '../../api/terraform/engine.js';
 import type { OperationId } from '../../api/terraform/operation-terms.js';
@@ -19,7 +19,7 @@ import type {
 } from './contract.js';
 import type { Refused } from './contract-activities.js';
 
-/** What a run has to know of its pin. No values of variables, no tokens. */
+/** The parts of the pin that the run workflow needs. It contains no variable values or tokens. */
 export interface PinSummary {
   type: RunType;
   isDestroy: boolean;
@@ -28,23 +28,25 @@ export interface PinSummary {
   engine: { name: EngineName; version: string };
   executionMode: 'local' | 'agent' | 'k8s';
   agentPool?: string;
-  /** Whether the bridge gives the permit by itself (T6.6). */
+  /** Whether the bridge issues the permit automatically (T6.6). */
   autoApply: boolean;
   approval: { quorum: number; timeoutMs: number };
   planTimeoutMs: number;
   applyTimeoutMs: number;
-  /** How long a person's engine that has the slot is awaited. */
+  /** How long to wait for a user's engine that holds the slot. */
   lockTimeoutMs: number;
   tasks: PinnedTask[];
   notifications: { name: string; events: RunEvent[] }[];
   triggers: { name: string; target: string }[];
-  /** Addresses that are in doubt in the workspace (T8.9): a plan that creates one of them has to be acknowledged. */
+  /** The workspace's in-doubt addresses (T8.9). A plan that creates one of them must be acknowledged. */
   inDoubt?: string[];
-  /** Digest of the drift that is known of the workspace: only another one is told (T13.3). */
+  /** The digest of the workspace's known drift. Only different drift triggers a notification (T13.3). */
   knownDrift?: string;
 }
 
-/** A task of a run: its own namespace's as `name`, the platform's as `namespace/name`. */
+/**
+ * A task of a run. It is named `name` if it is in the run's namespace, and `namespace/name` if it is a platform task.
+ */
 export interface PinnedTask {
   name: string;
   stages: TaskStage[];
@@ -54,23 +56,23 @@ export interface PinnedTask {
   maxRunMs: number;
 }
 
-/** Where a run is, for a request to be judged. */
+/** The current state of a run, against which a request is validated. */
 export interface RequestContext {
   phase: string;
   stage: string;
-  /** Of the plan that waits for an answer. */
+  /** The digest of the plan that awaits approval. */
   planDigest?: string;
-  /** Operation that goes on, and since when it is interrupted. */
+  /** The operation in progress, and when it was interrupted. */
   operation?: { id: OperationId; interruptedAt?: string };
-  /** Tasks that were not passed and may be overridden now. */
+  /** The tasks that did not pass and can be overridden now. */
   overridable?: string[];
-  /** Addresses of what is in doubt that the plan creates: an approval needs `ack=InDoubt` (T8.9). */
+  /** The in-doubt addresses that the plan creates. If there are any, an approval needs `ack=InDoubt` (T8.9). */
   inDoubtCreated?: string[];
 }
 
-/** What a confirmed request means for the run (T1.8). The bridge has done its own part of it already. */
+/** The meaning of a confirmed request for the run (T1.8). The bridge has already done its part. */
 export type ConfirmedRequest =
-  /** `permitted`: the quorum is there, and the permit is in the store. */
+  /** `permitted` means that the quorum is reached and the permit is stored. */
   | {
       kind: 'answer';
       answer: 'approve' | 'reject';
@@ -85,41 +87,53 @@ export type ConfirmedRequest =
   | { kind: 'kill' | 'release' | 'resolve'; user: string; reason: string }
   | Refused;
 
-/** A run that is to be created, by a deterministic name. */
+/** A run to create. Its name is deterministic. */
 export type CreateRun =
   | { kind: 'reconcile' }
   | { kind: 'trigger'; trigger: string }
   | { kind: 'drift'; at: string };
 
-/** What came of it. */
+/** The result of creating a run. */
 export type CreatedRun =
   | { kind: 'created'; name: string; uid: string; target: string }
   | { kind: 'skipped'; reason: string; message: string }
   | Refused;
 
-/** Activities for runs. `object` is the run's own. */
+/** The bridge's activities for runs. `object` is the calling run. */
 export interface TfRunBridgeActivities {
-  /** Pins the run, once (T5.1). Refused: it is gone, is being deleted, or its workspace cannot be run. */
+  /**
+   * Pins the run, once (T5.1). It is rejected if the run no longer exists or is being deleted, or if its workspace
+   * cannot run.
+   */
   tfPin: (task: { object: ObjectRef }) => Promise<{ kind: 'pinned'; pin: PinSummary } | Refused>;
-  /** Signals the present workflow of the run's workspace. `away`: there is none now. */
+  /**
+   * Signals the current workflow of the run's workspace. `told` means that the signal was sent, and `away` that no
+   * workflow is running.
+   */
   tfTellWorkspace: (task: {
     object: ObjectRef;
     signal: 'enqueue' | 'leave' | 'released';
     run: QueuedRun;
   }) => Promise<{ kind: 'told' } | { kind: 'away' } | { kind: 'gone' }>;
-  /** Reads the record of a request live, judges it, and does what only the bridge may: permit, interrupt, kill, release. */
+  /**
+   * Reads a request's record from the live object, validates it, and performs the steps that only the bridge may:
+   * permit, interrupt, kill or release.
+   */
   tfConfirmRequest: (task: {
     object: ObjectRef;
     id: string;
     context: RequestContext;
   }) => Promise<ConfirmedRequest>;
-  /** The permit of a workspace that applies by itself (T6.6). `waits`: somebody has to approve, and why. */
+  /**
+   * Issues the permit for an auto-apply workspace (T6.6). `waits` means that manual approval is required, and gives the
+   * reason.
+   */
   tfAutoPermit: (task: {
     object: ObjectRef;
     planDigest: string;
     inDoubtCreated: string[];
   }) => Promise<{ kind: 'permitted' } | { kind: 'waits'; reason: string; message: string }>;
-  /** Interrupts a plan whose run is cancelled, or kills it. Refuses an apply: that is a person's, by a request. */
+  /** Interrupts or kills the plan of a canceled run. It rejects applies, which only a user's request may stop. */
   tfStopPlan: (task: {
     object: ObjectRef;
     operation: OperationId;
@@ -129,48 +143,54 @@ export interface TfRunBridgeActivities {
   tfCreateRun: (task: { object: ObjectRef; create: CreateRun }) => Promise<CreatedRun>;
 }
 
-/** What a new epoch of a workspace goes on from (T3.5). */
+/** The starting point for a new epoch of a workspace (T3.5). */
 export interface WorkspaceFound {
-  /** Runs that are not over, by creation. */
+  /** The unfinished runs, in creation order. */
   runs: (QueuedRun & { isGranted: boolean })[];
   slot: {
     turn: number;
     held?: { kind: 'run' | 'user' | 'recovery'; holder: string; since: string; reason?: string };
   };
   state?: { serial: number; lineage: string; turn: number; resourceCount: number };
-  /** When the last check for drift was begun. */
+  /** When the last drift check started. */
   lastDriftCheck?: string;
-  /** Has the slot although it is over or gone, and has no workflow that would give it back: to be settled. */
+  /** A finished or deleted run that still holds the slot and has no workflow to release it. It must be settled. */
   lost?: ClosedRun;
-  /** Why nothing may be granted, such as `StateWentBack`. */
+  /** Why no run may be granted the slot, such as `StateWentBack`. */
   blocked?: { reason: string; message: string };
 }
 
-/** Activities for workspaces; vouched for as its mirror is. */
+/** The bridge's activities for workspaces. They are authenticated in the same way as the workspace's mirror calls. */
 export interface TfWorkspaceBridgeActivities {
   tfLookAtWorkspace: (said: MirrorEnvelope<EntitySaid<null>>) => Promise<WorkspaceFound>;
   tfConfirmWorkspaceRequest: (
     said: MirrorEnvelope<EntitySaid<{ id: string }>>,
   ) => Promise<RequestOutcome & { request?: 'resolve' }>;
-  /** Whether a run that is said to be closed is, and what is known of it. */
+  /** Verifies that a run's workflow has really closed, and returns what is known about the run. */
   tfConfirmClosed: (said: MirrorEnvelope<EntitySaid<ClosedRun>>) => Promise<
     | {
         kind: 'closed';
         type: RunType;
-        /** Where its operations are carried out, where that is known. */
+        /** Where the run's operations execute, if known. */
         place?: ExecutionPlace;
-        /** It was pinned to a workspace of this name that is gone, and has that one's slot in this turn. */
+        /**
+         * Set if the run was pinned to a deleted workspace with the same name, and holds that workspace's slot in the
+         * given turn.
+         */
         former?: FormerWorkspace;
       }
     | { kind: 'alive' }
     | { kind: 'over' }
   >;
-  /** Has the plans of a closed run interrupted, or killed; nothing where there are none. Its apply goes on (T16.3). */
+  /** Interrupts or kills the plans of a closed run, if there are any. Its apply continues (T16.3). */
   tfStopPlans: (
     said: MirrorEnvelope<EntitySaid<ClosedRun & { order: 'interrupt' | 'kill' }>>,
   ) => Promise<void>;
-  /** Writes the end of a run that has no workflow any more. Of `apply_unknown` it also creates the run that reconciles (T8.8). */
+  /**
+   * Writes the final status of a run that no longer has a workflow. For `apply_unknown`, it also creates the reconcile
+   * run (T8.8).
+   */
   tfEndRun: (said: MirrorEnvelope<EntitySaid<{ run: ObjectRef } & TfSettleResult>>) => Promise<void>;
-  /** For a drift check (T13.2). */
+  /** Creates a drift check run (T13.2). */
   tfCreateDriftRun: (said: MirrorEnvelope<EntitySaid<{ at: string }>>) => Promise<CreatedRun>;
 }

@@ -1,31 +1,35 @@
 /**
- * Whether a RunTask answers (T10.1): the bridge starts the workflow when a RunTask is made or changed, waits for its result,
- * and shows it as `Ready`. The bridge has no way out of the cluster itself, and may read no keys.
+ * Checks that a RunTask responds (T10.1). When a RunTask is created or changed, the bridge starts this workflow, waits
+ * for its result and reports it in the `Ready` condition. The bridge itself has no egress from the cluster, and may not
+ * read keys.
  */
 import type { ObjectRef } from '../core/contract.js';
 import type { Refused } from './contract-activities.js';
 
-/** Type of the workflow; on the main queue. */
+/** The workflow type. It runs on the main task queue. */
 export const PING_WORKFLOW = 'tfPing';
 
-/** Id of the ping of one generation of a RunTask. */
+/** Returns the workflow ID of the ping for one generation of a RunTask. */
 export const pingWorkflowId = (
   cluster: string,
   { namespace, name, uid }: ObjectRef,
   generation: number,
 ): string => `tfping/${cluster}/${namespace}/${name}/${uid.slice(0, 8)}/${generation}`;
 
-/** Its input: what is called, and how it is signed, the worker reads from the object itself. */
+/** The workflow's input. The worker reads the endpoint and the signing key reference from the object itself. */
 export interface TfPingInput {
   cluster: string;
   object: ObjectRef;
 }
 
-/** Its result. Reasons: `NotAnswered`, `EgressRefused`, `SecretNotFound`, `Forbidden`, `NoServiceAccount`, `Gone`. */
+/**
+ * The workflow's result. Reasons: `NotAnswered`, `EgressRefused`, `SecretNotFound`, `Forbidden`, `NoServiceAccount`,
+ * `Gone`.
+ */
 export type PingAnswer = { kind: 'answered' } | Refused;
 
-/** On the main queue. */
+/** The activities on the main task queue. */
 export interface TfPingActivities {
-  /** Sends one request that asks for nothing but 200. */
+  /** Sends one test request, and expects only HTTP 200. */
   tfPingTask: (task: { object: ObjectRef }) => Promise<PingAnswer>;
 }

@@ -1,17 +1,20 @@
-/** How Terraform runs and workspaces travel into status: each section stands for itself and replaces what was there. */
+/**
+ * The updates that Terraform runs and workspaces mirror into status. Each section is independent and replaces its
+ * previous value.
+ */
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type { ResourceAction } from '../../api/terraform/plan-facts.js';
 import type { TaskResult } from './contract.js';
 
-/** What a run says. Absent sections stay as they are. */
+/** A run's update. Absent sections are left unchanged. */
 export interface TfRunUpdate {
   progress?: {
     phase: string;
     stage: string;
-    /** Of the end, or of what it waits for. */
+    /** The reason for the final phase, or for the current wait. */
     reason?: string;
     message?: string;
-    /** Nothing goes on until somebody or something else acts: `Progressing=False`. */
+    /** The run is blocked on a user or another system: `Progressing=False`. */
     waiting?: { reason: string; message: string; since: string };
     startTime?: string;
     completionTime?: string;
@@ -55,17 +58,17 @@ export interface TfRunUpdate {
     retryCount?: number;
     completedAt?: string;
   }[];
-  /** What a check for drift has found. `digest` tells one drift from another. */
+  /** The result of a drift check. `digest` distinguishes one drift from another. */
   drift?: { hasDrift: boolean; driftCount: number; digest: string; resources: string[] };
   inDoubt?: Pick<InDoubt, 'address' | 'action' | 'id'>[];
   outputs?: Record<string, string>;
-  /** `StateSaved`: false while the state of an apply is being made final. */
+  /** The `StateSaved` condition. False while an apply's state is being finalized. */
   stateSaved?: boolean;
-  /** To be written as Kubernetes Events, once each by their key. */
+  /** Emitted as Kubernetes Events, once per key. */
   events?: { key: string; type: 'Normal' | 'Warning'; reason: string; message: string }[];
 }
 
-/** What a workspace says. The bridge adds `lock` and `stateVersion` from the store. */
+/** A workspace's update. The bridge adds `lock` and `stateVersion` from the store. */
 export interface TfWorkspaceUpdate {
   state?: string;
   currentRun?: string | null;

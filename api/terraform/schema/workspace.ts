@@ -11,7 +11,7 @@ import {
   variableSchema,
 } from './common.js';
 
-/** States of a workspace, after its newest run (T3.6). */
+/** The states of a workspace, derived from its latest run (T3.6). */
 export const WORKSPACE_STATES = [
   'created',
   'planning',
@@ -35,18 +35,18 @@ const approvalSchema = z
   .object({
     approvers: z
       .object({
-        users: names('Users, by name.'),
-        groups: names('Groups, by name.'),
+        users: names('User names.'),
+        groups: names('Group names.'),
       })
       .optional()
-      .describe('Who may answer. Absent: whoever has the verb approve on the workspace.'),
-    quorum: z.int().min(1).max(10).optional().describe('How many have to approve (default 1).'),
+      .describe('Who may approve or reject. If omitted, anyone with the approve verb on the workspace.'),
+    quorum: z.int().min(1).max(10).optional().describe('Number of approvals required (default 1).'),
     excludeRequester: z
       .boolean()
       .optional()
-      .describe('Whether who asked for the run may not approve it (default false).'),
+      .describe('Whether the user who requested the run is barred from approving it (default false).'),
     timeout: duration(
-      'How long a run waits for an answer before it is cancelled (default 24h, at most 720h).',
+      'How long a run waits for approval before it is canceled (default 24h, at most 720h).',
     )
       .meta(
         cel({
@@ -56,14 +56,14 @@ const approvalSchema = z
       )
       .optional(),
   })
-  .describe('What approves an apply.');
+  .describe('Approval rules for applies.');
 
 const remoteDataSchema = z.object({
   dataName: z
     .string()
-    .regex(/^[A-Za-z_][A-Za-z0-9_-]*$/, 'must be a name of the engine: letters, digits, _ and -')
+    .regex(/^[A-Za-z_][A-Za-z0-9_-]*$/, 'must be a Terraform identifier: letters, digits, _ and -')
     .max(253)
-    .describe('Name of the data source terraform_remote_state.'),
+    .describe('Name of the terraform_remote_state data source.'),
   sourceWorkspace: z
     .string()
     .regex(
@@ -71,7 +71,7 @@ const remoteDataSchema = z.object({
       'must be the name of a workspace, or namespace/name',
     )
     .max(317)
-    .describe('The workspace whose outputs it has: a name, or namespace/name.'),
+    .describe('The workspace whose outputs are read: name or namespace/name.'),
 });
 
 const runtimeFields = {
@@ -79,7 +79,7 @@ const runtimeFields = {
     .enum(['terraform', 'opentofu'])
     .optional()
     .meta({ default: 'terraform' })
-    .describe('The program (default terraform).'),
+    .describe('The engine to run (default terraform).'),
   terraformVersion: z
     .string()
     .regex(
@@ -88,21 +88,21 @@ const runtimeFields = {
     )
     .max(64)
     .optional()
-    .describe('Exact version of the engine, or latest: the newest on the host that runs it (default).'),
+    .describe('Exact version of the engine, or latest (default) for the newest version on the host.'),
   configuration: configurationSchema,
   workdir: z
     .string()
     .regex(/^([^/\\.][^/\\]*)(\/[^/\\.][^/\\]*)*$/, 'must be a relative path without . and ..')
     .max(255)
     .optional()
-    .describe('Folder in the configuration that the engine runs in (default: its root).'),
+    .describe('Directory within the configuration in which the engine runs (default: the root).'),
   variables: z
     .array(variableSchema)
     .max(500)
     .optional()
-    .describe('Variables; one of a key and type. Those of a run win.'),
+    .describe('Variables, unique by key and type. The variables of a run override them.'),
   serviceAccountName: objectName(
-    'Account that reads configuration, variables and outputs of others, and in k8s runs the engine.',
+    'Service account that reads the configuration, variables and remote outputs. In k8s mode, it also runs the engine.',
   ).optional(),
 } as const;
 
@@ -111,49 +111,49 @@ const modeFields = {
     .enum(['local', 'agent', 'k8s'])
     .optional()
     .describe(
-      'Where the engine runs: local (default, beside the worker), agent (a host of a pool) or k8s (a Job).',
+      'Where the engine runs: local (default, on the worker\'s host), agent (on a host of an agent pool) or k8s (in a Job).',
     ),
-  agentPool: objectName('Pool of hosts; for executionMode agent.').optional(),
+  agentPool: objectName('Name of the agent pool. Required for executionMode agent.').optional(),
   job: z
     .object({
-      image: z.string().min(1).max(1024).describe('Image with the engine and the runner.'),
+      image: z.string().min(1).max(1024).describe('Container image that contains the engine and the runner.'),
       resources: z
         .object({
-          requests: z.record(z.string(), z.string()).optional().describe('What is set aside.'),
-          limits: z.record(z.string(), z.string()).optional().describe('What it may use at most.'),
+          requests: z.record(z.string(), z.string()).optional().describe('Resource requests.'),
+          limits: z.record(z.string(), z.string()).optional().describe('Resource limits.'),
         })
         .optional()
-        .describe('Resources of the container.'),
+        .describe('Compute resources of the container.'),
       terminationGracePeriodSeconds: z
         .int()
         .min(60)
         .max(86_400)
         .optional()
-        .describe('What an interrupted engine may take to save its state (default 3600).'),
+        .describe('Seconds that an interrupted engine has to save its state (default 3600).'),
     })
     .optional()
-    .describe('The Job; for executionMode k8s.'),
+    .describe('Job settings. Required for executionMode k8s.'),
   autoApply: z
     .boolean()
     .optional()
     .describe('Whether plans are applied without an approval (default false).'),
-  planOnly: z.boolean().optional().describe('Whether nothing may be applied here (default false).'),
+  planOnly: z.boolean().optional().describe('Whether applies are forbidden in this workspace (default false).'),
   approval: approvalSchema.optional(),
-  maxConcurrentPlans: z.int().min(1).max(50).optional().describe('Runs that only plan, at once (default 5).'),
+  maxConcurrentPlans: z.int().min(1).max(50).optional().describe('Maximum number of concurrent plan-only runs (default 5).'),
   planTimeout: duration('How long a plan may take before it is interrupted (default 1h).').optional(),
   applyTimeout: duration('How long an apply may take before it is interrupted (default 24h).').optional(),
   lockTimeout: duration(
-    "How long a run waits for a person's engine that holds the state (default 10m).",
+    'How long a run waits for a state lock that a user\'s engine holds (default 10m).',
   ).optional(),
-  locked: z.boolean().optional().describe('Whether nothing is begun here, plans included (default false).'),
-  lockReason: z.string().max(1000).optional().describe('Why it is locked, for whoever waits.'),
+  locked: z.boolean().optional().describe('Whether the workspace is locked, so that no runs start, including plans (default false).'),
+  lockReason: z.string().max(1000).optional().describe('Why the workspace is locked. Shown on waiting runs.'),
 } as const;
 
 const surroundingFields = {
   outputsSharing: z
     .enum(['none', 'all', 'specific'])
     .optional()
-    .describe('Who may read the outputs: none (default), all workspaces of the cluster, or outputsAllowed.'),
+    .describe('Which workspaces may read the outputs: none (default), all in the cluster, or specific (those in outputsAllowed).'),
   outputsAllowed: z
     .array(z.string().min(1).max(317))
     .max(100)
@@ -168,17 +168,17 @@ const surroundingFields = {
     .array(
       z.object({
         name: objectName('Name of the RunTask.'),
-        stages: z.array(z.enum(TASK_STAGES)).min(1).max(4).describe('When it is called.'),
+        stages: z.array(z.enum(TASK_STAGES)).min(1).max(4).describe('Stages at which the task is called.'),
         enforcementLevel: z
           .enum(ENFORCEMENT_LEVELS)
           .optional()
-          .describe('advisory (default): shown; mandatory: a run fails that it does not pass.'),
-        enabled: z.boolean().optional().describe('Whether it is called (default true).'),
+          .describe('advisory (default) only reports the result; mandatory fails the run if the task does not pass.'),
+        enabled: z.boolean().optional().describe('Whether the task is called (default true).'),
       }),
     )
     .max(50)
     .optional()
-    .describe('Tasks that are called. An entry stands in the place of a global task of the same name.'),
+    .describe('Run tasks to call. An entry replaces a global task with the same name.'),
   notifications: z
     .array(
       z.object({
@@ -187,27 +187,27 @@ const surroundingFields = {
           .array(z.enum(EVENTS))
           .max(EVENTS.length)
           .optional()
-          .describe(`What it is told of (default ${DEFAULT_EVENTS.join(', ')}).`),
-        enabled: z.boolean().optional().describe('Whether it is told (default true).'),
+          .describe(`Events to send (default ${DEFAULT_EVENTS.join(', ')}).`),
+        enabled: z.boolean().optional().describe('Whether notifications are sent (default true).'),
       }),
     )
     .max(50)
     .optional()
-    .describe('Who is told of runs.'),
+    .describe('Targets that receive notifications about runs.'),
   driftCheckEnabled: z
     .boolean()
     .optional()
-    .describe('Whether what exists is compared with the state from time to time (default true).'),
-  driftCheckStartTime: clock('Begin of the window for these checks (default 07:00:00).').optional(),
+    .describe('Whether the real infrastructure is periodically compared with the state (default true).'),
+  driftCheckStartTime: clock('Start of the daily window for drift checks (default 07:00:00).').optional(),
   driftCheckEndTime: clock(
-    'End of the window; before its begin: on the next day (default 22:00:00).',
+    'End of the window (default 22:00:00). If it is earlier than the start, the window ends on the next day.',
   ).optional(),
   driftCheckInterval: z
     .int()
     .min(15)
     .max(525_600)
     .optional()
-    .describe('Minutes between two checks (default 1440).'),
+    .describe('Minutes between drift checks (default 1440).'),
   driftCheckTimeZone: z
     .string()
     .min(1)
@@ -218,9 +218,9 @@ const surroundingFields = {
     .enum(['Refuse', 'Orphan'])
     .optional()
     .describe(
-      'Whether a workspace whose state has resources can be deleted: Refuse (default), or Orphan: they stay, and the state is kept for a workspace that adopts it.',
+      'What happens when a workspace whose state has resources is deleted. Refuse (default) blocks the deletion. Orphan leaves the resources in place and keeps the state for a workspace that adopts it.',
     ),
-  historyLimit: z.int().min(1).max(1000).optional().describe('Ended runs that are kept (default 50).'),
+  historyLimit: z.int().min(1).max(1000).optional().describe('Number of finished runs to keep (default 50).'),
 } as const;
 
 export const workspaceSpecSchema = z
@@ -229,111 +229,108 @@ export const workspaceSpecSchema = z
     cel(
       {
         rule: "has(self.agentPool) == (has(self.executionMode) && self.executionMode == 'agent')",
-        message: 'agentPool belongs to executionMode agent, which needs it',
+        message: 'agentPool is required for executionMode agent, and not allowed otherwise',
       },
       {
         rule: "has(self.job) == (has(self.executionMode) && self.executionMode == 'k8s')",
-        message: 'job belongs to executionMode k8s, which needs it',
+        message: 'job is required for executionMode k8s, and not allowed otherwise',
       },
       {
         rule: "!has(self.outputsAllowed) || (has(self.outputsSharing) && self.outputsSharing == 'specific')",
-        message: 'outputsAllowed belongs to outputsSharing specific',
+        message: 'outputsAllowed requires outputsSharing specific',
       },
       {
         rule: '!(has(self.autoApply) && self.autoApply && has(self.planOnly) && self.planOnly)',
         message:
-          'planOnly and autoApply exclude each other: nothing is applied in a workspace that only plans',
+          'planOnly and autoApply are mutually exclusive: a plan-only workspace never applies',
       },
       {
         rule: '!has(self.driftCheckStartTime) || !has(self.driftCheckEndTime) || self.driftCheckStartTime != self.driftCheckEndTime',
-        message: 'driftCheckStartTime and driftCheckEndTime are the same: the window has no length',
+        message: 'driftCheckStartTime and driftCheckEndTime must differ, or the window is empty',
       },
     ),
   )
-  .describe('A configuration, its state, and how it is run.');
-/** Spec of a Workspace. */
+  .describe('A configuration, its state and its run settings.');
 export type WorkspaceSpec = z.infer<typeof workspaceSpecSchema>;
 
 export const inDoubtSchema = z.object({
   address: z.string().max(4096).describe('Address of the resource.'),
-  action: z.string().max(32).describe('What was to happen to it.'),
-  id: z.string().max(1024).optional().describe('Its id, where one is known.'),
+  action: z.string().max(32).describe('The action that was attempted.'),
+  id: z.string().max(1024).optional().describe('ID of the resource, if known.'),
 });
 
 export const workspaceStatusSchema = z
   .object({
-    state: z.enum(WORKSPACE_STATES).optional().describe('State after the newest run.'),
+    state: z.enum(WORKSPACE_STATES).optional().describe('State after the latest run.'),
     lock: z
       .object({
-        kind: z.enum(['user', 'run', 'recovery']).describe('Who holds the state.'),
-        holder: z.string().max(512).describe('Run, or person.'),
-        since: time('Since when.'),
-        reason: z.string().max(1000).optional().describe('Why, where somebody said so.'),
+        kind: z.enum(['user', 'run', 'recovery']).describe('Type of the lock holder.'),
+        holder: z.string().max(512).describe('The run or user that holds the lock.'),
+        since: time('When the lock was acquired.'),
+        reason: z.string().max(1000).optional().describe('Reason for the lock, if one was given.'),
       })
       .optional()
-      .describe('Who may change the state now; absent: nobody.'),
+      .describe('The current holder of the state lock. Absent if the state is not locked.'),
     stateVersion: z
       .object({
-        serial: z.int().min(0).describe('Serial of the newest state.'),
-        lineage: z.string().max(253).describe('Its lineage.'),
-        turn: z.int().min(0).describe('Turn in which it was written.'),
-        resourceCount: z.int().min(0).optional().describe('Resources in it.'),
+        serial: z.int().min(0).describe('Serial of the latest state.'),
+        lineage: z.string().max(253).describe('Lineage of the state.'),
+        turn: z.int().min(0).describe('Turn in which the state was written.'),
+        resourceCount: z.int().min(0).optional().describe('Number of resources in the state.'),
       })
       .optional()
-      .describe('The newest state.'),
-    currentRun: z.string().max(253).optional().describe('Run that has the turn to change the state.'),
-    waitingRuns: z.int().min(0).optional().describe('Runs that wait for their turn.'),
+      .describe('The latest state version.'),
+    currentRun: z.string().max(253).optional().describe('The run that currently holds the workspace and may change its state.'),
+    waitingRuns: z.int().min(0).optional().describe('Number of queued runs.'),
     drift: z
       .object({
-        hasDrift: z.boolean().describe('Whether something was found to be different.'),
-        driftCount: z.int().min(0).optional().describe('How many resources differ.'),
-        totalResources: z.int().min(0).optional().describe('Of how many.'),
+        hasDrift: z.boolean().describe('Whether drift was detected.'),
+        driftCount: z.int().min(0).optional().describe('Number of drifted resources.'),
+        totalResources: z.int().min(0).optional().describe('Total number of resources.'),
         checkStatus: z
           .enum(['pending', 'running', 'success', 'failed', 'skipped'])
-          .describe('How the last check went.'),
-        errorMessage: z.string().max(4096).optional().describe('Why it failed or was skipped.'),
-        lastCheckAt: time('When it was.'),
+          .describe('Status of the last check.'),
+        errorMessage: z.string().max(4096).optional().describe('Why the check failed or was skipped.'),
+        lastCheckAt: time('Time of the last check.'),
         digest: z
           .string()
           .max(64)
           .optional()
-          .describe('Digest of what differs: tells a new drift from a known one.'),
+          .describe('Digest of the drift, used to distinguish new drift from known drift.'),
         resources: z
           .array(z.string().max(4096))
           .max(50)
           .optional()
-          .describe('Addresses of what differs; 50 at most.'),
+          .describe('Addresses of the drifted resources, at most 50.'),
       })
       .optional()
-      .describe('What the last check for drift found.'),
+      .describe('Result of the last drift check.'),
     inDoubt: z
       .array(inDoubtSchema)
       .max(200)
       .optional()
-      .describe('What may or may not exist after an apply whose end is unknown.'),
+      .describe('Resources that may or may not exist after an apply with an unknown outcome.'),
     mirrored: z
       .object({
-        epoch: z.int().min(1).describe('Number of the workflow in the life of the object.'),
-        sequence: z.int().describe('Number of its newest update.'),
+        epoch: z.int().min(1).describe('Epoch of the workflow that sent the update.'),
+        sequence: z.int().describe('Sequence number of its latest update.'),
       })
       .optional()
-      .describe('The newest update that the status shows.'),
-    observedGeneration: z.int().optional().describe('Generation of the spec that the status speaks of.'),
+      .describe('The latest workflow update that this status reflects.'),
+    observedGeneration: z.int().optional().describe('Generation of the spec that this status reflects.'),
     conditions: conditionsSchema.optional(),
     temporal: z
       .object({
-        epoch: z.int().min(1).describe('Number of the workflow in the life of the object.'),
-        workflowId: z.string().max(1000).describe('Its id.'),
-        firstRunId: z.string().max(64).describe('The run it began with.'),
-        namespaceId: z.string().max(64).optional().describe('Namespace of Temporal, by id.'),
-        clusterId: z.string().max(64).optional().describe('Server of Temporal, by id.'),
+        epoch: z.int().min(1).describe('Counts the workflows that this object has had, starting at 1.'),
+        workflowId: z.string().max(1000).describe('Temporal workflow ID.'),
+        firstRunId: z.string().max(64).describe('Temporal run ID of the first execution.'),
+        namespaceId: z.string().max(64).optional().describe('ID of the Temporal namespace.'),
+        clusterId: z.string().max(64).optional().describe('ID of the Temporal cluster.'),
       })
       .optional()
-      .describe('The workflow that looks after the workspace.'),
+      .describe('The Temporal workflow that manages the workspace.'),
   })
-  .describe('What is known of a workspace.');
-/** Status of a Workspace. */
+  .describe('Observed state of the workspace.');
 export type WorkspaceStatus = z.infer<typeof workspaceStatusSchema>;
 
-/** A Workspace. */
 export type Workspace = KubernetesObject<WorkspaceSpec, WorkspaceStatus>;

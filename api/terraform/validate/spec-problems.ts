@@ -1,4 +1,7 @@
-/** What a definition cannot say about the spec of a workspace or a run: its messages have path, value and what is allowed. */
+/**
+ * Validates the parts of workspace and run specs that the CRD schema cannot express. Each problem gives the path, the
+ * value and what is allowed.
+ */
 import { parseDuration } from '../../core/duration.js';
 import { error, show } from '../../core/fields.js';
 import type { Problem } from '../../core/problem.js';
@@ -8,18 +11,18 @@ import type { TerraformRunSpec } from '../schema/run.js';
 import type { WorkspaceSpec } from '../schema/workspace.js';
 import { refuseVariableName } from '../variables.js';
 
-/** Of the text of inline files, in bytes (T1.2a). */
+/** The total size of inline files, in bytes (T1.2a). */
 const MAX_FILES_BYTES = 256 * 1024;
 const HOUR_MS = 3_600_000;
 
-/** Longest times that a workspace may set, in milliseconds. */
+/** The maximum timeouts that a workspace may set, in milliseconds. */
 const LONGEST = {
   planTimeout: 24 * HOUR_MS,
   applyTimeout: 7 * 24 * HOUR_MS,
   lockTimeout: 24 * HOUR_MS,
 } as const;
 
-/** Problems of a workspace's spec that its definition lets through. */
+/** Returns the problems in a workspace spec that the CRD schema does not catch. */
 export function workspaceProblems(spec: WorkspaceSpec): Problem[] {
   return [
     ...configurationProblems(spec.configuration, 'spec.configuration', spec.workdir ?? ''),
@@ -37,7 +40,7 @@ export function workspaceProblems(spec: WorkspaceSpec): Problem[] {
   ];
 }
 
-/** Problems of a run's spec that its definition lets through. */
+/** Returns the problems in a run spec that the CRD schema does not catch. */
 export function runProblems(spec: TerraformRunSpec): Problem[] {
   return [
     ...(spec.configuration === undefined
@@ -58,13 +61,13 @@ function configurationProblems({ files }: ConfigurationSpec, path: string, workd
       error(
         `${path}.files`,
         'TooLarge',
-        `has ${bytes} bytes in all; allowed are ${MAX_FILES_BYTES}: use a ConfigMap, git or an archive`,
+        `totals ${bytes} bytes; the limit is ${MAX_FILES_BYTES}: use a ConfigMap, git or an archive`,
       ),
     ];
   }
   const names = entries.flatMap(([name]) => nameProblem(name, `${path}.files`));
   if (names.length > 0) return names;
-  // Engines read the files of one folder; modules that it calls may have such blocks.
+  // Only the root module's directory is checked. Child modules may contain such blocks.
   const folder = workdir === '' ? '' : `${workdir}/`;
   const read = entries
     .filter(([name]) => name.startsWith(folder) && !name.slice(folder.length).includes('/'))
@@ -86,12 +89,12 @@ function nameProblem(name: string, path: string): Problem[] {
         error(
           path,
           'InvalidField',
-          `has a file ${show(name)}; a name is a relative path such as modules/net/main.tf, without "..", of at most 255 characters`,
+          `has an invalid file name ${show(name)}; use a relative path such as modules/net/main.tf, without "..", of at most 255 characters`,
         ),
       ];
 }
 
-/** Names that a variable must not have, and those that two have. */
+/** Reports invalid and duplicate variable names. */
 export function variableProblems(
   variables: readonly Pick<VariableSpec, 'key' | 'variableType'>[],
   path: string,
@@ -110,7 +113,7 @@ export function variableProblems(
           error(
             at,
             'InvalidVariable',
-            `is ${show(key)}, as ${path}[${first}].key of the same type is; allowed is one`,
+            `is ${show(key)}, which duplicates ${path}[${first}].key of the same type; must be unique`,
           ),
         ];
   });
@@ -134,7 +137,7 @@ function timeProblems(spec: WorkspaceSpec): Problem[] {
 function quorumProblems({ approvers, quorum = 1 }: WorkspaceSpec['approval'] = {}): Problem[] {
   const people = new Set(approvers?.users).size;
   if (approvers === undefined || (approvers.groups ?? []).length > 0 || quorum <= people) return [];
-  const message = `is ${quorum}; allowed are at most ${people}, the users that spec.approval.approvers names`;
+  const message = `is ${quorum}; must be at most ${people}, the number of users in spec.approval.approvers`;
   return [error('spec.approval.quorum', 'InvalidField', message)];
 }
 
@@ -147,7 +150,7 @@ function repeated(entries: readonly { name: string }[], path: string, field = 'n
           error(
             `${path}[${index}].${field}`,
             'Duplicate',
-            `is ${show(name)}, as ${path}[${first}].${field} is; allowed is one`,
+            `is ${show(name)}, which duplicates ${path}[${first}].${field}; must be unique`,
           ),
         ];
   });
@@ -163,7 +166,7 @@ function zoneProblems(zone: string | undefined): Problem[] {
       error(
         'spec.driftCheckTimeZone',
         'InvalidField',
-        `is ${show(zone)}; must be a time zone that this program knows, such as UTC or Europe/Berlin`,
+        `is ${show(zone)}; must be a known time zone, such as UTC or Europe/Berlin`,
       ),
     ];
   }
