@@ -1,4 +1,4 @@
-/** The recorded plan of annotation `D/plan` (P4.1). */
+/** The plan that the workflow records in the `plan` annotation (P4.1). */
 import { isObject, parseJson } from '../core/json.js';
 import { PLACEMENT_ANNOTATIONS } from './names.js';
 import { MAX_NUMBER } from './token.js';
@@ -13,41 +13,41 @@ const SEQUENCE_NAMES = [
   'promote',
   'revert',
 ] as const;
-/** The steps that a plan takes. `…Home`: the application is on its target already. */
+/** Identifies a plan's sequence of steps. The `…Home` variants apply when the target is already the primary cluster. */
 export type SequenceName = (typeof SEQUENCE_NAMES)[number];
 
-/** Action of a DRPlacementControl; absent = deploy. */
+/** The action of a DRPlacementControl. No action means deploy. */
 export type PlacementAction = 'Failover' | 'Relocate';
 
-/** Name of a plan's action, as it is shown: `dryRun` Failover is `Test`. */
+/** The action of a plan. A Failover with `dryRun` is displayed as `Test`. */
 export type PlanAction = 'Deploy' | PlacementAction;
 
-/** Annotation `D/plan`, JSON of at most 2 KB (P4.1). The workflow's own copy wins. */
+/** The value of the `plan` annotation: JSON of at most 2 KB (P4.1). The workflow's own copy takes precedence. */
 export interface RecordedPlan {
-  /** Of the DRPlacementControl. */
+  /** UID of the DRPlacementControl. */
   uid: string;
   fence: number;
   plan: number;
   generation: number;
-  /** What the spec asks for. */
+  /** The action that the spec requests. */
   action: PlanAction;
-  /** The steps that it takes: a relocate whose target is home was turned. */
+  /** The steps to run. A relocation whose target is the primary cluster was reversed midway. */
   sequence: SequenceName;
   home: string;
-  /** Deploy: home itself. */
+  /** For a deploy, the same as `home`, the primary cluster. */
   target: string;
   clusters: [string, string];
   dryRun: boolean;
-  /** The decisions when it began. */
+  /** The Placement's decisions when the plan started. */
   decision: { current: string | null; retained: string[] };
   before: PlanBefore;
   /** RFC 3339. */
   startedAt: string;
-  /** How it ended. Absent while it runs. */
+  /** How the plan ended; unset while it is running. `Turned` means reversed midway. */
   done?: 'Completed' | 'Dropped' | 'Turned' | 'Abandoned';
 }
 
-/** What was before a plan: what a drop and a test's revert restore. */
+/** The state before a plan, which is restored if the plan is dropped or a test is reverted. */
 export interface PlanBefore {
   phase: string;
   lastAction?: PlacementAction;
@@ -57,14 +57,14 @@ export interface PlanBefore {
 
 const MAX_PLAN_TEXT = 2048;
 
-/** Reads `D/plan`; undefined where it is none, is cut, or numbers are out of bounds (P4.1). */
+/** Parses the `plan` annotation. Returns undefined if it is missing, truncated or has numbers out of range (P4.1). */
 export function parsePlan(text: string | undefined): RecordedPlan | undefined {
   if (text === undefined || text.length > MAX_PLAN_TEXT) return undefined;
   const said = parseJson(text);
   if (!isObject(said)) return undefined;
   const isNumber = (key: string): boolean => {
     const value = said[key];
-    // Whoever takes it over must be able to count on.
+    // Leave room for the workflow that takes over to keep incrementing.
     return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_NUMBER / 2;
   };
   const { clusters, before, decision, sequence, action, home, target } = said;
@@ -88,7 +88,7 @@ export function parsePlan(text: string | undefined): RecordedPlan | undefined {
   return isWhole ? (said as unknown as RecordedPlan) : undefined;
 }
 
-/** The plan that a DRPlacementControl has recorded, if it can be read. */
+/** Returns the plan recorded on a DRPlacementControl, if it is valid. */
 export const planOf = (
   object: { metadata: { annotations?: Record<string, string> } } | undefined,
 ): RecordedPlan | undefined => parsePlan(object?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);

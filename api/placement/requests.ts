@@ -1,4 +1,4 @@
-/** What a person writes into `D/resolve` and `D/abandon` (P11.3, P12.3, P13.2). */
+/** Parses the manual requests in the `resolve` and `abandon` annotations (P11.3, P12.3, P13.2). */
 import { PLACEMENT_ANNOTATIONS } from './names.js';
 
 /** A request for the workflow. */
@@ -6,10 +6,13 @@ export type StepRequest =
   | { verb: 'retry' | 'skip'; plan: number; /** Such as `F5`, or `pause`. */ step: string }
   | { verb: 'abandon'; /** A cluster, or `plan`. */ what: string };
 
-/** A request as it was read. `adopt` is for the bridge: it starts the next epoch in the Temporal that it is connected to. */
+/**
+ * A parsed request. `adopt` is handled by the bridge, which starts the next epoch in the Temporal service it is
+ * connected to.
+ */
 export type ReadRequest = StepRequest | { verb: 'adopt' } | { verb: 'malformed'; message: string };
 
-/** Reads the value of the annotation of a verb, `resolve` or `abandon`. */
+/** Parses the value of the `resolve` or `abandon` annotation. */
 export function parseRequest({ verb, text }: { verb: string; text: string }): ReadRequest {
   const malformed = (annotation: string, allowed: string): ReadRequest => ({
     verb: 'malformed',

@@ -1,21 +1,23 @@
-/** Tokens on VRGs and PlacementDecisions: which write of which plan an object shows (P3.2). */
+/**
+ * Fencing tokens on VRGs and PlacementDecisions. A token identifies the plan and the write that an object reflects
+ * (P3.2).
+ */
 
-/** A write: a higher one is never overwritten by a lower one. */
+/** Identifies a write. A higher token is never overwritten by a lower one. */
 export interface TokenParts {
-  /** One higher for each workflow that takes over without knowing what was before. */
+  /** Incremented by each workflow that takes over without knowing the previous state. */
   fence: number;
   plan: number;
-  /** Counts the writes of the plan. */
+  /** Sequence number of the write within the plan. */
   write: number;
 }
 
-/** Largest number that counts in a token, or in a recorded plan: more was not written by Drover. */
+/** The largest valid number in a token or a recorded plan. A larger one was not written by Drover. */
 export const MAX_NUMBER = 2 ** 31;
 
-/** The text of a token. */
 export const formatToken = ({ fence, plan, write }: TokenParts): string => `${fence}.${plan}.${write}`;
 
-/** Reads a token; undefined where the text is none. */
+/** Returns undefined if the text is not a valid token. */
 export function parseToken(text: string | undefined): TokenParts | undefined {
   const match = /^(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})$/.exec(text ?? '');
   if (match === null) return undefined;
@@ -24,9 +26,9 @@ export function parseToken(text: string | undefined): TokenParts | undefined {
 }
 
 /**
- * Compares two tokens as numbers. What is no token is lower than every token.
+ * Compares two tokens numerically. An invalid or missing token is lower than every valid one.
  *
- * @returns below zero where `a` is the lower one
+ * @returns a negative number if `a` is lower
  */
 export function compareTokens(a: string | undefined, b: string | undefined): number {
   const [x, y] = [parseToken(a), parseToken(b)];

@@ -1,6 +1,8 @@
-/** Objects of placements, as far as Drover reads or writes them. Plain types: workflows and activities read them (facts of the original's API). */
+/**
+ * The fields of Ramen and Open Cluster Management objects that Drover reads or writes. These are plain types, because
+ * both workflows and activities use them.
+ */
 
-/** Metadata of any of them. */
 interface Meta {
   name: string;
   namespace?: string;
@@ -22,7 +24,6 @@ interface Typed {
   metadata: Meta;
 }
 
-/** A condition of any of them. */
 export interface RamenCondition {
   type: string;
   status: 'True' | 'False' | 'Unknown';
@@ -32,13 +33,12 @@ export interface RamenCondition {
   observedGeneration?: number;
 }
 
-/** A selector of labels. */
 export interface LabelSelector {
   matchLabels?: Record<string, string>;
   matchExpressions?: { key: string; operator: string; values?: string[] }[];
 }
 
-/** Reference to an object in the same namespace, unless it says otherwise. */
+/** A reference to an object, by default in the same namespace. */
 export interface ObjectReference {
   apiVersion?: string;
   kind?: string;
@@ -46,7 +46,7 @@ export interface ObjectReference {
   namespace?: string;
 }
 
-/** How Kubernetes objects of an application are protected. Passed on as it is. */
+/** How an application's Kubernetes objects are protected. Passed through unchanged. */
 export interface KubeObjectProtection {
   captureInterval?: string;
   recipeRef?: { name?: string; namespace?: string };
@@ -100,7 +100,7 @@ export interface DRPlacementControl extends Typed {
   status?: DrpcStatus;
 }
 
-/** A class of volumes on both clusters. Passed on as it is. */
+/** A storage class that exists on both clusters. Passed through unchanged. */
 export interface PeerClass {
   replicationID?: string;
   storageID?: string[];
@@ -124,7 +124,7 @@ export interface DRPolicy extends Typed {
   };
 }
 
-/** State of a MaintenanceMode, as the DRCluster shows it. */
+/** State of a MaintenanceMode, as reported in the DRCluster's status. */
 export interface MaintenanceModeState {
   storageProvisioner: string;
   targetID: string;
@@ -167,7 +167,7 @@ export interface VrgSpec {
   protectedNamespaces?: string[];
 }
 
-/** Of storage, or of a pair that replicates; `modes`: the MaintenanceModes it needs. */
+/** Identifies a storage system or a replicating pair. `modes` lists the MaintenanceModes that it requires. */
 export interface StorageIdentifier {
   id?: string;
   modes?: string[];
@@ -245,18 +245,18 @@ export interface ManagedCluster extends Typed {
   status?: { conditions?: RamenCondition[] };
 }
 
-/** A store of a cluster, in the settings. */
+/** A cluster's S3 store, as defined in the Ramen config. */
 export interface S3Profile {
   s3ProfileName: string;
   s3Bucket: string;
   s3CompatibleEndpoint: string;
   s3Region: string;
   s3SecretRef: { name: string; namespace?: string };
-  /** Base64 of PEM. */
+  /** Base64-encoded PEM. */
   caCertificates?: string;
 }
 
-/** The original's settings, as far as Drover reads them (P1.7). */
+/** The parts of Ramen's configuration that Drover reads (P1.7). */
 export interface RamenSettings {
   profiles: readonly S3Profile[];
   /** Namespace of discovered applications. */

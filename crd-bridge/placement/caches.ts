@@ -1,4 +1,7 @@
-/** The bridge's copies of the hub. A hub has thousands of large ManifestWorks and views: only what is read is kept. */
+/**
+ * The bridge's informer caches of hub objects. A hub has thousands of large ManifestWorks and views, so only the fields
+ * that the bridge reads are kept.
+ */
 import { isVrg, listOf, vrgInWork } from '../../api/placement/managed-objects.js';
 import { DRPC, OCM_APIS, RAMEN_API } from '../../api/placement/names.js';
 import type {
@@ -14,7 +17,6 @@ import type {
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { CacheMaker } from '../core/caches.js';
 
-/** Makes the copies. */
 export const placementCaches = (cache: CacheMaker): PlacementCaches => ({
   controls: cache<DRPlacementControl>(DRPC),
   policies: cache<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
@@ -30,7 +32,6 @@ export const placementCaches = (cache: CacheMaker): PlacementCaches => ({
   views: cache<ManagedClusterView>({ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView', trim: trimView }),
 });
 
-/** The copies, by kind. */
 export interface PlacementCaches {
   controls: Informer<DRPlacementControl>;
   policies: Informer<DRPolicy>;
@@ -44,7 +45,7 @@ export interface PlacementCaches {
 
 const lean = <M extends Cacheable['metadata']>(metadata: M): M => ({ ...metadata, managedFields: undefined });
 
-/** Of its field managers it keeps those of the decisions. */
+/** Keeps only the field managers of the status, which holds the decisions. */
 function trimDecision(decision: PlacementDecision): PlacementDecision {
   const managedFields = (decision.metadata.managedFields ?? [])
     .filter(({ subresource }) => subresource === 'status')

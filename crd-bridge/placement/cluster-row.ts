@@ -1,4 +1,7 @@
-/** DRClusters: each has a workflow for its store, its fence and its MaintenanceModes (P14.2, P14.3). */
+/**
+ * The DRCluster controller. Each DRCluster has a workflow for its S3 store, fencing and MaintenanceModes (P14.2,
+ * P14.3).
+ */
 import { conditionOf } from '../../api/placement/control.js';
 import { isHeard } from '../../api/placement/managed-objects.js';
 import { CLUSTER_WORK, MODE_STATES, RAMEN_FINALIZERS, RAMEN_LABELS } from '../../api/placement/names.js';
@@ -27,14 +30,13 @@ import {
   whenOriginalStops,
 } from './ramen-entity.js';
 
-/** Makes the row. */
 export const clusterRow = (deps: PlacementDeps): Row =>
   entityRow(deps, {
     cache: deps.caches.clusters,
     kind: clusterKind(deps),
     projection: {
       merge: (cluster, update) => statusWith(cluster, update as DrClusterUpdate),
-      // The schema has no place for a mark. Every update is whole, and one of an older generation is dropped.
+      // The schema has no field for a mark. Every update is complete, and updates for an older generation are dropped.
       mark: () => undefined,
       withMark: (status) => status,
       recordable: () => false,
@@ -55,7 +57,8 @@ function clusterKind(deps: PlacementDeps): EntityKind<DRCluster> {
     finalizer: RAMEN_FINALIZERS.drCluster,
     actsWhileDeleting: true,
     retiresUnstarted: true,
-    // Its workflow knows nothing that the hub does not show, and the one in the other Temporal may no longer write.
+    // Adoption is always safe: the workflow has no state that is not on the hub, and the workflow in the other Temporal
+    // service can no longer write.
     view: (cluster) => ({
       ...viewOf(cluster, RAMEN_FINALIZERS.drCluster),
       observed: observedOf(cluster),
@@ -101,7 +104,7 @@ function clusterLooks(deps: PlacementDeps): Wake[] {
       .map(keyOf);
   const concerned = ({ metadata: { name, namespace = '', labels = {} } }: Cacheable): string[] => {
     if (name === CLUSTER_WORK || RAMEN_LABELS.maintenanceModes in labels) return [`/${namespace}`];
-    // A fence stands in the namespace of the peer.
+    // The objects of a fence are in the peer's namespace.
     return /-nf-(mw|mcv)$/.test(name) ? clusters.list().map(keyOf) : [];
   };
   return [

@@ -2,10 +2,9 @@ import type { Condition } from '../../api/core/schema.js';
 import type { RamenCondition } from '../../api/placement/types.js';
 import { setCondition, type ConditionUpdate } from '../core/conditions.js';
 
-/** Conditions by type; one that is undefined is left as it is. */
+/** Condition updates by type. An undefined entry leaves that condition unchanged. */
 export type Stated = Record<string, Omit<ConditionUpdate, 'type'> | undefined>;
 
-/** A list of conditions with some of them set. */
 export const withConditions = (
   conditions: readonly RamenCondition[] | undefined,
   stated: Stated,
@@ -21,13 +20,16 @@ const WORD = /^[A-Za-z]\w{0,199}$/;
 const MAX_CONDITIONS = 30;
 const MAX_MESSAGE = 1000;
 
-/** A time as the API server takes it; undefined for anything else. */
+/** Normalizes a timestamp to a format that the API server accepts. Returns undefined if it is invalid. */
 export function timeOf(value: unknown): string | undefined {
   const ms = typeof value === 'string' && /^\d{4}-/.test(value) ? Date.parse(value) : Number.NaN;
   return Number.isNaN(ms) ? undefined : new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z');
 }
 
-/** Conditions of a managed cluster in a form that the hub's schema takes: one odd value must not block the whole status. */
+/**
+ * Makes a managed cluster's conditions conform to the hub's schema, so that one bad value cannot block the whole status
+ * update.
+ */
 export function wellFormed(conditions: readonly RamenCondition[], since: string): RamenCondition[] {
   const isWord = (value: unknown): boolean => typeof value === 'string' && WORD.test(value);
   const byType = new Map(conditions.filter(({ type }) => isWord(type)).map((one) => [one.type, one]));

@@ -1,6 +1,7 @@
 /**
- * Which changes on the hub make the workflow of a DRPlacementControl look (P11.1). A sync after the first, or a view that is made anew
- * with the same answer, is no change: an idle workflow sleeps, and one that asks fresh does not wake itself.
+ * The changes on the hub that send a refresh signal to a DRPlacementControl's workflow (P11.1). Syncs after the first,
+ * and views recreated with the same result, do not count. An idle workflow therefore stays asleep, and a workflow that
+ * recreates a view does not trigger itself.
  */
 import { conditionOf, homeOf, isAtRest, vrgNamespaceOf } from '../../api/placement/control.js';
 import { isHeard, isVrg, listOf, viewState, vrgInWork } from '../../api/placement/managed-objects.js';
@@ -29,17 +30,20 @@ import { sequenceOf } from './control-status.js';
 import type { PlacementDeps } from './deps.js';
 import { digestOf, whenOriginalStops } from './ramen-entity.js';
 
-/** A view that is gone for so long is not being made anew. */
+/** A view that has been missing for this long is not being recreated. */
 const VIEW_GONE_MS = 5000;
 
-/** The DRPlacementControl that a ManifestWork, view or Placement is annotated for, if any (P1.5). */
+/**
+ * Returns the key of the DRPlacementControl in the owner annotations of a ManifestWork, view or Placement, if any
+ * (P1.5).
+ */
 export function ownerKeys(object: Cacheable | undefined): string[] {
   const { [RAMEN_ANNOTATIONS.drpcName]: name, [RAMEN_ANNOTATIONS.drpcNamespace]: namespace } =
     object?.metadata.annotations ?? {};
   return name === undefined || namespace === undefined ? [] : [`${namespace}/${name}`];
 }
 
-/** Like `wakeOn`, but not for the objects that are there when the bridge starts. */
+/** Like {@link wakeOn}, but ignores the objects in the initial list when the bridge starts. */
 const onNews = <T extends Cacheable>(cache: Informer<T>, keys: (change: Change<T>) => string[]): Wake => ({
   connect(queue) {
     let isListed = false;
@@ -48,7 +52,7 @@ const onNews = <T extends Cacheable>(cache: Informer<T>, keys: (change: Change<T
   },
 });
 
-/** Wakes when an object comes or goes, and when a part of it changes. */
+/** Enqueues keys when an object is added or deleted, or when the selected part of it changes. */
 export const onChangeOf = <T extends Cacheable>(
   cache: Informer<T>,
   part: (object: T) => unknown,
@@ -70,7 +74,7 @@ const isOn = ({ policies }: PlacementCaches, control: DRPlacementControl, cluste
     policies.get(undefined, control.spec.drPolicyRef.name ?? '')?.spec.drClusters ?? planOf(control)?.clusters
   )?.includes(cluster) === true;
 
-/** Wakes the placements of a managed cluster when it falls silent or returns. */
+/** Enqueues a managed cluster's placements when it becomes unavailable or available again. */
 export const whenClusterChanges = (
   caches: PlacementCaches,
   test: (control: DRPlacementControl) => boolean = () => true,
@@ -79,7 +83,7 @@ export const whenClusterChanges = (
     keysWhere(caches, (control) => test(control) && isOn(caches, control, metadata.name)),
   );
 
-/** All that a workflow is told of. */
+/** All the watch handlers that send a workflow a refresh signal. */
 export function controlLooks(deps: PlacementDeps): Wake[] {
   const { caches } = deps;
   const isBusy = (control: DRPlacementControl): boolean => !isAtRest(control);
@@ -89,7 +93,7 @@ export function controlLooks(deps: PlacementDeps): Wake[] {
       ({ metadata, spec }) => metadata.namespace === namespace && spec.placementRef.name === name,
     );
   return [
-    // Also when this bridge starts: what has happened while none was watching.
+    // Also fires when this bridge starts, to catch up on changes that no bridge was watching.
     whenOriginalStops(deps, caches.controls, (control) => isBusy(control) || !seemsWhole(caches, control)),
     whenClusterChanges(caches, isBusy),
     viewLooks(caches),
@@ -119,7 +123,7 @@ export function controlLooks(deps: PlacementDeps): Wake[] {
         keysWhere(caches, (control) => isBusy(control) && isOn(caches, control, metadata.name)),
     ),
     onNews(caches.controls, (change) => {
-      // One that was refused because of its neighbour is judged again.
+      // Revalidate placements that may have been rejected because of a conflict with the deleted one.
       if (change.kind === 'gone')
         return keysWhere(
           caches,
@@ -131,14 +135,14 @@ export function controlLooks(deps: PlacementDeps): Wake[] {
   ];
 }
 
-/** The hub was put back: to an older spec, or to before the end of a plan. */
+/** Whether the hub was restored to an older spec, or to a point before a plan ended. */
 function isOlder(control: DRPlacementControl, previous: DRPlacementControl): boolean {
   if ((control.metadata.generation ?? 0) < (previous.metadata.generation ?? 0)) return true;
   const [plan, before] = [planOf(control), planOf(previous)];
   return before?.done !== undefined && plan?.done === undefined && plan?.plan === before.plan;
 }
 
-/** The workflow knows what it has written, and an agent's receipt proves nothing (P3.6). */
+/** The workflow already knows its own writes, and an agent's acknowledgment proves nothing (P3.6). */
 function isOwnWrite(change: Change<ManifestWork>): boolean {
   if (change.kind === 'gone') return false;
   const { object, previous = object } = change;
@@ -149,7 +153,7 @@ function isOwnWrite(change: Change<ManifestWork>): boolean {
   return compareTokens(tokenOf(object), tokenOf(previous)) > 0;
 }
 
-/** The workflow knows the decisions that it has written, unless they are older ones on a hub that was put back. */
+/** The workflow already knows the decisions that it wrote, unless a hub restore brought back older ones. */
 function isDecisionNews(change: Change<PlacementDecision>): boolean {
   if (change.kind === 'gone' || change.previous === undefined) return true;
   const { object, previous } = change;
@@ -157,7 +161,7 @@ function isDecisionNews(change: Change<PlacementDecision>): boolean {
   const tokenOf = ({ metadata }: PlacementDecision): string | undefined =>
     metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
   const managers = (object.metadata.managedFields ?? []).map(({ manager }) => manager);
-  // Who only takes a field away manages none.
+  // A writer that only removes a field does not appear as a field manager.
   if (object.status?.decisions === undefined) return true;
   return managers.join() !== DECISION_MANAGER || compareTokens(tokenOf(object), tokenOf(previous)) < 0;
 }
@@ -187,7 +191,7 @@ function viewLooks({ controls, views }: PlacementCaches): Wake {
   };
 }
 
-/** A digest of what steps read in a view; undefined while it has no answer. */
+/** Returns a digest of the view fields that steps read, or undefined while the view has no result. */
 function answerOf(view: ManagedClusterView): string | undefined {
   const state = viewState(view);
   if (state === 'processing') return undefined;
@@ -208,7 +212,7 @@ function answerOf(view: ManagedClusterView): string | undefined {
   ]);
 }
 
-/** Whether the hub shows what it should of a placement at rest. */
+/** Whether the hub objects match what is expected of an idle placement. */
 function seemsWhole({ decisions, views, works }: PlacementCaches, control: DRPlacementControl): boolean {
   const { name, namespace } = control.metadata;
   const home = homeOf(control);

@@ -1,4 +1,4 @@
-/** The fields of a DRCluster (P1.2). */
+/** Schema of a DRCluster (P1.2). */
 import { z } from 'zod';
 import { conditionsSchema } from '../../core/schema.js';
 import { immutable, MAX_ITEMS, text, texts } from './common.js';
@@ -10,21 +10,21 @@ export const clusterSpecSchema = z
       .string()
       .meta(immutable('s3ProfileName'))
       .describe("The cluster's S3 profile in Ramen's settings, or NoS3. Immutable."),
-    region: z.string().meta(immutable('region')).optional().describe('Not read. Immutable.'),
-    cidrs: texts('Addresses of its nodes, which a fence blocks.'),
+    region: z.string().meta(immutable('region')).optional().describe('Ignored. Immutable.'),
+    cidrs: texts('CIDRs of the cluster\'s nodes, which fencing blocks.'),
     clusterFence: z
       .enum(['Unfenced', 'Fenced', 'ManuallyFenced', 'ManuallyUnfenced'])
       .optional()
       .describe(
-        'Fenced has the peer cut it off the shared storage. ManuallyFenced says that you have done so.',
+        'Fenced makes the peer cut this cluster off from the shared storage. ManuallyFenced declares that you have done so yourself.',
       ),
   })
-  .describe('The store and the fence of a managed cluster.');
+  .describe('The S3 store and fencing state of a managed cluster.');
 
 const maintenanceMode = z
   .object({
     storageProvisioner: text('The storage driver.'),
-    targetID: text('The replication that it is for.'),
+    targetID: text('ID of the replication that the mode applies to.'),
     state: modeStatusSchema.shape.state,
     conditions: modeStatusSchema.shape.conditions,
   })
@@ -38,6 +38,6 @@ export const clusterStatusSchema = z
       .array(maintenanceMode)
       .max(MAX_ITEMS)
       .optional()
-      .describe('Modes that failovers to this cluster have asked for.'),
+      .describe('Maintenance modes requested by failovers to this cluster.'),
   })
   .describe('Whether the cluster can be used, and whether it is fenced.');

@@ -1,28 +1,24 @@
-/** Fields that several of Ramen's kinds have. */
+/** Schema fields that several Ramen CRDs share. */
 import { z } from 'zod';
 import { cel } from '../../core/schema.js';
 
-/** Bound of lists that the original leaves open. */
+/** Limit for lists that Ramen leaves unbounded. */
 export const MAX_ITEMS = 10_000;
 
-/** An optional text. */
 export const text = (meaning: string) => z.string().optional().describe(meaning);
-/** An optional list of texts. */
 export const texts = (meaning: string) => z.array(z.string()).max(MAX_ITEMS).optional().describe(meaning);
-/** The rule of a field that cannot change. */
 export const immutable = (field: string) =>
   cel({ rule: 'self == oldSelf', message: `${field} is immutable` });
 
-/** A label selector. */
 export const selector = (meaning: string) =>
   z
     .object({
-      matchLabels: z.record(z.string(), z.string()).optional().describe('Labels that must all be there.'),
+      matchLabels: z.record(z.string(), z.string()).optional().describe('Labels that must all match.'),
       matchExpressions: z
         .array(
           z
             .object({
-              key: z.string().describe('The label.'),
+              key: z.string().describe('The label key.'),
               operator: z.string().describe('In, NotIn, Exists or DoesNotExist.'),
               values: texts('Values for In and NotIn.'),
             })
@@ -30,11 +26,11 @@ export const selector = (meaning: string) =>
         )
         .max(100)
         .optional()
-        .describe('Requirements that must all hold.'),
+        .describe('Requirements that must all be met.'),
     })
     .describe(meaning);
 
-/** A reference to an object, with all fields of Kubernetes' ObjectReference. */
+/** A reference with all the fields of a Kubernetes ObjectReference. */
 export const reference = (meaning: string) =>
   z
     .object({
@@ -42,8 +38,8 @@ export const reference = (meaning: string) =>
       kind: text('Kind of the object.'),
       name: text('Name of the object.'),
       namespace: text('Namespace of the object.'),
-      uid: text('Not read.'),
-      resourceVersion: text('Not read.'),
-      fieldPath: text('Not read.'),
+      uid: text('Ignored.'),
+      resourceVersion: text('Ignored.'),
+      fieldPath: text('Ignored.'),
     })
     .describe(meaning);

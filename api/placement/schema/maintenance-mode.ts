@@ -1,10 +1,9 @@
-/** The fields of a MaintenanceMode (P1.1). */
+/** Schema of a MaintenanceMode (P1.1). */
 import { z } from 'zod';
 import { conditionsSchema } from '../../core/schema.js';
 import { MODE_STATES } from '../names.js';
 import { MAX_ITEMS, text } from './common.js';
 
-/** A list of the modes that a storage knows. */
 export const modes = (meaning: string) =>
   z
     .array(z.enum(['Failover']))
@@ -15,17 +14,17 @@ export const modes = (meaning: string) =>
 export const modeSpecSchema = z
   .object({
     storageProvisioner: z.string().describe('The storage driver.'),
-    targetID: text('The replication that it is for.'),
-    modes: modes('What the storage is to get ready for.'),
+    targetID: text('ID of the replication that the mode applies to.'),
+    modes: modes('The operations that the storage must prepare for.'),
   })
-  .describe('Which storage is to get ready.');
+  .describe('The storage to put into maintenance mode.');
 
 export const modeStatusSchema = z
   .object({
-    state: z.enum(MODE_STATES).optional().describe('How far the storage is.'),
-    observedGeneration: z.int().optional().describe('The generation that the status speaks of.'),
+    state: z.enum(MODE_STATES).optional().describe('Progress of the storage toward the requested modes.'),
+    observedGeneration: z.int().optional().describe('The generation that this status describes.'),
     conditions: conditionsSchema
       .optional()
       .describe('FailoverActivated: the storage is ready for a failover.'),
   })
-  .describe('What the storage reports.');
+  .describe('The state reported by the storage provider.');

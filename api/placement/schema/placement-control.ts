@@ -1,4 +1,4 @@
-/** The fields of a DRPlacementControl (P1.2). */
+/** Schema of a DRPlacementControl (P1.2). */
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE, time } from '../../core/schema.js';
 import { DRPC_PHASES } from '../names.js';
@@ -20,49 +20,49 @@ export const controlSpecSchema = z
       .enum(['Failover', 'Relocate'])
       .optional()
       .describe(
-        'Failover starts the application from the last synced copy. Relocate stops it, syncs, and loses nothing. Absent: deploy.',
+        'Failover starts the application from the last synced copy. Relocate stops it and syncs first, so no data is lost. If unset, the application is deployed.',
       ),
     dryRun: z
       .boolean()
       .optional()
-      .describe('With Failover: start a test copy while the application keeps running at home.'),
-    protectedNamespaces: texts('Namespaces of a discovered application. Only in ramenOpsNamespace.'),
+      .describe('With Failover: start a test copy while the application keeps running on the primary cluster.'),
+    protectedNamespaces: texts('Namespaces of a discovered application. Only allowed in ramenOpsNamespace.'),
     kubeObjectProtection: kubeObjectProtection.optional(),
-    volSyncSpec: z.looseObject({}).meta(PRESERVE).optional().describe('Not read: VolSync is not supported.'),
-    retainNamespaceSCCAcrossPeers: z.boolean().optional().describe('Not read.'),
+    volSyncSpec: z.looseObject({}).meta(PRESERVE).optional().describe('Ignored: VolSync is not supported.'),
+    retainNamespaceSCCAcrossPeers: z.boolean().optional().describe('Ignored.'),
   })
-  .describe('What is protected, and where it is to run.');
+  .describe('The application to protect, and where it should run.');
 
 const resourceMeta = z
   .object({
     kind: z.string().describe('VolumeReplicationGroup.'),
-    name: z.string().describe('Its name.'),
-    namespace: z.string().describe('Its namespace on the managed cluster.'),
-    generation: z.int().describe('Its generation.'),
-    resourceVersion: text('Not written.'),
-    protectedpvcs: texts('The claims that it protects.'),
+    name: z.string().describe('Name of the object.'),
+    namespace: z.string().describe('Namespace of the object on the managed cluster.'),
+    generation: z.int().describe('Generation of the object.'),
+    resourceVersion: text('Never set.'),
+    protectedpvcs: texts('The protected PersistentVolumeClaims.'),
     pvcgroups,
   })
-  .describe('Which object the conditions are of.');
+  .describe('The object that the conditions belong to.');
 
 export const controlStatusSchema = z
   .object({
     phase: text(`${DRPC_PHASES.join(', ')}.`),
-    progression: text('The step within the phase; Completed at rest.'),
-    observedGeneration: z.int().optional().describe('The newest generation that was accepted or refused.'),
-    actionStartTime: time('When the last action began.'),
-    actionDuration: text('How long it took, once it is over.'),
+    progression: text('The step within the phase; Completed when idle.'),
+    observedGeneration: z.int().optional().describe('The latest generation that was accepted or rejected.'),
+    actionStartTime: time('When the last action started.'),
+    actionDuration: text('Duration of the last action, set when it finishes.'),
     preferredDecision: z
-      .object({ clusterName: text('The cluster.'), clusterNamespace: text('Its namespace on the hub.') })
+      .object({ clusterName: text('Name of the cluster.'), clusterNamespace: text('Namespace of the cluster on the hub.') })
       .optional()
-      .describe('Where the application was first deployed. It does not follow the application.'),
+      .describe('Where the application was first deployed. It is not updated when the application moves.'),
     conditions: conditionsSchema
       .optional()
       .describe('Available, PeerReady, Protected, Stuck and Progressing, in this order.'),
     resourceConditions: z
       .object({ resourceMeta: resourceMeta.optional(), conditions: conditionsSchema.optional() })
       .optional()
-      .describe('What the VolumeReplicationGroup of the home cluster reports.'),
+      .describe('Status of the VolumeReplicationGroup on the primary cluster.'),
     lastUpdateTime: time('When the workflow last reported.'),
     ...lastGroupSync,
     lastKubeObjectProtectionTime: time('When Kubernetes objects were last captured.'),

@@ -1,4 +1,4 @@
-/** The fields of Ramen's DRPolicy (P1.2). */
+/** Schema of Ramen's DRPolicy (P1.2). */
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE } from '../../core/schema.js';
 import { immutable, MAX_ITEMS, selector, text, texts } from './common.js';
@@ -13,10 +13,10 @@ export const policySpecSchema = z
       .describe('Names of the two DRClusters. Immutable.'),
     schedulingInterval: z
       .string()
-      .regex(/^(|\d+[mhd])$/, 'must be empty, or a number with m, h or d')
+      .regex(/^(|\d+[mhd])$/, 'must be empty, or a number followed by m, h or d')
       .meta(immutable('schedulingInterval'))
       .describe(
-        'Time between two syncs, such as 5m, 1h or 1d. Empty or zero: Metro, both clusters share one storage. Immutable.',
+        'Interval between syncs, such as 5m, 1h or 1d. Empty or zero means Metro DR, where both clusters share the same storage. Immutable.',
       ),
     replicationClassSelector: selector('Selects VolumeReplicationClasses. Immutable.')
       .meta(immutable('replicationClassSelector'))
@@ -31,14 +31,13 @@ export const policySpecSchema = z
 const peerClass = z
   .looseObject({
     storageClassName: text('Name of the StorageClass on both clusters.'),
-    storageID: texts('The storages behind it.'),
-    replicationID: text('The replication between them.'),
-    clusterIDs: texts('Ids of the clusters.'),
+    storageID: texts('IDs of the backing storage systems.'),
+    replicationID: text('ID of the replication between the storage systems.'),
+    clusterIDs: texts('IDs of the clusters.'),
   })
   .meta(PRESERVE)
   .describe('A storage class that both clusters have.');
 
-/** An optional object with a list of the storage classes that both clusters have. */
 export const peerClasses = (meaning: string) =>
   z
     .object({
@@ -46,7 +45,7 @@ export const peerClasses = (meaning: string) =>
         .array(peerClass)
         .max(MAX_ITEMS)
         .optional()
-        .describe('Read and passed on; never discovered or cleared.'),
+        .describe('Drover passes these on, but never discovers or clears them.'),
     })
     .optional()
     .describe(meaning);
@@ -56,7 +55,7 @@ export const policyStatusSchema = z
     conditions: conditionsSchema
       .optional()
       .describe('Validated: both DRClusters exist and have been validated.'),
-    async: peerClasses('Storage that is replicated at an interval.'),
+    async: peerClasses('Storage that is replicated on a schedule.'),
     sync: peerClasses('Storage that both clusters share.'),
   })
   .describe('Whether the policy can be used.');

@@ -1,4 +1,4 @@
-/** The fields of a VolumeReplicationGroup (P1.1), and those that a DRPlacementControl passes to it or shows of it. */
+/** Schema of a VolumeReplicationGroup (P1.1), including the fields that it shares with a DRPlacementControl. */
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE, time } from '../../core/schema.js';
 import { MAX_ITEMS, selector, text, texts } from './common.js';
@@ -8,18 +8,18 @@ import { peerClasses } from './policy.js';
 const flag = (meaning: string) => z.boolean().optional().describe(meaning);
 const ofVolSync = (meaning: string) =>
   z
-    .array(z.looseObject({}).meta(PRESERVE).describe('As VolSync needs it.'))
+    .array(z.looseObject({}).meta(PRESERVE).describe('A VolSync-specific entry.'))
     .max(MAX_ITEMS)
     .optional()
-    .describe(`${meaning} Not read: VolSync is not supported.`);
+    .describe(`${meaning} Ignored: VolSync is not supported.`);
 
 export const kubeObjectProtection = z
   .object({
-    captureInterval: text('Time between two captures, such as 5m.'),
+    captureInterval: text('Interval between captures, such as 5m.'),
     recipeRef: z
-      .object({ name: text('Name of the Recipe.'), namespace: text('Its namespace.') })
+      .object({ name: text('Name of the Recipe.'), namespace: text('Namespace of the Recipe.') })
       .optional()
-      .describe('The Recipe that orders capture and recovery. It must exist on both clusters.'),
+      .describe('The Recipe that defines the order of capture and recovery. It must exist on both clusters.'),
     recipeParameters: z
       .record(z.string(), z.array(z.string()).max(MAX_ITEMS))
       .optional()
@@ -29,15 +29,15 @@ export const kubeObjectProtection = z
   .describe('How Kubernetes objects are protected. Passed to the managed clusters unchanged.');
 
 export const pvcgroups = z
-  .array(z.object({ grouped: texts('Claims that are synced together.') }).describe('A consistency group.'))
+  .array(z.object({ grouped: texts('PersistentVolumeClaims that are synced together.') }).describe('A consistency group.'))
   .max(MAX_ITEMS)
   .optional()
-  .describe('Its consistency groups.');
+  .describe('The consistency groups.');
 
 export const lastGroupSync = {
   lastGroupSyncTime: time('The peer has all data that was written before this time.'),
   lastGroupSyncDuration: text('How long the last sync took.'),
-  lastGroupSyncBytes: z.int().optional().describe('How many bytes it moved.'),
+  lastGroupSyncBytes: z.int().optional().describe('Bytes transferred by the last sync.'),
 };
 
 const shared = peerClasses('Metro: storage that both clusters share.');
@@ -47,71 +47,71 @@ const replicated = shared
   .extend({
     schedulingInterval: z
       .string()
-      .regex(/^\d+[mhd]$/, 'must be a number with m, h or d')
-      .describe('Time between two syncs.'),
+      .regex(/^\d+[mhd]$/, 'must be a number followed by m, h or d')
+      .describe('Interval between syncs.'),
     replicationClassSelector: selector('Selects VolumeReplicationClasses.').optional(),
     volumeSnapshotClassSelector: selector('Selects VolumeSnapshotClasses.').optional(),
     volumeGroupSnapshotClassSelector: selector('Selects VolumeGroupSnapshotClasses.').optional(),
   })
-  .describe('Regional: storage that is replicated at an interval, as the DRPolicy says.');
+  .describe('Regional: storage that is replicated on the schedule of the DRPolicy.');
 
 export const groupSpecSchema = z
   .object({
     pvcSelector: selector('The PersistentVolumeClaims to protect.'),
-    replicationState: z.string().describe('primary: this cluster writes. secondary: it receives.'),
-    s3Profiles: z.array(z.string()).max(MAX_ITEMS).describe('The stores of both clusters.'),
+    replicationState: z.string().describe('primary: this cluster accepts writes. secondary: it receives replicated data.'),
+    s3Profiles: z.array(z.string()).max(MAX_ITEMS).describe('The S3 profiles of both clusters.'),
     async: replicated.optional(),
     sync: shared,
     volSync: z
       .object({
-        disabled: flag('Always true in what Drover writes.'),
+        disabled: flag('Drover always sets this to true.'),
         rdSpec: ofVolSync('Destinations.'),
         rsSpec: ofVolSync('Sources.'),
       })
       .optional()
       .describe('Replication by VolSync.'),
-    prepareForFinalSync: flag('Relocate: keep the volumes when the workload goes.'),
-    runFinalSync: flag('Relocate: sync once more, after the workload has gone.'),
+    prepareForFinalSync: flag('Relocate: keep the volumes when the workload is removed.'),
+    runFinalSync: flag('Relocate: run a final sync after the workload has been removed.'),
     action: z
       .enum(['Failover', 'Relocate'])
       .optional()
-      .describe('Why the state changes. A secondary with Failover gives its data up and resyncs.'),
+      .describe('The reason for the state change. With Failover, a secondary discards its data and resyncs.'),
     dryRun: flag('This primary is a test copy.'),
     kubeObjectProtection: kubeObjectProtection.optional(),
     protectedNamespaces: texts('Namespaces of a discovered application.'),
   })
-  .describe('What the hub wants of the volumes of an application on one cluster.');
+  .describe('The desired state of an application\'s volumes on one cluster.');
 
 const identifier = (meaning: string) =>
   z
-    .object({ id: text('Its id.'), modes: modes('The MaintenanceModes that it needs.') })
+    .object({ id: text('The ID.'), modes: modes('The required MaintenanceModes.') })
     .optional()
     .describe(meaning);
 
 const protectedPvc = z
   .looseObject({
-    name: text('Name of the claim.'),
-    namespace: text('Its namespace.'),
-    protectedByVolSync: flag('If true, Drover does not take the application over.'),
-    storageClassName: text('Its StorageClass.'),
+    name: text('Name of the PersistentVolumeClaim.'),
+    namespace: text('Namespace of the PersistentVolumeClaim.'),
+    protectedByVolSync: flag('If true, Drover does not manage the application.'),
+    storageClassName: text('Name of the StorageClass.'),
     csiProvisioner: text('The storage driver.'),
-    storageID: identifier('The storage that holds it.'),
-    replicationID: identifier('The replication that copies it.'),
-    conditions: conditionsSchema.optional().describe('Those of the group, for this claim.'),
-    lastSyncTime: time('When it was last synced.'),
-    lastSyncDuration: text('How long that took.'),
-    lastSyncBytes: z.int().optional().describe('How many bytes it moved.'),
+    storageID: identifier('The storage system that holds the volume.'),
+    replicationID: identifier('The replication that copies the volume.'),
+    conditions: conditionsSchema.optional().describe('The conditions of the group, evaluated for this claim.'),
+    lastSyncTime: time('When the volume was last synced.'),
+    lastSyncDuration: text('How long the last sync took.'),
+    lastSyncBytes: z.int().optional().describe('Bytes transferred by the last sync.'),
   })
   .meta(PRESERVE)
-  .describe('A claim that is protected.');
+  .describe('A protected PersistentVolumeClaim.');
 
 const capture = z
   .object({
-    number: z.int().optional().describe('Its number.'),
-    startTime: time('When it began.'),
-    endTime: time('When it ended.'),
+    number: z.int().optional().describe('Number of the capture.'),
+    startTime: time('When the capture started.'),
+    endTime: time('When the capture ended.'),
   })
-  .describe('The newest complete capture.');
+  .describe('The latest complete capture.');
 
 export const groupStatusSchema = z
   .object({
@@ -119,20 +119,20 @@ export const groupStatusSchema = z
     observedGeneration: z
       .int()
       .optional()
-      .describe('The generation that the status speaks of. An older one proves nothing.'),
+      .describe('The generation that this status describes. The status of an older generation is not trusted.'),
     conditions: conditionsSchema
       .optional()
       .describe('Steps wait for DataReady, DataProtected, ClusterDataReady and ClusterDataProtected.'),
-    protectedPVCs: z.array(protectedPvc).max(MAX_ITEMS).optional().describe('The claims that it protects.'),
+    protectedPVCs: z.array(protectedPvc).max(MAX_ITEMS).optional().describe('The protected PersistentVolumeClaims.'),
     pvcgroups,
-    rdInfo: ofVolSync('Where destinations listen.'),
-    prepareForFinalSyncComplete: flag('The workload may go.'),
-    finalSyncComplete: flag('The final sync has ended.'),
+    rdInfo: ofVolSync('Endpoints of the replication destinations.'),
+    prepareForFinalSyncComplete: flag('The workload can be removed.'),
+    finalSyncComplete: flag('The final sync has completed.'),
     kubeObjectProtection: z
       .object({ captureToRecoverFrom: capture.optional() })
       .optional()
       .describe('Captures of Kubernetes objects.'),
-    lastUpdateTime: time('When the status was written. Of two copies in the stores the newer counts.'),
+    lastUpdateTime: time('When the status was written. If the S3 stores hold two copies, the newer one is used.'),
     ...lastGroupSync,
   })
-  .describe('What the cluster reports.');
+  .describe('The state reported by the managed cluster.');

@@ -1,4 +1,4 @@
-/** The DRPlacementControl that a command is about. */
+/** Loads and describes the DRPlacementControl that a command targets. */
 import { conditionOf, homeOf } from '../../../api/placement/control.js';
 import { DRPC } from '../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
@@ -8,39 +8,39 @@ import type { Cluster } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { oneLine } from '../core/render/text.js';
 
-/** An object, and the hub that it is on. */
+/** A DRPlacementControl and the hub that it is on. */
 export interface Opened {
   hub: Cluster;
   key: typeof DRPC & { namespace: string; name: string };
   control: DRPlacementControl;
 }
 
-/** Says what to do where the cluster does not know the kind; passes every other error on. */
+/** Turns a missing CRD into an error with a hint. Rethrows every other error. */
 export function explainNoHub(error: unknown): never {
   if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
-  throw new CliError('this cluster has no DRPlacementControls', {
+  throw new CliError('the DRPlacementControl CRD is not installed in this cluster', {
     hints: [
-      'to try them: drover up --placement; on a hub of your own, see "Placements" in the Drover manual',
+      'to try placements: drover up --placement; for your own hub, see "Placements" in the Drover manual',
     ],
   });
 }
 
-/** Reads it. @throws CliError where it is not there */
+/** @throws CliError if the DRPlacementControl does not exist */
 export async function openControl(context: CommandContext, name: string): Promise<Opened> {
   const hub = await context.openCluster();
   const key = { ...DRPC, namespace: hub.namespace, name };
   const control = await hub.kube.get<DRPlacementControl>(key).catch(explainNoHub);
   if (control !== undefined) return { hub, key, control };
-  throw new CliError(`there is no DRPlacementControl "${name}" in namespace ${hub.namespace}`, {
-    hints: [`see what is there: ${context.say('placement list -A')}`],
+  throw new CliError(`DRPlacementControl "${name}" not found in namespace ${hub.namespace}`, {
+    hints: [`to list them: ${context.say('placement list -A')}`],
   });
 }
 
-/** Phase and progression. */
+/** Formats the phase and progression. */
 export const phaseOf = ({ status }: DRPlacementControl): string =>
   oneLine([status?.phase ?? 'New', status?.progression].filter(Boolean).join(', '));
 
-/** What every question about it begins with. */
+/** The lines that every confirmation prompt starts with. */
 export function factsOf({ hub, key, control }: Opened): (readonly [string, string])[] {
   const progressing = oneLine(conditionOf(control, 'Progressing')?.message ?? '');
   return [

@@ -7,7 +7,7 @@ const NAME = ['<name>', 'name of the DRPlacementControl'] as const;
 const untilOption = (): Option =>
   new Option(
     '--until <state>',
-    'Available: it runs on its target (default for a failover); Completed: its peer is ready too',
+    'state to wait for: Available (running on the target; default for a failover) or Completed (the peer is also ready)',
   ).choices(['Available', 'Completed']);
 
 const MOVES: readonly {
@@ -20,15 +20,15 @@ const MOVES: readonly {
     verb: 'failover',
     summary: 'start an application on its peer cluster; writes since the last sync are lost',
     description:
-      'Starts the application on a cluster from the last synced copy. The old home is not needed, and is cleaned up when it returns.',
+      'Starts the application on a cluster from the last synced copy. The previous primary cluster is not needed, and is cleaned up when it returns.',
     example: ['shop west --watch', 'east is down'],
   },
   {
     verb: 'relocate',
-    summary: 'move an application without losing a write',
+    summary: 'move an application without data loss',
     description:
-      'Stops the application, syncs its volumes, and starts it on the other cluster. Both clusters must answer.',
-    example: ['shop east --watch', 'go back after a failover'],
+      'Stops the application, syncs its volumes, and starts it on the other cluster. Both clusters must be available.',
+    example: ['shop east --watch', 'fail back after a failover'],
   },
   {
     verb: 'test',
@@ -39,34 +39,34 @@ const MOVES: readonly {
   },
   {
     verb: 'promote',
-    summary: 'keep the test copy; what home has written since is lost',
-    description: 'Turns a test into a failover. What home has written since the test began is lost.',
-    example: ['shop', 'the rehearsal has become the real thing'],
+    summary: 'keep the test copy; writes on the primary since the test began are lost',
+    description: 'Turns a test into a failover. Data written on the primary cluster since the test began is lost.',
+    example: ['shop', 'turn the rehearsal into a real failover'],
   },
   {
     verb: 'revert-test',
-    summary: 'end a test; its copy is discarded',
-    description: 'Ends a test. What the copy has written is discarded, and the peer follows home again.',
-    example: ['shop --watch', 'the rehearsal is over'],
+    summary: 'end a test and discard its copy',
+    description: 'Ends a test. Data written by the test copy is discarded, and replication from the primary cluster resumes.',
+    example: ['shop --watch', 'end the rehearsal'],
   },
 ];
 
-/** `drover placement …`: applications that a DRPlacementControl protects. */
+/** Adds `drover placement`, the commands for applications that a DRPlacementControl protects. */
 export function addPlacement(program: Command, perform: Perform): void {
   const placement = program
     .command('placement')
     .summary('fail over and relocate applications with their volumes')
     .description(
-      'Applications that a DRPlacementControl protects. Every command that changes something shows what will happen, and asks.',
+      'Manages applications that a DRPlacementControl protects. Every command that makes a change shows what will happen and asks for confirmation.',
     );
   placement.commandsGroup('Looking:');
   addLooking(placement, perform);
   placement.commandsGroup('Moving:');
   for (const move of MOVES) addMove(placement, perform, move);
-  placement.commandsGroup('When it is stuck:');
+  placement.commandsGroup('Troubleshoot:');
   addHelping(placement, perform);
   addExamples(placement, [
-    ['placement list -A', 'where everything runs, and what is stuck'],
+    ['placement list -A', 'show where each application runs and which are stuck'],
     ['placement failover shop west --watch', 'start shop on west'],
   ]);
 }
@@ -74,19 +74,19 @@ export function addPlacement(program: Command, perform: Perform): void {
 function addLooking(placement: Command, perform: Perform): void {
   const list = placement
     .command('list')
-    .summary('where applications run, and how fresh their copies are')
+    .summary('list applications, their clusters and their last sync')
     .description('Lists DRPlacementControls with their cluster, their step and the age of their last sync.')
-    .option('-A, --all-namespaces', 'of all namespaces')
+    .option('-A, --all-namespaces', 'list across all namespaces')
     .addOption(outputOption())
     .action((options: ListOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/list.js')).list(context, options)),
     );
-  addExamples(list, [['placement list -A', 'of the whole hub']]);
+  addExamples(list, [['placement list -A', 'list every application on the hub']]);
   const describe = placement
     .command('describe')
-    .summary('plan, steps, the last answer of each cluster, and what to type')
+    .summary('show the plan, its steps, each cluster\'s state and suggested commands')
     .description(
-      'Shows one DRPlacementControl. Steps and answers come from its workflow, where Temporal can be reached.',
+      'Shows one DRPlacementControl. Steps and cluster states come from its workflow, if Temporal is reachable.',
     )
     .argument(...NAME)
     .addOption(outputOption())
@@ -95,19 +95,19 @@ function addLooking(placement: Command, perform: Perform): void {
         (await import('../work/describe.js')).describe(context, name, options),
       ),
     );
-  addExamples(describe, [['placement describe shop', 'what does it wait for?']]);
+  addExamples(describe, [['placement describe shop', 'show what it is waiting for']]);
   const watch = placement
     .command('watch')
     .summary('follow a move step by step')
     .description(
-      'Prints each step until what the spec asks for is done. Ctrl-C stops watching, not the move.',
+      'Prints each step until the requested move is done. Ctrl-C stops watching, but does not stop the move.',
     )
     .argument(...NAME)
     .addOption(untilOption())
     .action((name: string, options: MoveOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/watch.js')).watch(context, name, options)),
     );
-  addExamples(watch, [['placement watch shop --until Completed', 'until the old home is cleaned up']]);
+  addExamples(watch, [['placement watch shop --until Completed', 'wait until the previous primary is cleaned up']]);
 }
 
 function addMove(
@@ -121,9 +121,9 @@ function addMove(
     .description(description)
     .argument(...NAME);
   if (verb !== 'promote' && verb !== 'revert-test')
-    command.argument('<cluster>', 'the managed cluster to go to');
+    command.argument('<cluster>', 'the target managed cluster');
   command
-    .option('-w, --watch', 'follow it')
+    .option('-w, --watch', 'watch the progress')
     .addOption(untilOption())
     .addOption(yesOption())
     .action(() => {
@@ -143,20 +143,20 @@ function addHelping(placement: Command, perform: Perform): void {
       );
   const resolve = placement
     .command('resolve')
-    .summary('retry or skip the step that it waits at')
+    .summary('retry or skip the step that is waiting')
     .description(
-      'Writes a step again, or goes on without what it waits for. Condition Stuck names the words to use.',
+      'Repeats a step\'s write, or continues without what the step is waiting for. The Stuck condition gives the argument to use.',
     )
     .argument(...NAME)
-    .argument('<what>', 'PLAN/STEP/retry, PLAN/STEP/skip, or adopt after the loss of Temporal')
+    .argument('<what>', 'PLAN/STEP/retry, PLAN/STEP/skip, or adopt after Temporal was lost')
     .addOption(yesOption())
     .action(asking('resolve'));
   addExamples(resolve, [['placement resolve shop 2/F3/skip', 'fail over without MaintenanceMode']]);
   const abandon = placement
     .command('abandon')
-    .summary('stop waiting for a cluster that is lost')
+    .summary('stop waiting for a lost cluster')
     .description(
-      'Ends the clean-up after a failover, or a deletion, without a cluster. While it is being deleted, "plan" ends the running plan as it stands.',
+      'Finishes the cleanup after a failover, or a deletion, without waiting for a cluster. During a deletion, "plan" ends the running plan in its current state.',
     )
     .argument(...NAME)
     .argument('<cluster>', 'the cluster, or plan')

@@ -1,4 +1,7 @@
-/** What a placement answers to `resolve` and `abandon`: an Event, since a request may also come by `kubectl annotate`. */
+/**
+ * Waits for the response to a `resolve` or `abandon` request. The response is an Event, because requests can also be
+ * made with `kubectl annotate`.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KubeError } from '../../../../kube/error.js';
 import type { Opened } from '../control.js';
@@ -6,7 +9,7 @@ import type { Opened } from '../control.js';
 const PATIENCE_MS = 20_000;
 const POLL_MS = 300;
 
-/** `unknown`: none has come in time, or Events may not be read. */
+/** `unknown` means that no response arrived in time, or that the user cannot read Events. */
 export type Answer = { kind: 'taken' | 'refused'; message: string } | { kind: 'unknown' };
 
 interface AnswerEvent {
@@ -15,7 +18,7 @@ interface AnswerEvent {
   message?: string;
 }
 
-/** To be called before the request is sent. @returns what waits for its answer */
+/** Call this before sending the request. Returns a function that waits for the response. */
 export async function expectAnswer(opened: Opened): Promise<() => Promise<Answer>> {
   const earlier = (await answersOf(opened))?.map(({ metadata }) => metadata.name);
   return async () => {

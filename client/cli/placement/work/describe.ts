@@ -23,7 +23,7 @@ import { openControl, phaseOf, type Opened } from '../control.js';
 
 const QUERY_MS = 10_000;
 
-/** Shows a DRPlacementControl. With `-o`: `{ object, progress }`. */
+/** Prints a DRPlacementControl. With `-o`, prints `{ object, progress }`. */
 export async function describe(
   context: CommandContext,
   name: string,
@@ -32,11 +32,11 @@ export async function describe(
   const { terminal } = context;
   const opened = await openControl(context, name);
   const { control } = opened;
-  // What the hub knows comes first: Temporal may be slow, or away.
+  // Print the hub's state first, because Temporal may be slow or unavailable.
   if (output === undefined) for (const line of statusLines(context, control)) terminal.out(line);
   const progress = await progressOf(context, opened).catch((error: unknown) => {
     const why = [errorMessage(error), ...(error instanceof CliError ? error.hints : [])];
-    terminal.note(`steps and answers of clusters are not shown: ${why.join('; ')}`);
+    terminal.note(`cannot show steps and cluster states: ${why.join('; ')}`);
     return undefined;
   });
   if (output !== undefined)
@@ -88,7 +88,7 @@ function statusLines(context: CommandContext, control: DRPlacementControl): stri
         conditionOf(control, 'Available')?.status === 'False' ? 'Last ran on' : 'Runs on',
         oneLine(homeOf(control) ?? 'no cluster yet'),
       ],
-      ['Asks for', oneLine(wordsOf(moveOf(spec)))],
+      ['Requested', oneLine(wordsOf(moveOf(spec)))],
       ['State', phaseOf(control)],
       ['Last sync', timeWithAge(synced, age(synced, context.now()))],
       ['Policy', oneLine(`drpolicies.ramendr.openshift.io/${spec.drPolicyRef.name ?? ''}`)],
@@ -112,12 +112,12 @@ function progressLines(context: CommandContext, progress: PlacementProgress | un
   const answers = Object.entries(progress.answers).map(([cluster, { kind, state, message, at }]) => [
     cluster,
     kind,
-    `asked ${age(at, now)} ago`,
+    `checked ${age(at, now)} ago`,
     state ?? message ?? '',
   ]);
   return [
     ...(plan === undefined ? [] : section(context, titleOf(plan), rows(stepsOf(plan, now)))),
-    ...section(context, 'Last answers', rows(answers)),
+    ...section(context, 'Last cluster states', rows(answers)),
     ...section(
       context,
       'Earlier',
@@ -135,7 +135,7 @@ const stepsOf = ({ steps, endedAt }: PlanView, now: number): string[][] =>
   steps.map(({ summary, startedAt }, index) => {
     const end = steps[index + 1]?.startedAt ?? endedAt;
     const seconds = ((end === undefined ? now : Date.parse(end)) - Date.parse(startedAt)) / 1000;
-    return [summary, `${seconds.toFixed(1)}s`.padStart(7), end === undefined ? 'under way' : ''];
+    return [summary, `${seconds.toFixed(1)}s`.padStart(7), end === undefined ? 'in progress' : ''];
   });
 
 function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[] {
@@ -143,12 +143,12 @@ function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[
   const stuck = conditionOf(control, 'Stuck');
   if (annotatedEpoch(control.metadata) === undefined)
     return [
-      "No workflow looks after it. Check that the bridge runs with --systems placement, and that Ramen's hub operator is stopped.",
+      'No workflow manages this placement. Check that the bridge runs with --systems placement, and that Ramen\'s hub operator is stopped.',
     ];
   if (stuck?.status === 'True') return [withOwnFlags(oneLine(stuck.message ?? ''), say)];
   if (control.status?.phase === 'Deleting')
     return [
-      `Nothing: it goes once both clusters have ended the protection. If one never will: ${say(`placement abandon ${name} CLUSTER`)}`,
+      `Nothing: it is deleted once both clusters have removed the protection. If a cluster is permanently lost: ${say(`placement abandon ${name} CLUSTER`)}`,
     ];
   const plan = planOf(control);
   const old = oneLine(plan?.clusters.find((cluster) => cluster !== plan.target) ?? 'CLUSTER');
@@ -159,11 +159,11 @@ function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[
     ];
   return conditionOf(control, 'Progressing')?.reason === 'WaitingForOldHome'
     ? [
-        `Nothing: ${old} is cleaned up when it returns. If it never will: ${say(`placement abandon ${name} ${old}`)}`,
+        `Nothing: ${old} is cleaned up when it returns. If it is permanently lost: ${say(`placement abandon ${name} ${old}`)}`,
       ]
     : [];
 }
 
-/** The commands in a message, as they are typed on this machine. */
+/** Rewrites the `drover` commands in a message as they must be typed on this machine. */
 const withOwnFlags = (message: string, say: CommandContext['say']): string =>
   message.replace(/`drover (placement [^`]+) -n [^`]+`/g, (_, command: string) => `\`${say(command)}\``);

@@ -1,17 +1,17 @@
-/** The lines of `placement watch`: each step and wait once, and what was last seen while a wait lasts. */
+/** Output of `placement watch`. Prints each step and wait once, plus the last observed state if a wait goes on. */
 
-/** For so long a wait is usual, and what was last seen is only noise. */
+/** Waits up to this long are normal, so the last observed state would only be noise. */
 const USUAL_MS = 5000;
 const SEEN = '; last seen: ';
 
-/** Takes the messages of a placement as they come. */
+/** Receives a placement's status messages as they arrive. */
 export interface Lines {
-  /** @param warn prints it whole and at once, in this style */
+  /** @param warn if set, the whole message is printed immediately in this style */
   show(message: string, warn?: (text: string) => string): void;
   stop(): void;
 }
 
-/** Starts a timer, until `stop`. */
+/** Starts a timer that runs until `stop` is called. */
 export function startLines(print: (text: string) => void, now: () => number): Lines {
   const shown = new Set<string>();
   let current = { what: '', seen: '', since: 0 };

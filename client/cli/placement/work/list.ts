@@ -11,7 +11,6 @@ import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import { explainNoHub, phaseOf } from '../control.js';
 
-/** Options of `drover placement list`. */
 export interface ListOptions {
   allNamespaces?: boolean;
   output?: OutputFormat;
@@ -29,7 +28,6 @@ const HEADER = [
   'STUCK',
 ];
 
-/** Lists DRPlacementControls. */
 export async function list(
   context: CommandContext,
   { allNamespaces = false, output }: ListOptions,

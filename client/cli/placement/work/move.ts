@@ -21,20 +21,19 @@ import { age } from '../../core/render/time.js';
 import { factsOf, openControl, type Opened } from '../control.js';
 import { watchOpened } from './watch.js';
 
-/** The hub takes five missed heartbeats to notice that a cluster is gone. */
-const HEARD = 'available, by its last heartbeats';
+/** The hub notices that a cluster is down only after five missed heartbeats. */
+const HEARD = 'available, according to its last heartbeats';
 
 /** The commands that change the spec. */
 export type MoveVerb = 'failover' | 'relocate' | 'test' | 'promote' | 'revert-test';
 
-/** Their options. */
 export interface MoveOptions {
   watch?: boolean;
   until?: Until;
   yes?: boolean;
 }
 
-/** Shows what a move costs, asks, and writes it into the spec. */
+/** Shows the consequences of a move, asks for confirmation and writes the move to the spec. */
 export async function move(
   context: CommandContext,
   asked: { verb: MoveVerb; name: string; cluster: string },
@@ -50,7 +49,7 @@ export async function move(
     await confirmIntent(terminal, await intentOf(context, opened, verb, wanted), options.yes === true);
     const { metadata } = (await openControl(context, name)).control;
     if (metadata.generation !== control.metadata.generation)
-      throw new CliError(`somebody has changed the spec of ${name} meanwhile; nothing was asked for`, {
+      throw new CliError(`the spec of ${name} changed in the meantime; no move was requested`, {
         hints: [say(`placement describe ${name}`)],
       });
     control = await hub.kube.patch(
@@ -59,19 +58,19 @@ export async function move(
       { kind: 'merge', fieldManager: FIELD_MANAGER },
     );
   } else if (conditionOf(control, 'Progressing')?.reason === 'Paused') {
-    throw new CliError(`${name} asks for ${wordsOf(wanted)} already, and waits for your word`, {
+    throw new CliError(`${name} already requests ${wordsOf(wanted)} and is waiting for your decision`, {
       hints: [say(`placement describe ${name}`)],
       exitCode: EXIT.waits,
     });
-  } else terminal.note(`${name} asks for ${wordsOf(wanted)} already`);
+  } else terminal.note(`${name} already requests ${wordsOf(wanted)}`);
   const until = options.until ?? (verb === 'revert-test' ? 'Completed' : undefined);
   if (options.watch === true || options.until !== undefined)
     return watchOpened(context, { ...opened, control }, { until });
-  terminal.note(`follow it: ${say(`placement watch ${name}`)}`);
+  terminal.note(`to watch it: ${say(`placement watch ${name}`)}`);
   return EXIT.ok;
 }
 
-/** @throws CliError for what the placement would refuse, or take for something else */
+/** @throws CliError if the placement would reject or misinterpret the move */
 function moveFor(
   { say }: CommandContext,
   control: DRPlacementControl,
@@ -84,18 +83,18 @@ function moveFor(
   if (verb === 'promote' && tested !== undefined)
     return { action: 'Failover', cluster: tested, dryRun: false };
   if (verb === 'promote' || verb === 'revert-test')
-    throw new CliError(`no test of ${name} runs`, {
+    throw new CliError(`no test of ${name} is running`, {
       hints: [`start one: ${say(`placement test ${name} CLUSTER`)}`],
     });
   if (tested !== undefined && verb !== 'test')
-    throw new CliError(`a test of ${name} runs on ${tested}`, {
+    throw new CliError(`a test of ${name} is running on ${tested}`, {
       hints: [
         `keep its copy: ${say(`placement promote ${name}`)}`,
         `or end it: ${say(`placement revert-test ${name}`)}`,
       ],
     });
   if (plan?.clusters.includes(cluster) === false)
-    throw new CliError(`"${cluster}" is no cluster of ${name}; it has ${plan.clusters.join(' and ')}`);
+    throw new CliError(`"${cluster}" is not a cluster of ${name}; its clusters are ${plan.clusters.join(' and ')}`);
   return { action: verb === 'relocate' ? 'Relocate' : 'Failover', cluster, dryRun: verb === 'test' };
 }
 
@@ -108,11 +107,11 @@ async function intentOf(
   const { control, hub, key } = opened;
   const home = homeOf(control) ?? '';
   const clusters = planOf(control)?.clusters ?? [cluster];
-  // Whoever may move one application need not be allowed to read clusters.
+  // A user who can move an application may not have permission to read ManagedClusters.
   const answerOf = (name: string): Promise<string> =>
     hub.kube.get<ManagedCluster>({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }).then(
-      (found) => (isHeard(found) ? HEARD : 'does not answer'),
-      () => 'cannot be looked at',
+      (found) => (isHeard(found) ? HEARD : 'unavailable'),
+      () => 'cannot be read',
     );
   const answers = new Map(
     await Promise.all(clusters.map(async (name) => [name, await answerOf(name)] as const)),
@@ -126,21 +125,21 @@ async function intentOf(
     facts: [
       ...factsOf(opened),
       ...answers,
-      ['last sync', synced === undefined ? 'none is known' : `${synced} (${age(synced, context.now())} ago)`],
+      ['last sync', synced === undefined ? 'unknown' : `${synced} (${age(synced, context.now())} ago)`],
       ['lost', lossOf(verb, control, cluster)],
     ],
     warnings: [
       ...(isLeaving && answers.get(home) === HEARD
-        ? [`the hub has not missed ${home} yet; if it is well, a relocate would lose nothing`]
+        ? [`the hub still considers ${home} available; if it is healthy, a relocate would lose no data`]
         : []),
       ...(isLeaving && synced === undefined
-        ? [`unless both share one storage, the copy on ${cluster} may be old or incomplete`]
+        ? [`unless both clusters share storage, the copy on ${cluster} may be stale or incomplete`]
         : []),
       ...needed
-        .filter((name) => answers.get(name) === 'does not answer')
-        .map((name) => `it waits until ${name} answers`),
+        .filter((name) => answers.get(name) === 'unavailable')
+        .map((name) => `the move will wait until ${name} is available`),
       ...(peer?.status === 'False' && control.spec.dryRun !== true
-        ? [`the peer is not ready, so it may have to wait: ${oneLine(peer.message ?? '')}`]
+        ? [`the peer is not ready, so the move may have to wait: ${oneLine(peer.message ?? '')}`]
         : []),
     ],
   };
@@ -159,14 +158,14 @@ function lossOf(verb: MoveVerb, control: DRPlacementControl, cluster: string): s
   const other = plan?.clusters.find((name) => name !== cluster) ?? 'the other cluster';
   switch (verb) {
     case 'failover':
-      return `what ${other} has written since the last sync`;
+      return `data written on ${other} since the last sync`;
     case 'relocate':
-      return 'nothing; the application is stopped while it moves';
+      return 'none; the application is stopped while it moves';
     case 'test':
-      return 'nothing; but nothing is replicated while the test runs';
+      return 'none, but replication is paused while the test runs';
     case 'promote':
-      return `what ${other} has written since ${plan?.before.lastGroupSyncTime ?? 'the test began'}`;
+      return `data written on ${other} since ${plan?.before.lastGroupSyncTime ?? 'the test began'}`;
     case 'revert-test':
-      return `what the test copy on ${other} has written`;
+      return `data written by the test copy on ${other}`;
   }
 }

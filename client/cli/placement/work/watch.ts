@@ -10,14 +10,14 @@ import { oneLine } from '../../core/render/text.js';
 import { openControl, phaseOf, type Opened } from '../control.js';
 import { startLines } from './lines.js';
 
-/** Follows what the spec of a DRPlacementControl asks for. */
+/** Watches the move that a DRPlacementControl's spec requests. */
 export const watch = async (
   context: CommandContext,
   name: string,
   options: { until?: Until },
 ): Promise<number> => watchOpened(context, await openControl(context, name), options);
 
-/** Prints a line for each step and each wait. @returns the exit code */
+/** Prints a line for each step and each wait, and returns the exit code. */
 export async function watchOpened(
   context: CommandContext,
   { hub, key, control }: Opened,
@@ -39,11 +39,11 @@ export async function watchOpened(
       interrupt.signal,
     )) {
       if (event.kind === 'deleted') {
-        out(`${key.name} is deleted`);
+        out(`${key.name} was deleted`);
         return control.metadata.deletionTimestamp === undefined ? EXIT.runFailed : EXIT.ok;
       }
       if (event.kind === 'unreachable') {
-        note(`the hub does not answer, trying again: ${event.message}`);
+        note(`the hub is unreachable, retrying: ${event.message}`);
         continue;
       }
       const { object } = event;
@@ -53,7 +53,7 @@ export async function watchOpened(
         return state.reason === 'WaitForUser' ? EXIT.waits : EXIT.runFailed;
       }
       if (state.kind === 'done') {
-        const where = move.dryRun ? `is tested on ${move.cluster}` : `runs on ${homeOf(object) ?? ''}`;
+        const where = move.dryRun ? `is being tested on ${move.cluster}` : `runs on ${homeOf(object) ?? ''}`;
         print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${phaseOf(object)}`);
         return EXIT.ok;
       }
@@ -64,6 +64,6 @@ export async function watchOpened(
     lines.stop();
     interrupt.dispose();
   }
-  note(`stopped watching; it goes on: ${context.say(`placement watch ${key.name}`)}`);
+  note(`stopped watching; the move continues: ${context.say(`placement watch ${key.name}`)}`);
   return EXIT.interrupted;
 }
