@@ -1,4 +1,7 @@
-/** Leases that keep conflicting migrations apart, across replicas and restarts (M2.2). They do not expire. */
+/**
+ * Leases that stop conflicting migrations from running together, across replicas and restarts (M2.2). They never
+ * expire.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { leaseName, leaseOf, readLease, type Holder, type Lease } from '../../api/migration/lease.js';
@@ -6,20 +9,19 @@ import { MARK } from '../../api/migration/names.js';
 import type { KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, isConflict } from '../../kube/error.js';
 
-/** The locks of an installation. */
 export interface Locks {
   /**
-   * Takes all of them, or none while another migration holds one. Whoever loses a race half way keeps what it has, and asks
-   * again: all take them in the same order, so nobody waits in a circle.
+   * Acquires all the locks, or none if another migration holds any of them. A caller that loses a race partway keeps
+   * the locks it has and tries again. All callers acquire locks in the same order, so they cannot deadlock.
    *
-   * @returns who is in the way; undefined when all are held
+   * @returns a description of the blocker, or undefined if all the locks are held
    */
   acquire(resources: readonly string[], holder: Holder): Promise<string | undefined>;
   holdsAny(holder: Holder): Promise<boolean>;
   release(holder: Holder): Promise<void>;
 }
 
-/** Makes the locks. @param options.isDead whether a holder will never act again, so that its locks may be broken */
+/** @param options.isDead whether a holder will never act again, in which case its locks may be broken */
 export function createLocks(options: {
   kube: Pick<KubeClient, 'list' | 'create' | 'delete'>;
   namespace: Promise<string>;

@@ -10,11 +10,11 @@ import type { MigrationDeps } from './deps.js';
 import { hasEnded } from './state.js';
 import { applyUpdate } from './write.js';
 
-/** How runs get into status. Only the run in a migration's record speaks for it. */
+/** Mirrors runs into status. Only the run named in a migration's record may update that migration. */
 export function createMigrationMirror(deps: MigrationDeps): Omit<MirrorRow, 'heard'> {
   const { cluster, kube, locks, migrations, runs } = deps;
 
-  /** Undefined when the migration is gone, or this epoch of it is over. */
+  /** Returns undefined if the migration is gone or this epoch has ended. */
   async function find({
     object: { namespace, name, uid },
     epoch,

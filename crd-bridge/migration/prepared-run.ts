@@ -14,7 +14,7 @@ import { hasEnded, objectRefOf, workflowIdOf } from './state.js';
 import { PROGRESSING, withConditions } from './status.js';
 import { announce, writeStatus } from './write.js';
 
-/** The run of an epoch that has its locks and its record. */
+/** Prepares the run of an epoch that already has its locks and its record. */
 export async function preparedRun(
   deps: MigrationDeps,
   migration: Migration,
@@ -26,7 +26,7 @@ export async function preparedRun(
   const workflowId = workflowIdOf(cluster, migration);
   const spec = { ...migration.spec, from, to };
   const { signer, publicKeys } = await deps.voucherKeys();
-  // Status lags: a run that was terminated or lost may have come further than it shows.
+  // Status lags behind the run, so a terminated or lost run may have progressed further than status shows.
   const failedIn = (['Initializing', 'Deploying'] as const).find(
     (stage) =>
       conditionOf(migration, STAGES[stage].type)?.status === 'False' &&
@@ -65,7 +65,7 @@ export async function preparedRun(
         await cutShort(
           deps,
           migration,
-          `RunLost: somebody else has started a workflow under the id ${workflowId}`,
+          `RunLost: a workflow with ID ${workflowId} exists, but this bridge's installation did not start it`,
         );
         return false;
       }

@@ -1,7 +1,7 @@
-/** Whose turn it is (M2.1). This only orders; the locks exclude. */
+/** Decides which migration starts next (M2.1). The queue only orders migrations; the locks provide mutual exclusion. */
 import { pairResource } from '../../api/migration/lease.js';
 
-/** A migration that is live or waits. */
+/** A migration that is running or queued. */
 export interface Contender {
   /** `namespace/name` */
   key: string;
@@ -12,12 +12,12 @@ export interface Contender {
   isLive: boolean;
 }
 
-/** What a migration needs for itself: its pair of hubs, each hub in its role, or everything. */
+/** What a migration needs exclusive use of: its pair of hubs, each hub in its role, or everything. */
 export type Scope = 'pair' | 'roles' | 'global';
 
-/** What a migration holds while it runs. Two migrations conflict when they share one of these. */
+/** Returns the resources that a migration locks while it runs. Two migrations conflict if they share one. */
 export function resourcesOf({ from, to }: Pick<Contender, 'from' | 'to'>, scope: Scope): string[] {
-  // Always the pair too, so that a change of scope never lets two migrations of one pair run.
+  // Always lock the pair too, so that changing the scope never lets two migrations of one pair run together.
   const pair = pairResource({ from, to });
   switch (scope) {
     case 'pair':
@@ -33,9 +33,9 @@ const byAge = (a: Contender, b: Contender): number =>
   `${a.created} ${a.key}` < `${b.created} ${b.key}` ? -1 : 1;
 
 /**
- * What a migration waits for; undefined when it may start.
+ * Describes what a migration is waiting for, or returns undefined if it may start.
  *
- * @param others all other migrations that are live or wait
+ * @param others all other running or queued migrations
  */
 export function waitsFor(
   own: Contender,
@@ -49,9 +49,9 @@ export function waitsFor(
   const ahead = [...live, ...older];
   const blocker = ahead.findLast((other) => conflict(own, other));
   if (blocker !== undefined) return `migration ${blocker.key}`;
-  // Older ones that could start keep their places, or a stream of new ones would starve them.
+  // Older migrations that could start keep their slots, or a stream of new ones would starve them.
   const ready = older.filter((one) => ahead.find((other) => conflict(one, other)) === one);
   return live.length + ready.length >= maxLive
-    ? `a free place: at most ${maxLive} migrations run at once`
+    ? `a free slot: at most ${maxLive} migrations run concurrently`
     : undefined;
 }

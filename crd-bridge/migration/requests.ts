@@ -1,4 +1,4 @@
-/** A person's request for a further rollback or cleaning (M6.4). */
+/** Handles a user's request to retry a rollback or cleanup (M6.4). */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { cutText } from '../../api/core/text.js';
 import { MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
@@ -8,9 +8,9 @@ import type { MigrationDeps } from './deps.js';
 import { hasEnded, requestOf } from './state.js';
 
 /**
- * Takes the request off, unless the migration has changed its state since it was judged.
+ * Removes the request annotation, unless the migration's state has changed since the request was evaluated.
  *
- * @param ignoredBecause absent: it is being carried out
+ * @param ignoredBecause why the request is ignored; absent if it is being executed
  */
 export async function dropRequest(
   { writer, migrations, events }: MigrationDeps,
@@ -21,12 +21,12 @@ export async function dropRequest(
   if (request === undefined) return;
   const written = await writer.metadata(migrations, refOf(migration), (current) => {
     const { [MIGRATION_ANNOTATIONS.request]: present, ...annotations } = current.metadata.annotations ?? {};
-    // A cancel was meant for the epoch before.
+    // Any cancel annotation was meant for the previous epoch.
     if (ignoredBecause === undefined) delete annotations[ANNOTATIONS.cancel];
     return present === request && hasEnded(current) === hasEnded(migration) ? { annotations } : undefined;
   });
   if (ignoredBecause === undefined || written.kind !== 'written') return;
-  const message = `request "${cutText(request, 40, '…')}" is ignored: ${ignoredBecause}`;
+  const message = `request "${cutText(request, 40, '…')}" was ignored: ${ignoredBecause}`;
   events.record(migration, {
     type: 'Warning',
     action: 'Migrate',

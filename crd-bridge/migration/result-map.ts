@@ -12,7 +12,10 @@ import { objectRefOf } from './state.js';
 
 type ConfigMap = KubeObject & { data?: Record<string, string> };
 
-/** `isForeign`: no migration owns it. One that a deleted migration of this name has left is replaced. */
+/**
+ * `isForeign` means that no migration owns the ConfigMap. One left by a deleted migration with the same name is
+ * replaced.
+ */
 async function find(
   kube: KubeClient,
   migration: Migration,
@@ -27,15 +30,17 @@ async function find(
   };
 }
 
-/** Whether somebody else's ConfigMap has the migration's name. */
+/** Whether an unrelated ConfigMap already has the migration's name. */
 export const isResultNameTaken = async (kube: KubeClient, migration: Migration): Promise<boolean> =>
   (await find(kube, migration)).isForeign;
 
-/** The results that were written so far. */
 export const loadResults = async (kube: KubeClient, migration: Migration): Promise<ClusterResults> =>
   readResults((await find(kube, migration)).data);
 
-/** Adds results. A namespace that is being deleted takes no ConfigMap, and the run must end all the same (M6.2). */
+/**
+ * Adds results. A terminating namespace rejects new ConfigMaps, which is ignored because the run must still be able to
+ * end (M6.2).
+ */
 export async function saveResults(
   kube: KubeClient,
   migration: Migration,

@@ -1,4 +1,6 @@
-/** Admission of migrations. It fails open, so the bridge checks the same again before a start. */
+/**
+ * Admission review for migrations. The webhook fails open, so the bridge repeats these checks before starting a run.
+ */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import { RECORD_ANNOTATIONS } from '../../api/migration/run-record.js';
@@ -18,7 +20,6 @@ import type { MigrationDeps } from './deps.js';
 import { loadResults } from './result-map.js';
 import { hasEnded } from './state.js';
 
-/** Makes the review. */
 export function createMigrationReview({ config, kube }: Pick<MigrationDeps, 'config' | 'kube'>): KindReview {
   const served = config['migration-namespaces'];
   return {
@@ -33,7 +34,7 @@ export function createMigrationReview({ config, kube }: Pick<MigrationDeps, 'con
           open.length === 0
             ? []
             : [
-                `deleting undoes nothing, and work is left for ${firstFive(open)}; see "By hand" under "Moving clusters between hubs" in the Drover manual`,
+                `deleting the migration undoes nothing, and work is still pending for ${firstFive(open)}; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
               ],
         );
       }
@@ -43,7 +44,7 @@ export function createMigrationReview({ config, kube }: Pick<MigrationDeps, 'con
       if (phase !== 'Pending' && canonicalJson(old?.spec) !== canonicalJson(migration.spec))
         return refusedBy({
           reason: 'ResourceInvalid',
-          message: `spec: cannot change once the migration is ${phase}; create a new migration`,
+          message: `spec: cannot be changed once the migration is ${phase}; create a new migration`,
         });
       return responseTo(validateMigration(migration.spec));
     },
@@ -66,6 +67,6 @@ function stamp({ object, oldObject, user }: ReviewRequest): ReviewResponse {
     ? allowed()
     : refusedBy({
         reason: 'Forbidden',
-        message: `annotation ${changed} is Drover's record and cannot be changed`,
+        message: `annotation ${changed} is managed by Drover and cannot be changed`,
       });
 }

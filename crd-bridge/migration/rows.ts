@@ -22,7 +22,7 @@ import { tidy, warn } from './write.js';
 
 const RETRY_MS = 5000;
 
-/** The row of migrations, where `--systems` names them. */
+/** Creates the migration controller if `--systems` includes `migration`. */
 export function migrationRows(services: Services): Row[] {
   const { config, kube } = services;
   if (!config.systems.includes('migration')) return [];
@@ -61,7 +61,10 @@ export function migrationRows(services: Services): Row[] {
   ];
 }
 
-/** Leaves alone what is not ours to begin (M2.6), and keeps annotations right. What we have begun, we finish. */
+/**
+ * Skips migrations that this bridge must not start (M2.6), and keeps annotations up to date. A migration that has
+ * already started is always finished.
+ */
 async function around(
   deps: MigrationDeps,
   migration: Migration,
@@ -87,14 +90,14 @@ async function around(
   return reconcile();
 }
 
-/** Agents are installed with the public key, so it has to exist before the first migration. */
+/** Agents are installed with the public key, so it must exist before the first migration. */
 async function createKeys({ voucherKeys, log }: MigrationDeps, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
       await voucherKeys();
       return;
     } catch (error) {
-      log.warn({ err: error }, 'cannot read or create the key of vouchers; trying again');
+      log.warn({ err: error }, 'cannot read or create the token signing key; retrying');
       await pause(RETRY_MS, signal);
     }
   }

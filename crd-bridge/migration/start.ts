@@ -1,11 +1,11 @@
 /**
- * From an object to its run.
+ * Starts the run for a migration.
  *
- * | a crash after | leaves | and the next reconcile |
+ * | A crash after | leaves | and the next reconcile |
  * |---|---|---|
- * | finalizer, locks | a migration that waits and holds its locks | finds its own, and does not queue again |
- * | phase and record, in one write | a live migration without a run, maybe with its request | takes the request off, and starts |
- * | the start | a run that is not confirmed; its updates are retried | adopts it by its voucher |
+ * | the finalizer and locks | a queued migration that holds its locks | finds its own locks and does not queue again |
+ * | the phase and record (one write) | a live migration with no run, possibly with its request | removes the request and starts the run |
+ * | the workflow start | an unconfirmed run, whose updates are retried | adopts the run after verifying its signed token |
  */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
@@ -31,11 +31,14 @@ import { epochOf, hasEnded, isAtRest, isLive, objectRefOf, pairOf, requestOf } f
 import { begun, stageCondition, withConditions } from './status.js';
 import { foreignFinalizers, refuse, writeStatus } from './write.js';
 
-/** The end of another migration wakes those that wait. This is for locks that are freed without one. */
+/**
+ * Queued migrations are enqueued when another migration ends. This delay covers locks that are released in any other
+ * way.
+ */
 const WAIT: StartDecision = { kind: 'wait', ms: 5000 };
 const MAX_PROBLEMS = 5;
 
-/** Does all that comes before the start of an epoch. */
+/** Does everything that must happen before an epoch starts. */
 export async function prepareStart(deps: MigrationDeps, migration: Migration): Promise<StartDecision> {
   if (!isLive(migration) && (await turnDown(deps, migration))) return { kind: 'refused' };
   const links = await readLinks(deps, migration);
@@ -46,7 +49,11 @@ export async function prepareStart(deps: MigrationDeps, migration: Migration): P
   return { kind: 'start', prepared: await preparedRun(deps, live, { record, links }) };
 }
 
-/** Refuses a new migration, or ignores a request. @returns whether it did */
+/**
+ * Rejects an invalid new migration, or ignores a request that does not apply.
+ *
+ * @returns whether it did either
+ */
 async function turnDown(deps: MigrationDeps, migration: Migration): Promise<boolean> {
   if (hasEnded(migration)) {
     const why = whyIgnored(requestOf(migration), migration, await loadResults(deps.kube, migration));
@@ -64,13 +71,13 @@ async function objectionTo({ kube }: MigrationDeps, migration: Migration): Promi
     (metadata.annotations?.[ANNOTATIONS.stamp] ?? metadata.uid) !== metadata.uid ||
     restoreKey(metadata) !== undefined
   )
-    return 'RestoredCopy: this is a copy of an earlier migration; if that had not ended and its run is lost, clusters may be half moved: see "By hand" under "Moving clusters between hubs" in the Drover manual; otherwise create a new one without its labels and annotations';
+    return 'RestoredCopy: this is a copy of an earlier migration; if that migration had not ended and its run is lost, clusters may be partly migrated: see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual; otherwise create a new migration without its labels and annotations';
   if ((status?.phase ?? 'Pending') !== 'Pending')
-    return `AbandonedByPreviousController: another controller has left it in ${status?.phase}; check hubAcceptsClient of its clusters on both hubs, then remove its KlusterletConfig, bootstrap Secret, bindings and ManagedServiceAccount; see "By hand" under "Moving clusters between hubs" in the Drover manual`;
+    return `AbandonedByPreviousController: another controller left this migration in ${status?.phase}; check hubAcceptsClient of its clusters on both hubs, then remove its KlusterletConfig, bootstrap Secret, bindings and ManagedServiceAccount; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`;
   const errors = errorsOf(validateMigration(spec));
   if (errors.length > 0) return describeProblems(errors.slice(0, MAX_PROBLEMS));
   return (await isResultNameTaken(kube, migration))
-    ? `ConfigMap ${keyOf(migration)} belongs to somebody else, and the result needs that name; give the migration another one`
+    ? `ConfigMap ${keyOf(migration)} already exists, and the results need that name; use a different name for the migration`
     : undefined;
 }
 
@@ -81,13 +88,17 @@ async function readLinks({ kube }: MigrationDeps, migration: Migration): Promise
       await Promise.all([from, to].map((name) => kube.get<HubObject>({ ...HUB_KINDS.cluster, name }))),
     );
   } catch (error) {
-    // Validating says that this is no global hub.
+    // The Validating stage reports that this cluster is not a global hub.
     if (isKindMissing(error)) return linksOf([]);
     throw error;
   }
 }
 
-/** Begins the next epoch if it is the migration's turn. @returns the migration as it is then */
+/**
+ * Begins the next epoch if it is the migration's turn.
+ *
+ * @returns the updated migration
+ */
 async function begin(
   deps: MigrationDeps,
   migration: Migration,
@@ -125,7 +136,7 @@ function nextRecord(migration: Migration): RunRecord {
   return { ...record, operation: requestOf(migration) === 'clean' ? 'Clean' : 'Rollback', endsIn: phase };
 }
 
-/** @returns what the migration waits for; undefined once it holds its locks */
+/** @returns what the migration is waiting for, or undefined once it holds its locks */
 async function takeTurn(
   { config, locks, migrations }: MigrationDeps,
   migration: Migration,
@@ -145,7 +156,7 @@ async function takeTurn(
     .filter(
       (other) => keyOf(other) !== keyOf(migration) && !isAtRest(other) && (isLive(other) || waits(other)),
     );
-  // An agent that takes CloudEvents serves one migration at a time in each role.
+  // An agent that uses CloudEvents serves only one migration at a time in each role.
   const scope =
     config['migration-queue'] === 'pair' && links.events !== undefined ? 'roles' : config['migration-queue'];
   const holder = { ...objectRefOf(migration), epoch: epochOf(migration) };

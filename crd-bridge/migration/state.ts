@@ -1,4 +1,4 @@
-/** What the bridge reads from a migration. All of it is pure. */
+/** Pure functions that derive state from a migration. */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
 import { recordOf } from '../../api/migration/run-record.js';
@@ -7,45 +7,47 @@ import { isEndPhase } from '../../api/migration/stages.js';
 import type { ObjectRef } from '../../workflows/core/contract.js';
 import { migrationWorkflowId } from '../../workflows/migration/contract.js';
 
-/** Names a migration towards its run. */
+/** The reference by which a run identifies its migration. */
 export const objectRefOf = ({ metadata: { namespace = '', name, uid = '' } }: Migration): ObjectRef => ({
   namespace,
   name,
   uid,
 });
 
-/** The request on a migration, as it was written (M6.4). */
+/** Returns the unvalidated value of the request annotation (M6.4). */
 export const requestOf = ({ metadata }: Migration): string | undefined =>
   metadata.annotations?.[MIGRATION_ANNOTATIONS.request];
 
-/** Whether it is Completed or Failed. */
 export const hasEnded = ({ status }: Migration): boolean => isEndPhase(status?.phase);
 
-/** Whether it has ended and no further epoch is asked for. */
+/** Whether the migration has ended and no further epoch is requested. */
 export const isAtRest = (migration: Migration): boolean =>
   hasEnded(migration) &&
   (requestOf(migration) === undefined || migration.metadata.deletionTimestamp !== undefined);
 
-/** Whether an epoch has begun and not ended. */
+/** Whether an epoch is in progress. */
 export const isLive = (migration: Migration): boolean =>
   !hasEnded(migration) && recordOf(migration) !== undefined;
 
-/** The epoch that is live, or else the one that would begin next. */
+/** Returns the epoch in progress, or else the one that would start next. */
 export const epochOf = (migration: Migration): number =>
   (recordOf(migration)?.epoch ?? 0) + (isLive(migration) ? 0 : 1);
 
-/** Workflow id of {@link epochOf}. */
+/** Returns the workflow ID for {@link epochOf}. */
 export const workflowIdOf = (cluster: string, migration: Migration): string =>
   migrationWorkflowId(cluster, objectRefOf(migration), epochOf(migration));
 
-/** Its hubs. From the start on the record says them, whatever is done to the spec. */
+/**
+ * Returns the source and target hubs. Once the migration has started, they come from the run record, regardless of
+ * later changes to the spec.
+ */
 export function pairOf(migration: Migration): { from: string; to: string } {
-  // Global Hub's own definition lets an object in without a spec.
+  // Global Hub's own CRD admits objects without a spec.
   const { from, to } = { ...migration.spec, ...recordOf(migration) };
   return { from, to };
 }
 
-/** The annotations that repeat its record, as far as they are missing or were changed (M1.2). */
+/** Returns the correct values of any run record annotations that are missing or were changed (M1.2). */
 export function staleAnnotations(cluster: string, migration: Migration): Record<string, string> {
   const record = recordOf(migration);
   if (record?.runId === undefined) return {};

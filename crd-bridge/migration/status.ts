@@ -1,4 +1,4 @@
-/** Status as a projection of what the run says. All of it is pure. */
+/** Pure functions that project a run's updates into status. */
 import { conditionOf, recordCondition, type RunRecord } from '../../api/migration/run-record.js';
 import type { MigrationStatus } from '../../api/migration/schema.js';
 import { isEndPhase, PHASES, STAGES, type Stage } from '../../api/migration/stages.js';
@@ -7,7 +7,7 @@ import { setCondition, type ConditionUpdate } from '../core/conditions.js';
 
 type Status = MigrationStatus | undefined;
 
-/** Sets conditions. Their times move only when they change. */
+/** Sets conditions. A condition's timestamps change only when the condition does. */
 export function withConditions(
   status: Status,
   updates: readonly ConditionUpdate[],
@@ -25,7 +25,6 @@ export function withConditions(
   return { phase: 'Pending', ...status, conditions };
 }
 
-/** The condition of a stage. */
 export function stageCondition(stage: Stage, { reason, message }: StageState): ConditionUpdate {
   const { type, done } = STAGES[stage];
   return reason === 'Done'
@@ -33,15 +32,14 @@ export function stageCondition(stage: Stage, { reason, message }: StageState): C
     : { type, status: 'False', reason, message };
 }
 
-/** Condition Progressing while nothing is in the way. */
+/** The Progressing condition when nothing is blocking the run. */
 export const PROGRESSING: ConditionUpdate = {
   type: 'Progressing',
   status: 'True',
   reason: 'Running',
-  message: 'the run is under way',
+  message: 'the run is in progress',
 };
 
-/** The status with which an epoch begins. */
 export function begun(status: Status, record: RunRecord, now: string): MigrationStatus {
   const stages: Stage[] =
     record.operation === 'Rollback'
@@ -54,12 +52,15 @@ export function begun(status: Status, record: RunRecord, now: string): Migration
     PROGRESSING,
     { type: 'Finished', status: 'False', ...running },
     ...(record.epoch === 1 ? [{ type: 'Succeeded', status: 'Unknown' as const, ...running }] : []),
-    ...stages.map((stage) => stageCondition(stage, { reason: 'Waiting', message: 'not begun yet' })),
+    ...stages.map((stage) => stageCondition(stage, { reason: 'Waiting', message: 'not started yet' })),
   ];
   return { ...withConditions(status, updates, now), phase: stages[0] };
 }
 
-/** Lays an update over status. Undefined for one that comes late: within an epoch, phases only advance and an end is final. */
+/**
+ * Merges an update into status. Returns undefined for a stale update: within an epoch, phases only advance and an end
+ * phase is final.
+ */
 export function merged(
   status: Status,
   update: Pick<MigrationUpdate, 'phase' | 'stages'>,
@@ -82,13 +83,13 @@ export function merged(
   return withConditions(next, isEndPhase(phase) ? verdict(next) : [PROGRESSING], now);
 }
 
-/** The first stage that has failed says why the migration has. */
+/** The first failed stage supplies the reason why the migration failed. */
 function verdict(status: MigrationStatus): ConditionUpdate[] {
   const stages = Object.values(STAGES).flatMap(({ type }) => conditionOf({ status }, type) ?? []);
   const failed = stages.find((stage) => stage.status === 'False' && stage.reason !== 'Waiting');
   const isCompleted = status.phase === 'Completed';
   const { reason, message } = isCompleted
-    ? { reason: 'Completed', message: 'all clusters have moved' }
+    ? { reason: 'Completed', message: 'all clusters have been migrated' }
     : (failed ??
       conditionOf({ status }, 'Succeeded') ?? { reason: 'Error', message: 'the migration has failed' });
   const finished = { reason: status.phase ?? 'Failed', message: 'the migration has ended' };
@@ -97,7 +98,7 @@ function verdict(status: MigrationStatus): ConditionUpdate[] {
   );
   return [
     ...unreached.map(() =>
-      stageCondition('Cleaning', { reason: 'Error', message: 'the run has ended before Cleaning' }),
+      stageCondition('Cleaning', { reason: 'Error', message: 'the run ended before Cleaning' }),
     ),
     { type: 'Succeeded', status: isCompleted ? 'True' : 'False', reason, message },
     { type: 'Finished', status: 'True', ...finished },

@@ -1,4 +1,4 @@
-/** The bridge's writes to a migration, and its Events. */
+/** The bridge's writes to a migration, including its Events. */
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
 import { recordOf } from '../../api/migration/run-record.js';
 import type { Migration, MigrationStatus } from '../../api/migration/schema.js';
@@ -11,7 +11,11 @@ import { saveResults } from './result-map.js';
 import { epochOf, isAtRest, objectRefOf, staleAnnotations } from './state.js';
 import { merged, withConditions } from './status.js';
 
-/** Projects status. @returns the migration as it is then; undefined when it is gone */
+/**
+ * Writes a status computed from the current object.
+ *
+ * @returns the updated migration, or undefined if it is gone
+ */
 export async function writeStatus(
   { writer, migrations }: MigrationDeps,
   migration: Migration,
@@ -26,7 +30,7 @@ export async function writeStatus(
   return written.kind === 'gone' ? undefined : written.object;
 }
 
-/** Sets one condition, unless the migration has come to rest. */
+/** Sets one condition, unless the migration is idle. */
 export async function showCondition(
   deps: MigrationDeps,
   migration: Migration,
@@ -37,7 +41,7 @@ export async function showCondition(
   );
 }
 
-/** Records a Warning Event, once for each epoch and message. */
+/** Records a Warning Event, once per epoch and message. */
 export function warn({ events }: MigrationDeps, migration: Migration, warning: Warning): void {
   events.record(migration, {
     type: 'Warning',
@@ -48,8 +52,9 @@ export function warn({ events }: MigrationDeps, migration: Migration, warning: W
 }
 
 /**
- * Writes what a run says. Of an end: ConfigMap, locks, status, and the finalizer last. After a crash between two of these the
- * migration is still live or still held, and the same call, or the next reconcile, does the rest.
+ * Writes a run's update. For a final update, the order is ConfigMap, locks, status, and the finalizer last. After a
+ * crash between any two, the migration is still live or still has its finalizer, so a retry of this call or the next
+ * reconcile does the rest.
  */
 export async function applyUpdate(
   deps: MigrationDeps,
@@ -65,11 +70,11 @@ export async function applyUpdate(
   await writeStatus(deps, migration, (current, now) =>
     epochOf(current) === epoch ? merged(current.status, update, now) : undefined,
   );
-  // One that is being deleted is let go by the controller, which first says what is left.
+  // For a terminating migration, the controller removes the finalizer after reporting any unfinished work.
   if (isEndPhase(phase) && migration.metadata.deletionTimestamp === undefined) await tidy(deps, migration);
 }
 
-/** Records the Event of a phase, or of the start. */
+/** Records the Event for a phase, or for the start of the migration. */
 export function announce({ events }: MigrationDeps, migration: Migration, reason: string): void {
   const message = reason === 'MigrationStarted' ? 'the migration has started' : `the migration is ${reason}`;
   events.record(migration, {
@@ -81,7 +86,7 @@ export function announce({ events }: MigrationDeps, migration: Migration, reason
   });
 }
 
-/** Ends a migration that has no run, unless another replica has just given it one. */
+/** Fails a migration that has no run, unless another replica has just started one. */
 export async function refuse(deps: MigrationDeps, migration: Migration, failure: Failure): Promise<void> {
   const end = {
     phase: 'Failed',
@@ -95,17 +100,17 @@ export async function refuse(deps: MigrationDeps, migration: Migration, failure:
   await deps.locks.release({ ...objectRefOf(migration), epoch: 1 });
 }
 
-/** The finalizers of others. */
+/** Returns the finalizers that belong to other controllers. */
 export const foreignFinalizers = ({ metadata }: Migration): string[] =>
   (metadata.finalizers ?? []).filter(
     (name) => name !== MIGRATION_FINALIZERS.own && name !== MIGRATION_FINALIZERS.inherited,
   );
 
-/** Whether a migration that is at rest still has a finalizer that only we would remove. */
+/** Whether an idle migration still has a finalizer that only the bridge would remove. */
 export const isHeldInVain = (migration: Migration): boolean =>
   isAtRest(migration) && foreignFinalizers(migration).length < (migration.metadata.finalizers?.length ?? 0);
 
-/** Restores the annotations that repeat the record, and lets a migration go that is at rest. */
+/** Restores the run record annotations, and removes the finalizer from an idle migration. */
 export async function tidy(
   { cluster, writer, migrations }: MigrationDeps,
   migration: Migration,

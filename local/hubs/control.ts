@@ -1,4 +1,4 @@
-/** The simulated hubs of a data dir, as the command line, the demo and tests handle them. */
+/** Controls the simulated hubs in a data directory. Used by the CLI, the demo and tests. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../kube/client.js';
 import { applyObject } from '../apply.js';
@@ -11,23 +11,26 @@ import { delayOf, KNOB_MAP, KNOBS, type Knobs } from './simulator/knobs.js';
 import type { Oracle } from './simulator/run.js';
 import { HUB_TYPES, type Thing } from './simulator/world.js';
 
-/** Hubs that are up. Clients act as administrators. */
+/** A handle to the running hubs. The clients have administrator permissions. */
 export interface HubControl {
   global: KubeClient;
   names: string[];
-  /** @throws Error for a hub that is not there */
+  /** @throws Error if there is no such hub */
   hub(name: string): KubeClient;
   oracle(): Promise<Oracle>;
-  /** Returns when their klusterlets work. A short lease makes a rollback quick, and costs a write each period. */
+  /**
+   * Resolves once the clusters' klusterlets are running. A short lease speeds up rollbacks but costs one write per
+   * period.
+   */
   addClusters(hub: string, names: readonly string[], options?: { leaseSeconds?: number }): Promise<void>;
-  /** Changes knobs of clusters or hubs, and returns when the simulator heeds them. */
+  /** Changes the delay settings of clusters or hubs, and resolves once the simulator has read them. */
   setKnobs(names: readonly string[], knobs: Knobs): Promise<void>;
 }
 
 const PATIENCE_MS = 180_000;
 const AT_ONCE = 25;
 
-/** @throws Error when the data dir has no hubs */
+/** @throws Error if the data directory has no hubs */
 export async function openHubs(dataDir: string): Promise<HubControl> {
   const paths = dataPaths(dataDir);
   const state = await readState(paths.state);
@@ -42,7 +45,7 @@ export async function openHubs(dataDir: string): Promise<HubControl> {
     ).json() as Promise<Oracle>;
   function hub(name: string): KubeClient {
     const client = clients[names.indexOf(name)];
-    if (client === undefined) throw new Error(`there is no hub "${name}"; there are: ${names.join(', ')}`);
+    if (client === undefined) throw new Error(`hub "${name}" not found; available hubs: ${names.join(', ')}`);
     return client;
   }
   return {
@@ -54,7 +57,7 @@ export async function openHubs(dataDir: string): Promise<HubControl> {
       const { clusters: known } = await oracle();
       const elsewhere = clusters.find((cluster) => Object.hasOwn(known, cluster) && known[cluster] !== name);
       if (elsewhere !== undefined)
-        throw new Error(`cluster ${elsewhere} exists already, and is not on ${name}`);
+        throw new Error(`cluster ${elsewhere} already exists and is not on ${name}`);
       for (let from = 0; from < clusters.length; from += AT_ONCE)
         await Promise.all(
           clusters.slice(from, from + AT_ONCE).map((cluster) => addCluster(hub(name), cluster, leaseSeconds)),
@@ -70,7 +73,7 @@ export async function openHubs(dataDir: string): Promise<HubControl> {
         ]),
       );
       await global.patch(KNOB_MAP, { data }, { kind: 'merge' });
-      await until('the simulator to read its knobs', async () => {
+      await until('the simulator to read its settings', async () => {
         const now = (await oracle()).knobs;
         return owners.every((name) => now[name] === data[name]);
       });
@@ -81,7 +84,7 @@ export async function openHubs(dataDir: string): Promise<HubControl> {
 function checkKnobs(knobs: Knobs): void {
   for (const [knob, value] of Object.entries(knobs)) {
     if (!Object.hasOwn(KNOBS, knob))
-      throw new Error(`there is no knob "${knob}"; there are: ${Object.keys(KNOBS).join(', ')}`);
+      throw new Error(`unknown setting "${knob}"; available settings: ${Object.keys(KNOBS).join(', ')}`);
     if (delayOf(value) === undefined)
       throw new Error(`${knob}="${value}" is neither a duration such as 5s nor "never"`);
   }
@@ -101,7 +104,7 @@ async function until(what: string, isReached: () => Promise<boolean>): Promise<v
   const end = Date.now() + PATIENCE_MS;
   while (!(await isReached())) {
     if (Date.now() > end)
-      throw new Error(`waited ${PATIENCE_MS / 1000} s for ${what}; see logs/hubs.log in the data dir`);
+      throw new Error(`timed out after ${PATIENCE_MS / 1000} s waiting for ${what}; see logs/hubs.log in the data directory`);
     await sleep(150);
   }
 }

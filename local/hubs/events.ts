@@ -1,4 +1,4 @@
-/** What carries CloudEvents between the gateway and the agents of local hubs. */
+/** Configures the CloudEvents transports between the gateway and the agents of local hubs. */
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,16 +6,16 @@ import type { DataPaths } from '../paths.js';
 import { writeJson, type PortName } from '../state.js';
 import type { LocalHub } from './hub.js';
 
-/** The file of `--kafka-config` or `--http-config` in a data dir. */
+/** Path of the `--kafka-config` or `--http-config` file in a data directory. */
 export const transportFile = ({ data }: DataPaths, transport: string): string =>
   join(data, `${transport}.json`);
 
-/** Writes those files for the gateway and for each agent. */
+/** Writes the transport files for the gateway and for each agent. */
 export async function writeTransportFiles(
   { paths, ports }: { paths: DataPaths; ports: Record<PortName, number> },
   hubs: readonly LocalHub[],
 ): Promise<void> {
-  // Derived, so that programs that run already keep working.
+  // The tokens are derived, not random, so that components that are already running keep working.
   const secret = await readFile(join(paths.pki, 'ca.key'));
   const peer = (hub: string, port: number): object => ({
     url: `http://127.0.0.1:${port}/`,

@@ -1,4 +1,4 @@
-/** One hub: an API server with its own authority and its own prefix in the global hub's etcd, and three controllers. */
+/** One local hub: an API server with its own CA and its own prefix in the global hub's etcd, plus three controllers. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
@@ -17,22 +17,22 @@ import { isAlive, readState, writeWhole, type State } from '../state.js';
 import { AGENT_NAMESPACE, hubDefinitions, hubObjects } from './objects.js';
 import { hubPaths } from './records.js';
 
-/** A hub whose API server serves. */
+/** A hub whose API server is running. */
 export interface LocalHub {
   name: string;
   paths: DataPaths;
   ports: Record<'apiserver' | 'hubAgent' | 'hubEvents', number>;
   runner: Runner;
   admin: KubeClient;
-  /** With the rights of deploy/migration/hub-agent, and no more. */
+  /** Has only the permissions in deploy/migration/hub-agent. */
   agentKubeconfig: string;
 }
 
 /**
- * Starts what does not run of a hub.
+ * Starts any of a hub's processes that are not running.
  *
- * @param global its etcd must serve
- * @param portOwners ports that are chosen and may not be in use yet, with whose they are
+ * @param global the global hub, whose etcd must be running
+ * @param portOwners the owner of each port that has been chosen but may not be in use yet
  */
 export async function startHub(
   name: string,
@@ -98,7 +98,7 @@ function withFlags(spec: ProcessSpec, flags: Record<string, string>): ProcessSpe
   const kept = spec.args.filter(
     (word, index) => !(word in flags) && !((spec.args[index - 1] ?? '') in flags),
   );
-  // Several API servers start at once.
+  // Triple the timeout, because several API servers start at once.
   return {
     ...spec,
     args: [...kept, ...Object.entries(flags).flat()],
@@ -106,7 +106,11 @@ function withFlags(spec: ProcessSpec, flags: Record<string, string>): ProcessSpe
   };
 }
 
-/** Writes a kubeconfig with the rights of a service account. @returns its file */
+/**
+ * Writes a kubeconfig that authenticates as a ServiceAccount.
+ *
+ * @returns the path of the file
+ */
 export async function writeAccountKubeconfig(
   paths: DataPaths,
   server: string,

@@ -1,4 +1,4 @@
-/** One Kafka broker on loopback. It is the only part of Drover that needs Java and Maven. */
+/** A single Kafka broker on loopback. This is the only part of Drover that needs Java and Maven. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -18,7 +18,7 @@ const JVM = ['-Xms96m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1
 /** Any 16 bytes in base64url. */
 const CLUSTER_ID = 'ZHJvdmVyLWxvY2FsLWthZg';
 
-/** For `doctor`. Their absence is no problem for anything else. */
+/** The `doctor` check for Java and Maven. It always passes, because nothing else needs them. */
 export function kafkaFinding(env: NodeJS.ProcessEnv): Finding {
   const missing = ['java', 'mvn'].filter(
     (name) => !(env['PATH'] ?? '').split(':').some((folder) => existsSync(join(folder, name))),
@@ -30,7 +30,7 @@ export function kafkaFinding(env: NodeJS.ProcessEnv): Finding {
   };
 }
 
-/** Starts the broker unless it runs, and creates the topics. */
+/** Starts the broker if it is not running, and creates the topics. */
 export async function startKafka(
   options: {
     paths: DataPaths;
@@ -42,7 +42,7 @@ export async function startKafka(
 ): Promise<void> {
   const { paths, ports, runner, progress } = options;
   const address = `127.0.0.1:${ports.kafka}`;
-  // Beside the hubs, and thrown away with them.
+  // Stored next to the hubs, and deleted with them.
   const folder = join(paths.root, 'clusters', '.kafka');
   const file = join(folder, 'server.properties');
   await writeWhole(
@@ -62,7 +62,7 @@ export async function startKafka(
   });
 }
 
-/** Asks for those that are missing. */
+/** Creates any missing topics, and returns whether they all existed already. */
 async function hasTopics(address: string, topics: readonly string[]): Promise<boolean> {
   const { Admin } = await import('@platformatic/kafka');
   const admin = new Admin({ clientId: 'drover-up', bootstrapBrokers: [address], retries: 0 });
@@ -97,7 +97,7 @@ share.coordinator.state.topic.replication.factor=1
 share.coordinator.state.topic.min.isr=1
 `;
 
-/** @returns the folder of the jars, in the cache */
+/** @returns the cache directory that holds the JAR files */
 async function fetchLibraries(progress: Progress): Promise<string> {
   const pom = join(packageRoot(), 'local', 'build', 'kafka', 'pom.xml');
   const folder = join(
@@ -123,7 +123,7 @@ async function fetchLibraries(progress: Progress): Promise<string> {
     await reported(
       progress,
       'kafka',
-      'fetching it with Maven',
+      'downloading with Maven',
       () => mustRun('mvn', args),
       () => 'fetched',
     );
@@ -137,7 +137,7 @@ async function fetchLibraries(progress: Progress): Promise<string> {
 async function mustRun(command: string, args: string[]): Promise<void> {
   await run(command, args).catch((error: Error & { stdout?: string }) => {
     throw new Error(
-      `Kafka needs ${NEEDS}, and ${command} has failed: ${(error.stdout || error.message).slice(0, 1000)}`,
+      `Kafka needs ${NEEDS}, and ${command} failed: ${(error.stdout || error.message).slice(0, 1000)}`,
       { cause: error },
     );
   });

@@ -1,4 +1,4 @@
-/** What makes a bare API server look like a hub, or like the global hub. */
+/** The objects that turn a bare API server into a hub or the global hub. */
 import type { TypedObject } from '../../kube/object.js';
 import { systemNamespace } from '../system-namespace.js';
 import { ACCOUNT_NAMESPACE } from './simulator/fleet.js';
@@ -11,7 +11,7 @@ const ADDON = { apiVersion: `addon.${OCM}/v1alpha1`, kind: 'ManagedClusterAddOn'
 /** Namespace of the agent on a hub, as in deploy/migration/hub-agent. */
 export const AGENT_NAMESPACE = 'multicluster-global-hub-agent';
 
-/** A definition that has the names of a kind and takes any spec and status. */
+/** Builds a minimal CRD that has the kind's names and accepts any spec and status. */
 export function thinDefinition(
   { apiVersion, kind }: { apiVersion: string; kind: string },
   scope: 'Cluster' | 'Namespaced' = 'Namespaced',
@@ -40,7 +40,7 @@ export function thinDefinition(
           name: version,
           served: true,
           storage: true,
-          // No scheduler runs here: whoever creates a decision writes its status with it.
+          // No placement scheduler runs here, so the client that creates a PlacementDecision also writes its status.
           ...(kind !== 'PlacementDecision' && { subresources: { status: {} } }),
           ...(kind === 'ManagedCluster' && { additionalPrinterColumns: columns }),
           schema: { openAPIV3Schema: { type: 'object', properties: { spec: anything, status: anything } } },
@@ -52,7 +52,6 @@ export function thinDefinition(
 
 const namespace = (name: string): TypedObject => ({ ...HUB_TYPES.namespace, metadata: { name } });
 
-/** The kinds of a hub. */
 export const hubDefinitions = (): TypedObject[] => [
   ...[HUB_TYPES.cluster, HUB_TYPES.config, HUB_TYPES.manager].map((type) => thinDefinition(type, 'Cluster')),
   ...[
@@ -64,7 +63,7 @@ export const hubDefinitions = (): TypedObject[] => [
   ].map((type) => thinDefinition(type)),
 ];
 
-/** What every hub has. */
+/** The objects that every hub starts with. */
 export const hubObjects = (): TypedObject[] => [
   ...['multicluster-engine', ACCOUNT_NAMESPACE].map(namespace),
   { ...HUB_TYPES.manager, metadata: { name: 'cluster-manager' }, spec: { registrationConfiguration: {} } },
@@ -83,14 +82,13 @@ export const hubObjects = (): TypedObject[] => [
   },
 ];
 
-/** The kinds of the global hub. */
 export const globalDefinitions = (): TypedObject[] => [
   thinDefinition(HUB_TYPES.cluster, 'Cluster'),
   thinDefinition(ADDON),
   thinDefinition(MANAGED_ACCOUNT),
 ];
 
-/** What the global hub has. */
+/** The objects that the global hub starts with. */
 export const globalObjects = (): TypedObject[] => [
   namespace('multicluster-global-hub'),
   {
@@ -100,7 +98,7 @@ export const globalObjects = (): TypedObject[] => [
   },
 ];
 
-/** What the global hub knows of one hub. */
+/** The objects that register a hub with the global hub. */
 export const hubRegistration = (
   name: string,
   { url, annotations }: { url: string; annotations: Record<string, string> },
@@ -125,7 +123,7 @@ export const hubRegistration = (
   },
 ];
 
-/** A managed cluster on its hub. The simulator gives it a klusterlet. */
+/** The objects of a managed cluster on its hub. The simulator adds the klusterlet. */
 export const clusterObjects = (name: string, leaseDurationSeconds: number): TypedObject[] => [
   namespace(name),
   { ...ADDON_CONFIG, metadata: { namespace: name, name }, spec: { searchCollector: { enabled: true } } },

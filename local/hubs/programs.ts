@@ -7,7 +7,9 @@ import type { Runner } from '../runner.js';
 
 const FILES = { hubAgent: 'hub-agent', hubSimulator: 'hubs', gateway: 'gateway' } as const;
 
-/** Makes sure that one of the programs around hubs runs. One that runs with other arguments is started anew. */
+/**
+ * Ensures that a hub agent, the simulator or the gateway is running. A process with different arguments is restarted.
+ */
 export async function ensureProgram(
   { runner, paths }: { runner: Runner; paths: DataPaths },
   name: keyof typeof FILES,
@@ -32,6 +34,5 @@ export async function ensureProgram(
   await runner.ensure(spec);
 }
 
-/** Flags and their values as arguments. */
 export const flags = (values: Record<string, string | number>): string[] =>
   Object.entries(values).flatMap(([name, value]) => [`--${name}`, String(value)]);

@@ -1,13 +1,14 @@
-/** Keys that need a look, now or later. */
+/** Enqueues a key to be reconciled, immediately or after a delay. */
 export type Agenda = (key: string, afterMs?: number) => void;
 
 const MAX_RUNNING = 16;
 const RETRY_MS = 500;
 
 /**
- * Works on a few keys at once, never twice on the same, and again after an error.
+ * Creates a work queue with limited concurrency. It never processes the same key concurrently, and retries after an
+ * error.
  *
- * @param clock.after sets a timer, and returns what cancels it
+ * @param clock.after sets a timer and returns a function that cancels it
  */
 export function createAgenda(
   work: (key: string) => Promise<void>,

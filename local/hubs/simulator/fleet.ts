@@ -11,18 +11,25 @@ import {
   type World,
 } from './world.js';
 
-/** Where the add-on keeps ServiceAccounts on a hub. */
+/** The namespace in which the add-on creates ServiceAccounts on a hub. */
 export const ACCOUNT_NAMESPACE = 'open-cluster-management-agent-addon';
 
-/** All clusters and hubs. Each call does what is due, and may be repeated; calls for one name must not overlap. */
+/**
+ * All simulated clusters and hubs. Each call does the work that is due and is idempotent. Calls for the same name must
+ * not overlap.
+ */
 export interface Fleet {
   klusterlets: ReadonlyMap<string, Klusterlet>;
   reconcileCluster(name: string): Promise<void>;
-  /** The add-on that serves ManagedServiceAccounts. @returns whether it has to be called again */
+  /**
+   * Simulates the add-on that serves ManagedServiceAccounts.
+   *
+   * @returns whether it must be called again
+   */
   reconcileAccount(hub: SimulatedHub, name: string): Promise<boolean>;
 }
 
-/** A fleet. A ManagedCluster that is accepted and has no klusterlet yet gets one, as by automatic import. */
+/** Creates a fleet. An accepted ManagedCluster without a klusterlet gets one, as with automatic import. */
 export function createFleet(world: World): Fleet {
   const klusterlets = new Map<string, Klusterlet>();
 
@@ -39,7 +46,7 @@ export function createFleet(world: World): Fleet {
       klusterlet.hub === undefined &&
       world.hubs.every((hub) => hub.cached('cluster', name) === undefined)
     ) {
-      world.violation(name, 'no hub has it any more');
+      world.violation(name, 'it no longer exists on any hub');
       klusterlets.delete(name);
     }
   }
@@ -47,7 +54,7 @@ export function createFleet(world: World): Fleet {
   return {
     klusterlets,
     async reconcileCluster(name) {
-      // One hub that is away must not stop the other, or the klusterlet.
+      // An unavailable hub must not block the other hubs or the klusterlet.
       const controllers = world.hubs.map((hub) =>
         runHubControllers(world, hub, name, klusterlets.get(name)?.hub === hub),
       );
@@ -78,7 +85,7 @@ const accountKey = (name: string): { apiVersion: string; kind: string; namespace
   name,
 });
 
-/** @returns whether the token is there */
+/** @returns whether the token exists */
 async function issueToken(world: World, hub: SimulatedHub, { metadata }: Thing): Promise<boolean> {
   const { name, uid = '', creationTimestamp = '' } = metadata;
   if (world.now() < Date.parse(creationTimestamp) + (delayOf(world.knobs(hub.name).token) ?? 0)) return false;

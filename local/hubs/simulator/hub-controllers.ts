@@ -1,4 +1,4 @@
-/** What the registration and import controllers of a hub do for one cluster. */
+/** Simulates a hub's registration and import controllers for one cluster. */
 import { isDeepStrictEqual } from 'node:util';
 import {
   accepts,
@@ -14,10 +14,13 @@ import {
 import type { SimulatedHub, Things, World } from './world.js';
 
 const ACCEPTED_ON = 'open-cluster-management.io/automatically-accepted-on';
-/** A silent cluster stays Available for this many periods of its Lease. */
+/** A cluster stays Available for this many lease periods after its last heartbeat. */
 const GRACE_PERIODS = 5;
 
-/** @param isConnected whether its klusterlet is on this hub; a busy simulator must not make it look silent */
+/**
+ * @param isConnected whether the klusterlet is connected to this hub. A busy simulator must not make it appear
+ *   unresponsive.
+ */
 export async function runHubControllers(
   world: World,
   hub: SimulatedHub,
@@ -44,11 +47,11 @@ export async function runHubControllers(
     return;
   if (namespace === undefined) await hub.api.create({ ...HUB_TYPES.namespace, metadata: { name } });
   await renderKlusterletWork(hub, cluster);
-  // A refusal does not take this condition back while the cluster has works.
+  // Rejecting a cluster does not clear this condition while the cluster has ManifestWorks.
   if (accepts(cluster)) await setConditions(hub, cluster, { HubAcceptedManagedCluster: 'True' });
   const lease = hub.cached('lease', LEASE, name);
   if (lease === undefined) {
-    // The hub makes it with the present time, although no klusterlet has spoken.
+    // The hub creates the Lease with the current time, even though no klusterlet has renewed it.
     await hub.api.create({
       ...HUB_TYPES.lease,
       metadata: { namespace: name, name: LEASE },
@@ -61,7 +64,7 @@ export async function runHubControllers(
   }
 }
 
-/** With import disabled, the work keeps its content and only becomes read-only. */
+/** With import disabled, the ManifestWork keeps its content but becomes read-only. */
 async function renderKlusterletWork(hub: SimulatedHub, cluster: Things['cluster']): Promise<void> {
   const metadata = { namespace: cluster.metadata.name, name: `${cluster.metadata.name}-klusterlet` };
   const work = hub.cached('work', metadata.name, metadata.namespace);
@@ -78,7 +81,7 @@ async function renderKlusterletWork(hub: SimulatedHub, cluster: Things['cluster'
   else if (!isDeepStrictEqual(work.spec, spec)) await hub.api.replace({ ...work, spec });
 }
 
-/** Undefined while a Secret that the KlusterletConfig names is missing. */
+/** Returns undefined if a Secret named by the KlusterletConfig is missing. */
 function bootstrapSecrets(hub: SimulatedHub, cluster: Things['cluster']): object[] | undefined {
   const secret = (
     name: string,

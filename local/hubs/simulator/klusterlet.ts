@@ -1,6 +1,6 @@
 /**
- * The klusterlet of one cluster. It knows only the bootstrap Secrets that a work has delivered, keeps its hub while that hub
- * accepts it, and otherwise takes the first Secret that is valid.
+ * Simulates one cluster's klusterlet. It knows only the bootstrap Secrets that a ManifestWork has delivered. It stays
+ * with its hub while that hub accepts it, and otherwise uses the first valid Secret.
  */
 import { delayOf, type Knobs } from './knobs.js';
 import {
@@ -14,28 +14,28 @@ import {
 } from './world.js';
 import type { SimulatedHub, Things, World } from './world.js';
 
-/** A bootstrap kubeconfig. Without a token it is the hub's own, which is always honoured. */
+/** A bootstrap kubeconfig. One without a token is the hub's own, which is always valid. */
 interface Bootstrap {
   server: string;
   token?: string;
 }
 
-/** What a klusterlet keeps in its cluster. */
+/** The state that a klusterlet stores in its cluster. */
 export interface Klusterlet {
   name: string;
-  /** Where it is connected. */
+  /** The hub that it is connected to. */
   hub: SimulatedHub | undefined;
-  /** The hub whose work it last applied in full. */
+  /** The hub whose ManifestWork it last applied in full. */
   home: SimulatedHub;
   bootstraps: Bootstrap[];
   isUninstalled?: boolean;
-  /** Since when each delayed thing has been due. */
+  /** The time at which each delayed action became due. */
   due: Map<keyof Knobs, number>;
 }
 
 const RETRY_MS = 2000;
 
-/** A klusterlet as a hub installs it. */
+/** Creates a klusterlet as installed by a hub. */
 export const installKlusterlet = (name: string, hub: SimulatedHub): Klusterlet => ({
   name,
   hub,
@@ -47,7 +47,7 @@ export const installKlusterlet = (name: string, hub: SimulatedHub): Klusterlet =
 const readCluster = ({ api }: SimulatedHub, name: string): Promise<Things['cluster'] | undefined> =>
   api.get({ ...HUB_TYPES.cluster, name });
 
-/** Whether the delay of a knob is over. */
+/** Whether a setting's delay has elapsed. */
 function isDue(world: World, { name, due }: Klusterlet, knob: keyof Knobs): boolean {
   const since = due.get(knob) ?? world.now();
   due.set(knob, since);
@@ -56,7 +56,7 @@ function isDue(world: World, { name, due }: Klusterlet, knob: keyof Knobs): bool
   return left <= 0;
 }
 
-/** Does what the klusterlet would do now. */
+/** Runs the klusterlet's next action. */
 export async function runKlusterlet(world: World, klusterlet: Klusterlet): Promise<void> {
   const { name, hub } = klusterlet;
   if (klusterlet.isUninstalled === true) return;
@@ -89,15 +89,18 @@ async function bootstrap(world: World, klusterlet: Klusterlet): Promise<void> {
   world.later(klusterlet.name, klusterlet.hub === undefined ? RETRY_MS : 0);
 }
 
-/** The hubs that would take the klusterlet if it had to register now. That there is none is a violation. */
+/**
+ * Returns the hubs that would accept the klusterlet if it had to register now. Reports a violation if there are none.
+ */
 export async function checkWayToHub(world: World, { name, bootstraps }: Klusterlet): Promise<SimulatedHub[]> {
-  // Twice: between the reads of one pass, one hub may have opened and the other closed.
+  // Check twice, because between the reads of one pass, one hub may start accepting the klusterlet while the other
+  // stops.
   for (let pass = 0; pass < 2; pass += 1) {
     const answers = await Promise.allSettled(bootstraps.map((one) => hubBehind(world, name, one)));
     const open = answers.flatMap((answer) => (answer.status === 'fulfilled' ? (answer.value ?? []) : []));
     if (open.length > 0 || answers.some(({ status }) => status === 'rejected')) return open;
   }
-  world.violation(name, 'stranded: none of its bootstrap Secrets leads to a hub that takes it');
+  world.violation(name, 'stranded: none of its bootstrap Secrets leads to a hub that accepts it');
   return [];
 }
 
@@ -110,7 +113,8 @@ async function hubBehind(
   if (hub === undefined) return undefined;
   const cluster = await readCluster(hub, name);
   if (token === undefined) return accepts(cluster) ? hub : undefined;
-  // Only a refusal turns it away. Where there is no ManagedCluster it makes one, which automatic approval accepts.
+  // Only an explicit rejection stops the klusterlet. If there is no ManagedCluster, it creates one, which automatic
+  // approval accepts.
   if (cluster !== undefined && !accepts(cluster)) return undefined;
   const user = await hub.authenticate(token, name);
   const manager = await hub.api.get<Things['manager']>({ ...HUB_TYPES.manager, name: 'cluster-manager' });
