@@ -65,7 +65,7 @@ export async function preparedRun(
         await cutShort(
           deps,
           migration,
-          `RunLost: a workflow with ID ${workflowId} exists, but this bridge's installation did not start it`,
+          `RunLost: another client has started a workflow with ID ${workflowId}`,
         );
         return false;
       }
