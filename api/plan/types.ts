@@ -1,6 +1,6 @@
 /**
- * The types of the three kinds, and nothing that runs: importing from here never loads the schemas, so
- * workflow code may.
+ * Types of the three kinds, with no runtime code. Importing this module never loads the schemas, so workflow code may
+ * use it.
  */
 export type { Parameter, Scalar } from './schema/common.js';
 export type { Action, RollbackAction } from './schema/actions/action.js';

@@ -1,7 +1,7 @@
 import type { ActionStatus, StageStatus } from '../types.js';
 import { positionOf } from './undo.js';
 
-/** Whether anything that was done is still there to be undone. */
+/** Whether any action has an effect that has not been undone yet. */
 export function hasEffects(
   stages: readonly StageStatus[] | undefined,
   undone: readonly string[] = [],
@@ -16,7 +16,7 @@ export function hasEffects(
   );
 }
 
-/** Also a skipped action may have one: a person skips an action that has failed. */
+/** A skipped action can also have an effect, because a user can skip an action that failed. */
 const mayHaveEffect = ({ phase, effect }: ActionStatus): boolean =>
   phase === 'Succeeded' ||
   effect === 'Done' ||

@@ -1,6 +1,6 @@
 /**
- * The outputs of an action may name the same objects up to three times: as the objects written, as those that are new,
- * and, if there is only one, in a field of its own. They travel once.
+ * An action's outputs can list the same objects up to three times: as the objects written, as the objects created and,
+ * if there is only one, in a field of its own. This module removes the duplicates from payloads.
  */
 import type { ObjectReference } from '../../core/schema.js';
 import type { ActionOutputs } from '../types.js';
@@ -13,16 +13,16 @@ const SINGLE = [
   'subscriptionRef',
 ] as const;
 
-/** A field that is left out because `created`, or else `resourceRefs`, says the same. */
+/** A field that is omitted because it duplicates `created` or, if that is absent, `resourceRefs`. */
 export type SameOutput = (typeof SINGLE)[number] | 'resourceRefs';
 
-/** Outputs as they travel. */
+/** Outputs as sent in a payload. `same` lists the omitted duplicate fields. */
 export interface LeanOutputs {
   outputs: ActionOutputs;
   same?: SameOutput[];
 }
 
-/** Outputs without the fields that repeat others. */
+/** Removes the output fields that duplicate others. */
 export function leanOutputs(whole: ActionOutputs): LeanOutputs {
   const outputs = { ...whole };
   const same: SameOutput[] = [];
@@ -39,7 +39,7 @@ export function leanOutputs(whole: ActionOutputs): LeanOutputs {
   return { outputs, ...(same.length > 0 && { same }) };
 }
 
-/** The opposite of {@link leanOutputs}. */
+/** The inverse of {@link leanOutputs}. */
 export function wholeOutputs({ outputs, same = [] }: LeanOutputs): ActionOutputs {
   const list = listOf(outputs);
   if (list === undefined) return outputs;

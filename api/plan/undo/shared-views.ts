@@ -1,10 +1,12 @@
-/** Outputs that several steps of a revert read travel once with their stage, where a revert would be too large otherwise. */
+/** Shrinks a revert that would otherwise be too large: outputs that several steps read are sent once per stage. */
 import type { OutputViews, UndoStageInput, UndoStep } from '../snapshot/run.js';
 
-/** Anything shorter is repeated in each step that reads it. */
+/** Shorter views are repeated in each step that reads them. */
 const WORTH_SHARING_CHARACTERS = 100;
 
-/** A stage whose steps name what they read of the stage's list. What is read stays the same: see {@link viewsOfStep}. */
+/**
+ * Moves the steps' large views into a list on the stage and refers to them by index. {@link viewsOfStep} restores them.
+ */
 export function shareViews(stage: UndoStageInput): UndoStageInput {
   const views: NonNullable<UndoStageInput['views']> = [];
   const places = new Map<string, number>();
@@ -26,7 +28,7 @@ export function shareViews(stage: UndoStageInput): UndoStageInput {
   return views.length === 0 ? stage : { ...stage, steps, views };
 }
 
-/** What a step reads of the outputs of actions. */
+/** Returns the outputs that a step reads, including the shared ones. */
 export function viewsOfStep({ views = [] }: Pick<UndoStageInput, 'views'>, step: UndoStep): OutputViews {
   const { outputs, shared = {} } = step;
   const found = Object.entries(shared).flatMap(([name, place]) => {

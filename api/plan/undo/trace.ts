@@ -1,7 +1,7 @@
-/** What an undo relies on: the part of a record of an action that travels with its undo, and is sealed. */
+/** The part of an action's record that its undo depends on. It is sent with the undo and is sealed. */
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../types.js';
 
-/** The part of an action's record that its undo relies on: a large run has thousands of these in one input. */
+/** Reduces an action's status to what its undo needs. A large run has thousands of these in one input. */
 export function recordOf(forward: ActionStatus): ActionStatus {
   const { name, phase, effect, round, outputs, clusterStatuses } = forward;
   const trace = traceOf(outputs);
@@ -19,7 +19,7 @@ export function recordOf(forward: ActionStatus): ActionStatus {
   };
 }
 
-/** The part of an action's outputs that its undo relies on. */
+/** Extracts the outputs that an action's undo needs. */
 export function traceOf(outputs: ActionOutputs | undefined): EffectTrace | undefined {
   if (outputs === undefined) return undefined;
   const { jobRef, created, priorRef, planExecutionRef, run } = outputs;
@@ -32,14 +32,14 @@ export function traceOf(outputs: ActionOutputs | undefined): EffectTrace | undef
   };
 }
 
-/** What an action has left behind, as far as its undo relies on it. */
+/** References to what an action created or captured, as needed by its undo. */
 export type EffectTrace = Pick<ActionOutputs, 'jobRef' | 'created' | 'priorRef' | 'planExecutionRef' | 'run'>;
 
-/** The part of the record of an action per cluster that the undo in one cluster relies on. */
+/** Reduces the status of a per-cluster action to what the undo in one cluster needs. */
 export function recordInCluster(forward: ActionStatus, record: ClusterActionStatus): ActionStatus {
   const { name, type, outputs } = forward;
   const created = (outputs?.created ?? []).filter((one) => one.name === record.subscription);
-  // Without outputs an undo looks for the marks on what was written.
+  // Without outputs, the undo finds the written objects by the marks on them.
   const isKnown = outputs !== undefined && record.phase === 'Succeeded';
   return {
     name,

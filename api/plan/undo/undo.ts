@@ -6,23 +6,23 @@ import { undoViewsOf, viewsOf } from '../snapshot/views.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
 import { recordOf } from './trace.js';
 
-/** Position of an action as `stage/workflow/action`, as `undone` and `unreverted` list it. */
+/** An action's position as `stage/workflow/action`, the format used in `undone` and `unreverted`. */
 export const positionOf = (at: { stage: number; workflow: number; action: number }): string =>
   `${at.stage}/${at.workflow}/${at.action}`;
 
-/** What is to be undone, and what it is undone from. */
+/** The records of the execution to undo (the target). */
 export interface UndoRequest {
   /** The stages that were run, from the target's own snapshot. */
   stages: readonly StageInput[];
-  /** What the target recorded. */
+  /** The stage statuses that the target recorded. */
   statuses: readonly StageStatus[];
   /** Positions that earlier reverts have undone. */
   undone: readonly string[];
 }
 
 /**
- * What a revert has to do, in the order to do it: stages in reverse order of completion, actions inside likewise;
- * attempted actions of unknown effect included (S5.46). Stages without a step are left out.
+ * Plans a revert: stages in reverse order of completion, and likewise the actions within each stage. Attempted actions
+ * whose effect is unknown are included (S5.46). Stages with nothing to undo are omitted.
  */
 export function planUndo(request: UndoRequest): UndoStageInput[] {
   return request.statuses
@@ -41,7 +41,7 @@ const hasNoRollback = (status: StageStatus): boolean =>
     (workflow.actionStatuses ?? []).some((action) => action.reason === 'NoRollback'),
   );
 
-/** What never got a rank was cut short last, so it goes first. */
+/** An item without a completion order was interrupted at the end of the run, so it is undone first. */
 function newestFirst(a: { order?: number }, b: { order?: number }): number {
   return (b.order ?? Number.MAX_SAFE_INTEGER) - (a.order ?? Number.MAX_SAFE_INTEGER);
 }
@@ -82,9 +82,9 @@ function planStage(
 /** The undo of one use of a workflow. */
 interface WorkflowUndo {
   status: WorkflowExecutionStatus;
-  /** In the order of the actions, each with the rank that its action ended with. */
+  /** In action order, each with its action's completion order. */
   steps: { order?: number; step: UndoStep }[];
-  /** Rollback hooks, in their order. */
+  /** Rollback hooks, in run order. */
   hooks: UndoStep[];
 }
 
@@ -130,7 +130,7 @@ function planWorkflow(
   };
 }
 
-/** Why an action is not undone; undefined where it is. */
+/** Returns the reason why an action is not undone, or undefined if it is. */
 function skipReason(
   action: ActionInput | undefined,
   forward: ActionStatus,
@@ -142,7 +142,7 @@ function skipReason(
   }
   if (isUndone) return { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
   const wasAttempted = forward.effect !== undefined && forward.effect !== 'None';
-  // A failed action that a person skipped may have had its effect.
+  // A failed action that a user skipped may still have taken effect.
   if (forward.phase === 'Pending' || (forward.phase === 'Skipped' && !wasAttempted)) {
     return { reason: 'NotExecuted', message: 'the action was not executed' };
   }
@@ -157,7 +157,7 @@ function skipReason(
   };
 }
 
-/** Steps of the rollback hooks of a workflow: they are carried out, not undone. */
+/** Builds the steps for a workflow's rollback hooks, which are run, not undone. */
 function hookSteps(
   place: { stage: number; workflow: number },
   actions: readonly ActionInput[],
@@ -181,17 +181,20 @@ function hookSteps(
   });
 }
 
-/** An action without what decides when it runs: steps have an order already. */
+/** Strips the fields that decide when an action runs, because undo steps are already ordered. */
 function forUndo(action: ActionInput): ActionInput {
   const { uses: _u, reads: _r, undoReads: _d, skip: _s, ...rest } = action;
   return { ...rest, dependsOn: [] };
 }
 
-/** Whether there is something to undo, whoever can. */
+/** Whether the action has an effect to undo, even if only a hook can undo it. */
 const wasDone = (status: ActionStatus): boolean =>
   status.phase === 'Pending' || status.reason === 'NoRollback';
 
-/** Positions of the hooks around a Revert, in their order. One that the run itself has carried out is undone instead. */
+/**
+ * Positions of the hooks to run around a Revert, in run order. A hook that the target run already ran is undone
+ * instead.
+ */
 function rollbackHooks(actions: readonly ActionInput[], forward: readonly ActionStatus[]): number[] {
   return topologicalOrder(actions).filter((index) => {
     const action = actions[index];
@@ -202,9 +205,9 @@ function rollbackHooks(actions: readonly ActionInput[], forward: readonly Action
 }
 
 /**
- * The steps with the hooks of each workflow directly before its first step and after its last.
+ * Inserts each workflow's hooks directly before its first step and after its last step.
  *
- * @param hooks by index of the workflow
+ * @param hooks the hooks, by workflow index
  */
 function withHooks(steps: readonly UndoStep[], hooks: readonly (readonly UndoStep[])[]): UndoStep[] {
   if (hooks.every((own) => own.length === 0)) return [...steps];
@@ -223,12 +226,13 @@ function withHooks(steps: readonly UndoStep[], hooks: readonly (readonly UndoSte
     left.set(workflow, rest);
     if (rest === 0) all.push(...of(workflow, 'post'));
   }
-  // Workflows without a step: nothing in them can be undone by itself, their hooks do it. The last workflow comes first.
+  // In a workflow without steps, no action can be undone automatically and only the hooks run. The last workflow goes
+  // first.
   const alone = [...hooks.keys()].filter((workflow) => !begun.has(workflow)).reverse();
   return [...all, ...alone.flatMap((workflow) => [...of(workflow, 'pre'), ...of(workflow, 'post')])];
 }
 
-/** Reasons for which an item of a revert needs no undo, or has had it. */
+/** Skip reasons which mean that an item needs no undo or has already been undone. */
 const SETTLED = new Set(['AlreadyUndone', 'NotExecuted', 'NoEffect', 'NothingToUndo']);
 
 const isUndone = (action: ActionStatus): boolean =>
@@ -237,17 +241,17 @@ const isUndone = (action: ActionStatus): boolean =>
 function positions(index: number, status: StageStatus, wanted: (action: ActionStatus) => boolean): string[] {
   return (status.workflowExecutions ?? []).flatMap((item, workflow) =>
     (item.actionStatuses ?? []).flatMap((own, action) =>
-      // A hook of this very Revert: it undoes nothing itself, and runs again with the next one.
+      // Hooks of this Revert are excluded: they undo no recorded action, and they run again in the next Revert.
       own.hookType === undefined && wanted(own) ? [positionOf({ stage: index, workflow, action })] : [],
     ),
   );
 }
 
-/** Positions that a stage of an undo has undone, now or before. */
+/** Positions in a stage that this revert or an earlier one has undone. */
 export const undoneOf = (index: number, status: StageStatus): string[] =>
   positions(index, status, (action) => action.phase === 'Succeeded' || action.reason === 'AlreadyUndone');
 
-/** Positions whose effect is still there. */
+/** Positions in a stage whose effect remains. */
 export const leftOf = (index: number, status: StageStatus): string[] =>
   positions(index, status, (action) => !isUndone(action));
 

@@ -31,7 +31,7 @@ import { isTemplated } from './sample.js';
 
 const MAX_MULTIPLIER = 100;
 
-/** Checks one action with its custom rollback; names, order and references are the workflow's. */
+/** Validates one action and its custom rollback. Names, order and references are validated with the workflow. */
 export function checkAction(action: Action, path: string): Problem[] {
   return [
     ...checkStep(action, path),
@@ -46,31 +46,31 @@ function checkHookType({ hookType, type }: Action, path: string): Problem[] {
   if (isUnset(hookType)) return [];
   const hook = hookOf({ hookType });
   if (hook === undefined) {
-    return [error(path, 'InvalidField', `is ${show(hookType)}; allowed are ${HOOK_TYPES.join(', ')}`)];
+    return [error(path, 'InvalidField', `is ${show(hookType)}; must be one of ${HOOK_TYPES.join(', ')}`)];
   }
   const descriptor = findDescriptor(type);
   if (hook.mode !== 'Rollback' || descriptor?.asksPerson !== true) return [];
-  const message = `is ${hookType}, but a revert waits for nobody, as it must not stop half way: remove the ${descriptor.field}`;
+  const message = `is ${hookType}, but a revert cannot wait for a user, because it must not stop halfway; remove the ${descriptor.field}`;
   return [error(path, 'UnsupportedField', message)];
 }
 
 function checkHookCleanup(action: Action, path: string): Problem[] {
   if (isUnset(action.hookCleanup) || !isActionType(action.type)) return [];
   if (descriptorOf(action.type).creates !== true) {
-    const message = `has no effect on an action of type ${action.type}, which makes no object`;
+    const message = `has no effect on an action of type ${action.type}, which creates no object`;
     return [warning(path, 'IgnoredField', message)];
   }
   const operation = operationOf(action);
   if (operation !== 'Patch' && operation !== 'Delete') return [];
-  return [warning(path, 'IgnoredField', `has no effect with operation ${operation}, which makes no object`)];
+  return [warning(path, 'IgnoredField', `has no effect with operation ${operation}, which creates no object`)];
 }
 
-/** Checks a condition of an action or a stage. */
+/** Validates the `when` of an action or a stage. */
 export function checkCondition(when: string, path: string): Problem[] {
   return checkWhen(when).map((problem) => ({ ...problem, path }));
 }
 
-/** What an action and a custom rollback have in common. */
+/** The checks common to an action and a custom rollback. */
 function checkStep(action: Action, path: string): Problem[] {
   const { type } = action;
   const common = [
@@ -97,24 +97,24 @@ function checkSite({ site, type }: Action, path: string): Problem[] {
         warning(
           path,
           'IgnoredField',
-          `has no effect on an action of type ${type}, which reaches nothing itself`,
+          `has no effect on an action of type ${type}, which connects to nothing itself`,
         ),
       ]
     : [];
 }
 
 function checkUnknownType(type: string, path: string): Problem[] {
-  const message = `is ${show(type)}; allowed are ${ACTION_TYPES.join(', ')}`;
+  const message = `is ${show(type)}; must be one of ${ACTION_TYPES.join(', ')}`;
   return [error(`${path}.type`, 'InvalidField', message)];
 }
 
-/** Where the mode has no effect, the original silently acts globally. */
+/** Warns if PerCluster has no effect. bcs-drplan-controller silently falls back to Global in these cases. */
 function checkPerCluster(action: Action, path: string): Problem[] {
   const { clusterExecutionMode: mode, maxConcurrentClusters, type, waitReady } = action;
   const problems: Problem[] = [];
   const where = `${path}.clusterExecutionMode`;
   if (!isUnset(mode) && !CLUSTER_EXECUTION_MODES.includes(mode ?? '')) {
-    const message = `is ${show(mode)}; allowed are ${CLUSTER_EXECUTION_MODES.join(', ')}`;
+    const message = `is ${show(mode)}; must be one of ${CLUSTER_EXECUTION_MODES.join(', ')}`;
     problems.push(error(where, 'InvalidField', message));
   } else if (mode === 'PerCluster' && findDescriptor(type)?.perCluster !== true) {
     problems.push(
@@ -122,24 +122,24 @@ function checkPerCluster(action: Action, path: string): Problem[] {
     );
   } else if (mode === 'PerCluster' && waitReady !== true) {
     const message =
-      'has an effect with waitReady: true only; without it one Subscription is written for all clusters';
+      'applies only with waitReady: true; without it, one Subscription is written for all clusters';
     problems.push(warning(where, 'IgnoredField', message));
   }
   if (maxConcurrentClusters !== undefined && perClusterOf(action) === undefined) {
-    const message = 'has an effect with clusterExecutionMode: PerCluster only';
+    const message = 'applies only with clusterExecutionMode: PerCluster';
     problems.push(warning(`${path}.maxConcurrentClusters`, 'IgnoredField', message));
   }
   return problems;
 }
 
 const hasEffectOn = (types: readonly string[]): string =>
-  `has an effect on type${types.length === 1 ? '' : 's'} ${types.join(' and ')} only`;
+  `applies only to type${types.length === 1 ? '' : 's'} ${types.join(' and ')}`;
 
 function checkTarget({ target, type }: Action, path: string): Problem[] {
   if (target === undefined) return [];
   if (isActionType(type) && descriptorOf(type).targetable !== true) {
     const allowed = typesWhere(({ targetable }) => targetable === true);
-    const message = `is set, but an action of type ${type} acts on its own cluster only; allowed are ${allowed.join(', ')}: remove it`;
+    const message = `is set, but an action of type ${type} acts only on its own cluster; only ${allowed.join(', ')} support a target: remove it`;
     return [error(path, 'UnsupportedField', message)];
   }
   return checkName(target.kubeconfigSecretRef.name, `${path}.kubeconfigSecretRef.name`, 'subdomain');
@@ -153,7 +153,7 @@ function checkBlocks(action: Action, type: ActionType, path: string): Problem[] 
   const problems = [...new Set(Object.values<ActionDescriptor>(ACTIONS).map(({ field }) => field))]
     .filter((field) => field !== descriptor.field && (action as Record<string, unknown>)[field] !== undefined)
     .map((field) =>
-      warning(`${path}.${field}`, 'IgnoredField', `is ignored, as the action has type ${type}`),
+      warning(`${path}.${field}`, 'IgnoredField', `is ignored because the action has type ${type}`),
     );
   if (action.waitReady === true && descriptor.waitsReady !== true) {
     const message = hasEffectOn(typesWhere(({ waitsReady }) => waitsReady === true).reverse());
@@ -172,7 +172,7 @@ function checkOperation(action: Action, type: ActionType, path: string): Problem
   const operation = operationOf(action);
   if (allowed === undefined || operation === undefined || isTemplated(operation)) return [];
   if (allowed.includes(operation)) return [];
-  const message = `is ${show(operation)}; allowed are ${allowed.join(', ')}`;
+  const message = `is ${show(operation)}; must be one of ${allowed.join(', ')}`;
   return [error(`${path}.${field}.operation`, 'InvalidField', message)];
 }
 
@@ -214,7 +214,7 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
   }
   if (ms !== undefined && ms > MAX_RETRY_INTERVAL_MS) {
     problems.push(
-      warning(`${path}.interval`, 'SuspectField', `is ${show(interval)}; no wait is longer than 5m`),
+      warning(`${path}.interval`, 'SuspectField', `is ${show(interval)}; retry delays are capped at 5m`),
     );
   }
   if (backoffMultiplier !== undefined) {
@@ -230,7 +230,7 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
   return problems;
 }
 
-/** Rules of the custom rollback (S5.47). */
+/** Validates the custom rollback (S5.47). */
 function checkRollback(action: Action, path: string): Problem[] {
   const where = `${path}.rollback`;
   if (action.rollback === undefined) return missingRollback(action, path);
@@ -240,7 +240,7 @@ function checkRollback(action: Action, path: string): Problem[] {
   if (rollback === undefined) return [];
   const problems = checkStep(rollback, where);
   if (findDescriptor(rollback.type)?.asksPerson === true) {
-    const message = `is ${rollback.type}; a rollback waits for nobody, as a revert must not stop half way`;
+    const message = `is ${rollback.type}; a rollback cannot wait for a user, because a revert must not stop halfway`;
     problems.push(error(`${where}.type`, 'UnsupportedField', message));
   }
   for (const field of ['rollback', 'when', 'dependsOn', 'hookType', 'hookCleanup']) {
@@ -262,7 +262,7 @@ function missingRollback(action: Action, path: string): Problem[] {
         error(
           where,
           'MissingRollback',
-          'is Patch, which needs a rollback in the action: say how the patch is undone',
+          'is Patch, which needs a rollback in the action: add one that undoes the patch',
         ),
       ];
     }
@@ -271,7 +271,7 @@ function missingRollback(action: Action, path: string): Problem[] {
         warning(
           where,
           'MissingRollback',
-          'may become Patch, which is refused at run time without a rollback; add one',
+          'may render to Patch, which is rejected at run time without a rollback; add one',
         ),
       ];
     }

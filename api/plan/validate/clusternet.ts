@@ -1,4 +1,4 @@
-/** Checks of what the Clusternet types share. */
+/** Validation shared by the Clusternet action types. */
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { renderDocuments } from '../template/render.js';
@@ -8,16 +8,16 @@ import { isTemplated, trySample } from './sample.js';
 const OVERRIDE_TYPES = ['JSONPatch', 'MergePatch', 'Helm'];
 const SELECTOR_OPERATORS = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
 
-/** The flat fields that stand beside a nested `spec`: both at once would leave open which one counts. */
+/** Rejects flat fields next to a nested `spec`, because it would be ambiguous which one applies. */
 export function checkOneForm(block: object, flat: readonly string[], path: string): Problem[] {
   const fields = block as Record<string, unknown>;
   const used = flat.filter((field) => fields[field] !== undefined);
   if (fields.spec === undefined || used.length === 0) return [];
-  const message = `stands beside ${used.join(', ')}; write everything into spec, or leave spec out`;
+  const message = `cannot be combined with ${used.join(', ')}; move all fields into spec, or remove spec`;
   return [error(`${path}.spec`, 'AmbiguousBody', message)];
 }
 
-/** The body of a Localization or Globalization. */
+/** Validates the body of a Localization or Globalization. */
 export function checkOverrideBody(
   body: Record<string, unknown>,
   written: string | undefined,
@@ -26,7 +26,7 @@ export function checkOverrideBody(
   const operation = written || 'Create';
   const problems: Problem[] = [];
   if (operation === 'Create' && !isObject(body.feed)) {
-    const message = `is ${show(body.feed)}; operation Create needs the source that is changed`;
+    const message = `is ${show(body.feed)}; operation Create needs the resource to override`;
     problems.push(error(`${path}.feed`, 'InvalidField', message));
   }
   if (body.overridePolicy === 'ApplyLater') {
@@ -34,7 +34,7 @@ export function checkOverrideBody(
       warning(
         `${path}.overridePolicy`,
         'ApplyLater',
-        'is ApplyLater: what already runs is not changed until its source is deployed again; use ApplyNow for a failover',
+        'is ApplyLater: running workloads are not changed until their source is redeployed; use ApplyNow for a failover',
       ),
     );
   }
@@ -57,18 +57,18 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
   const { type, value } = override;
   const problems: Problem[] = [];
   const isOpen = typeof type === 'string' && isTemplated(type);
-  // Later releases of Clusternet have the two field types as well.
+  // Later Clusternet releases also support the two field types.
   const known = [...OVERRIDE_TYPES, 'FieldJSONPatch', 'FieldMergePatch'];
   if (typeof type !== 'string' || (!isOpen && !known.includes(type))) {
     problems.push(
-      error(`${path}.type`, 'InvalidField', `is ${show(type)}; allowed are ${OVERRIDE_TYPES.join(', ')}`),
+      error(`${path}.type`, 'InvalidField', `is ${show(type)}; must be one of ${OVERRIDE_TYPES.join(', ')}`),
     );
   }
   if (override.overrideChart !== undefined && type !== 'Helm' && !isOpen) {
-    problems.push(warning(`${path}.overrideChart`, 'IgnoredField', 'has an effect on type Helm only'));
+    problems.push(warning(`${path}.overrideChart`, 'IgnoredField', 'applies only to type Helm'));
   }
   if (typeof value !== 'string') {
-    problems.push(error(`${path}.value`, 'InvalidField', `is ${show(value)}; must be text in YAML or JSON`));
+    problems.push(error(`${path}.value`, 'InvalidField', `is ${show(value)}; must be a string of YAML or JSON`));
     return problems;
   }
   const sample = trySample(`${path}.value`, [value], (scope) => renderDocuments(value, scope));
@@ -83,7 +83,7 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
         error(
           `${path}.value`,
           'InvalidOverride',
-          `holds ${show(content)}; ${type} needs ${wanted}, and Clusternet would deploy nothing to the cluster`,
+          `contains ${show(content)}; ${type} needs ${wanted}, so Clusternet would deploy nothing to the cluster`,
         ),
       );
     }
@@ -91,17 +91,17 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
   return problems;
 }
 
-/** A selector of clusters. */
+/** Validates a cluster label selector. */
 export function checkAffinity(affinity: unknown, path: string): Problem[] {
   if (!isObject(affinity)) {
-    return [error(path, 'InvalidField', `is ${show(affinity)}; must be a selector of clusters by labels`)];
+    return [error(path, 'InvalidField', `is ${show(affinity)}; must be a cluster label selector`)];
   }
   const { matchLabels, matchExpressions } = affinity;
   const isEmpty = (value: unknown): boolean =>
     value === undefined || value === null || Object.keys(value).length === 0;
   if (isEmpty(matchLabels) && isEmpty(matchExpressions)) {
     return [
-      warning(path, 'SelectsAllClusters', 'is {}, which selects every cluster; name labels to narrow it'),
+      warning(path, 'SelectsAllClusters', 'is {}, which selects every cluster; add labels to narrow it'),
     ];
   }
   return checkSelector(matchLabels, matchExpressions, path);
@@ -111,7 +111,7 @@ function checkSelector(matchLabels: unknown, matchExpressions: unknown, path: st
   const problems: Problem[] = [];
   if (!isAbsent(matchLabels) && !(isObject(matchLabels) && Object.values(matchLabels).every(isText))) {
     problems.push(
-      error(`${path}.matchLabels`, 'InvalidField', `is ${show(matchLabels)}; must be a map of text`),
+      error(`${path}.matchLabels`, 'InvalidField', `is ${show(matchLabels)}; must be a map of strings`),
     );
   }
   if (isAbsent(matchExpressions)) return problems;
@@ -125,9 +125,9 @@ function checkSelector(matchLabels: unknown, matchExpressions: unknown, path: st
     const where = `${path}.matchExpressions[${index}]`;
     const { key, operator, values } = isObject(expression) ? expression : {};
     if (!isText(key))
-      problems.push(error(`${where}.key`, 'InvalidField', `is ${show(key)}; must be a label`));
+      problems.push(error(`${where}.key`, 'InvalidField', `is ${show(key)}; must be a label key`));
     if (!isText(operator) || !(isTemplated(operator) || SELECTOR_OPERATORS.includes(operator))) {
-      const message = `is ${show(operator)}; allowed are ${SELECTOR_OPERATORS.join(', ')}`;
+      const message = `is ${show(operator)}; must be one of ${SELECTOR_OPERATORS.join(', ')}`;
       problems.push(error(`${where}.operator`, 'InvalidField', message));
     }
     if ((operator === 'In' || operator === 'NotIn') && !(Array.isArray(values) && values.length > 0)) {

@@ -1,4 +1,4 @@
-/** Whether what actions write has the form that the cluster's definitions say, as far as these are known. */
+/** Validates the objects that actions write against the cluster's schemas, where those are known. */
 import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import type { WrittenObject } from '../actions/descriptor.js';
 import { findDescriptor } from '../actions/table.js';
@@ -12,7 +12,7 @@ import { error, member, show, warning } from '../../core/fields.js';
 import { isSample } from './sample.js';
 import { NO_TEXT_HINT } from '../../core/yaml-hints.js';
 
-/** The kinds of the objects that a workflow writes into its own cluster. */
+/** The kinds of the objects that a workflow writes to its own cluster. */
 export function kindsWritten(workflow: DRWorkflow): { apiVersion: string; kind: string }[] {
   const kinds = new Map(
     objectsOf(workflow).map(({ object: { apiVersion, kind } }) => [
@@ -24,11 +24,11 @@ export function kindsWritten(workflow: DRWorkflow): { apiVersion: string; kind: 
 }
 
 /**
- * Fields that a kind does not have, and values of the wrong type: the API server would refuse the object when the action
- * runs. Where the action lets unknown fields be dropped they are warnings. Nothing is said about kinds that are not known,
- * nor about actions on other clusters, nor about kinds that the workflow itself defines: these may change before they are used.
+ * Reports unknown fields and values of the wrong type, which the API server would reject when the action runs. Unknown
+ * fields are only warnings if the action allows them to be dropped. Skips unknown kinds, actions on other clusters, and
+ * kinds whose CRD the workflow itself writes, because that CRD may change before it is used.
  *
- * @param workflow one that has passed `validateWorkflow`
+ * @param workflow a workflow that has passed `validateWorkflow`
  */
 export function checkDefinitions(workflow: DRWorkflow, definitions: Definitions): Problem[] {
   const written = objectsOf(workflow);
@@ -48,7 +48,7 @@ export function checkDefinitions(workflow: DRWorkflow, definitions: Definitions)
 
 const groupKind = (group: unknown, kind: unknown): string => `${String(group)} ${String(kind)}`;
 
-/** The kind that an object defines; undefined for what is no definition. */
+/** The kind that a CRD defines, or undefined if the object is not a CRD. */
 function definedBy({ kind, spec }: Record<string, unknown>): string | undefined {
   if (kind !== 'CustomResourceDefinition' || !isObject(spec) || !isObject(spec.names)) return undefined;
   return groupKind(spec.group, spec.names.kind);
@@ -59,7 +59,7 @@ function describe(fault: ShapeFault, { kind, apiVersion }: Record<string, unknow
   if (fault.kind === 'unknown') {
     const near = nearNames(String(fault.path.at(-1)), fault.known, 1);
     const hint = near[0] === undefined ? '' : `; did you mean ${near[0]}?`;
-    return `${where} is no field of ${String(kind)} (${String(apiVersion)})${hint}`;
+    return `${where} is not a field of ${String(kind)} (${String(apiVersion)})${hint}`;
   }
   const found = kind === 'Secret' ? 'something else' : show(fault.value);
   const hint = fault.wanted === 'string' ? `: ${NO_TEXT_HINT}` : '';
@@ -69,9 +69,9 @@ function describe(fault: ShapeFault, { kind, apiVersion }: Record<string, unknow
 const WORDS = {
   map: 'a map',
   list: 'a list',
-  string: 'text',
+  string: 'a string',
   boolean: 'true or false',
-  integer: 'a whole number',
+  integer: 'an integer',
   number: 'a number',
 } as const;
 
@@ -89,7 +89,7 @@ function objectsOf({ spec }: DRWorkflow): WrittenObject[] {
 function writtenBy(action: Action, path: string): WrittenObject[] {
   const descriptor = findDescriptor(action.type);
   const block = blockOf(action);
-  // Another cluster has other definitions.
+  // Another cluster may have different schemas.
   if (action.target !== undefined || descriptor === undefined || block === undefined) return [];
   return descriptor.objects?.(block, `${path}.${descriptor.field}`) ?? [];
 }

@@ -8,28 +8,26 @@ import { checkName, checkReferable } from './names.js';
 import { checkReadable } from './readable.js';
 
 /**
- * The longest start deadline that a new execution may ask for: seven days. One that lies in Git with a longer one would
- * still start when its hub is rebuilt, long after anybody wanted it.
+ * The maximum start deadline of a new execution: seven days. With a longer one, an execution stored in Git could start
+ * when its hub is rebuilt, long after it was wanted.
  */
 export const MAX_START_DEADLINE_SECONDS = 604_800;
 
 /**
- * What {@link validateExecutionSpec} says, and what is asked only of an execution that is about to be created: one that is
- * stored already stays valid.
+ * Runs {@link validateExecutionSpec} plus the checks that apply only on creation, so that stored executions stay valid.
  */
 export function validateNewExecutionSpec(execution: unknown): Problem[] {
   const problems = validateExecutionSpec(execution);
   const spec = isObject(execution) && isObject(execution.spec) ? execution.spec : {};
   const { startDeadlineSeconds: seconds } = spec;
   if (typeof seconds !== 'number' || seconds <= MAX_START_DEADLINE_SECONDS) return problems;
-  const message = `is ${show(seconds)}; must be at most ${MAX_START_DEADLINE_SECONDS} (7 days), so that nothing starts long after it was asked for; to run the plan later, create the execution later`;
+  const message = `is ${show(seconds)}; must be at most ${MAX_START_DEADLINE_SECONDS} (7 days), so that a run cannot start long after it was requested; to run the plan later, create the execution later`;
   return [...problems, error('spec.startDeadlineSeconds', 'InvalidField', message)];
 }
 
 /**
- * Everything that can be said about a DRPlanExecution from its own text. Whether its plan exists, is free and in the
- * right phase is decided when it starts. Any value is taken; a value of the wrong shape gives problems, never an
- * exception.
+ * Validates a DRPlanExecution in isolation. Whether its plan exists, is not locked and is in the right phase is checked
+ * when it starts. Accepts any value: a malformed one yields problems, never an exception.
  */
 export function validateExecutionSpec(execution: unknown): Problem[] {
   return checkReadable(
@@ -106,4 +104,4 @@ function checkExecute(spec: DRPlanExecutionSpec): Problem[] {
 }
 
 const ignored = (path: string, operation: string): Problem =>
-  warning(path, 'IgnoredField', `has an effect with operationType ${operation} only`);
+  warning(path, 'IgnoredField', `applies only to operationType ${operation}`);

@@ -3,7 +3,7 @@ import type { GraphNode } from '../../core/graph.js';
 import type { Problem } from '../../core/problem.js';
 import { error } from '../../core/fields.js';
 
-/** Dependencies that cannot be met: reasons `UnknownDependency`, `DependencyCycle`. */
+/** Reports dependencies that cannot be satisfied: `UnknownDependency` and `DependencyCycle`. */
 export function checkDependencies(nodes: readonly GraphNode[], path: string, what: string): Problem[] {
   return checkGraph(nodes).map((fault) => {
     switch (fault.kind) {
@@ -12,7 +12,7 @@ export function checkDependencies(nodes: readonly GraphNode[], path: string, wha
         return error(
           `${path}[${fault.index}].dependsOn[${fault.dependency}]`,
           'UnknownDependency',
-          `names ${what} "${fault.name}", which does not exist here; there are ${names.join(', ')}${nodes.length > 20 ? ', …' : ''}`,
+          `refers to ${what} "${fault.name}", which does not exist here; available: ${names.join(', ')}${nodes.length > 20 ? ', …' : ''}`,
         );
       }
       case 'self':
@@ -25,7 +25,7 @@ export function checkDependencies(nodes: readonly GraphNode[], path: string, wha
         return error(
           path,
           'DependencyCycle',
-          `dependsOn goes round in a circle, so none of these could start: ${fault.path.join(' → ')}`,
+          `dependsOn forms a cycle, so none of these can start: ${fault.path.join(' → ')}`,
         );
     }
   });

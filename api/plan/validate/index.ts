@@ -1,4 +1,4 @@
-/** Checks of the kinds, as the bridge, the admission webhooks and the command line run them. */
+/** Validation of the DR plan kinds, shared by the bridge, the admission webhooks and the CLI. */
 export { UNDECLARED } from './workflow.js';
 export { checkDefinitions, kindsWritten } from './definitions.js';
 export { validateExecutionSpec, validateNewExecutionSpec } from './execution.js';

@@ -5,7 +5,7 @@ import type { RenderScope } from '../template/render.js';
 import type { Action, Scalar } from '../types.js';
 import { warning } from '../../core/fields.js';
 
-/** One use of an action, with the values that its plan gives it. */
+/** One use of an action, with the parameter values from its plan. */
 export interface ActionUse {
   action: Action;
   params: Readonly<Record<string, Scalar>>;
@@ -15,9 +15,9 @@ export interface ActionUse {
 const DEFAULT_PRIORITY = 500;
 
 /**
- * Warns about actions of one plan that write different Localizations of the same feed, in the same namespace, at the
- * same priority: Clusternet then decides by the second within the minute in which they were created, which leaves the
- * outcome of a failover to chance (S3.34). What is not known before an execution is left alone.
+ * Warns if actions of one plan write different Localizations with the same feed, namespace and priority. Clusternet
+ * then orders them by the seconds field of their creation time, which makes the result of a failover unpredictable
+ * (S3.34). Values that are unknown before an execution exists are ignored.
  */
 export function checkPriorities(uses: readonly ActionUse[], planName: string): Problem[] {
   const seen = new Map<string, { name: string; path: string }>();
@@ -35,7 +35,7 @@ export function checkPriorities(uses: readonly ActionUse[], planName: string): P
     const first = seen.get(key);
     if (first === undefined) seen.set(key, { name, path });
     else if (first.name !== name) {
-      const message = `is ${priority} (default ${DEFAULT_PRIORITY}), as that of Localization "${first.name}" of ${first.path}, which changes the same feed: which of them wins is left to chance; give them different priorities`;
+      const message = `is ${priority} (default ${DEFAULT_PRIORITY}), the same as for Localization "${first.name}" of ${first.path}, which changes the same feed, so the result is unpredictable; give them different priorities`;
       problems.push(warning(`${path}.localization.priority`, 'EqualPriority', message));
     }
   }

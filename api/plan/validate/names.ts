@@ -8,15 +8,14 @@ const SUBDOMAIN = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])
 /** Names that placeholders can refer to. */
 const REFERABLE = /^[A-Za-z0-9_][A-Za-z0-9_-]*$/;
 
-/** Whether a text is a DNS-1123 label, whatever its length. */
+/** Whether a string is a DNS-1123 label, ignoring its length. */
 export const isLabel = (text: string): boolean => LABEL.test(text);
 
-/** Longest name of each form. */
 export const MAX_NAME_LENGTH = { label: 63, subdomain: 253 } as const;
 
 /**
- * Checks the name of a Kubernetes object: a DNS-1123 subdomain of at most 253 characters, or for a namespace a label of
- * at most 63. One that holds placeholders is checked when they are filled in; what stands beside them must fit already.
+ * Validates a Kubernetes object name: a DNS-1123 subdomain of at most 253 characters or, for a namespace, a label of at
+ * most 63. A name with placeholders is validated after rendering, but its literal part must already fit.
  */
 export function checkName(name: string | undefined, path: string, form: 'label' | 'subdomain'): Problem[] {
   if (name === undefined || name === '') return [];
@@ -31,16 +30,16 @@ export function checkName(name: string | undefined, path: string, form: 'label' 
     error(
       path,
       'InvalidName',
-      `is ${show(name)}; a name has at most ${max} lower-case letters, digits, "-"${dots} and begins and ends with a letter or digit`,
+      `is ${show(name)}; a name has at most ${max} lowercase letters, digits, "-"${dots} and must start and end with a letter or digit`,
     ),
   ];
 }
 
-/** That a name is too long whatever its placeholders become. */
+/** The message for a name that is too long regardless of its placeholders' values. */
 const tooLong = (name: string, fixed: number, max: number): string =>
-  `is ${show(name)}; it has ${fixed} characters beside its placeholders, and a name at most ${max}: shorten it`;
+  `is ${show(name)}; it has ${fixed} characters excluding placeholders, but the limit is ${max}: shorten it`;
 
-/** Characters outside the placeholders. */
+/** The number of characters outside placeholders. */
 function fixedLength(text: string): number {
   return findPlaceholders(text).placeholders.reduce(
     (length, { start, end }) => length - (end - start),
@@ -48,7 +47,7 @@ function fixedLength(text: string): number {
   );
 }
 
-/** Reports names that stand twice in a list, at the later place. Reason `DuplicateName`. */
+/** Reports `DuplicateName` at each repeated occurrence of a name in a list. */
 export function checkUnique(items: readonly { name: string }[], path: string, what: string): Problem[] {
   const first = new Map<string, number>();
   return items.flatMap(({ name }, index) => {
@@ -57,7 +56,7 @@ export function checkUnique(items: readonly { name: string }[], path: string, wh
       first.set(name, index);
       return [];
     }
-    const message = `${what} "${name}" stands at ${path}[${earlier}] already; names must be unique`;
+    const message = `${what} "${name}" is already defined at ${path}[${earlier}]; names must be unique`;
     return [error(`${path}[${index}].name`, 'DuplicateName', message)];
   });
 }
@@ -71,7 +70,7 @@ export function checkReferable(items: readonly { name: string }[], path: string,
           warning(
             `${path}[${index}].name`,
             'SuspectName',
-            `${what} ${show(name)} cannot be named in placeholders, which allow letters, digits, "_" and "-"`,
+            `${what} ${show(name)} cannot be used in placeholders, which allow only letters, digits, "_" and "-"`,
           ),
         ],
   );

@@ -5,16 +5,17 @@ import type { Problem } from '../../core/problem.js';
 import type { DRPlan, DRPlanSpec } from '../types.js';
 import { error, warning } from '../../core/fields.js';
 
-/** Finds a DRPlan. */
 export type PlanLookup = (namespace: string, name: string) => DRPlan | undefined;
 
-/** Plans that are looked at for one check: a chain is short, and many plans may share what they nest. */
+/**
+ * Limits the plans visited in one validation. Chains are short, but shared nested plans can be reached by many paths.
+ */
 const MAX_LOOKS = 1000;
 
 /**
- * Checks the plans that a plan runs as parts of itself: there are such plans (`NestedPlanNotFound`), none is Invalid
- * (`NestedPlanInvalid`), none leads back to a plan above it (`PlanCycle`), and they are not nested too deep
- * (`NestingTooDeep`). A name that an execution can still change gives warnings only.
+ * Validates a plan's nested plans: they must exist (`NestedPlanNotFound`), not be Invalid (`NestedPlanInvalid`), not
+ * lead back to an ancestor (`PlanCycle`) and not be nested too deeply (`NestingTooDeep`). A name that an execution can
+ * still change yields only warnings.
  */
 export function checkNesting(
   plan: { namespace: string; name: string; spec: DRPlanSpec },
@@ -34,18 +35,18 @@ export function checkNesting(
   };
   let left = MAX_LOOKS;
 
-  /** What is wrong below one use, as the chain that leads there. */
+  /** Finds a cycle or excessive depth below one use, and reports the chain that leads to it. */
   function walk(above: readonly string[], name: string): { reason: string; message: string } | undefined {
     const chain = [...above, name];
     if (above.includes(name)) {
-      const message = `leads back to a plan that it is part of: ${chain.join(' → ')}; a plan cannot be part of itself: take one of these out`;
+      const message = `leads back to a plan that contains it: ${chain.join(' → ')}; a plan cannot contain itself, so remove one of these`;
       return { reason: 'PlanCycle', message };
     }
     if (above.length > MAX_NESTING) {
-      const message = `leads to plans that are nested deeper than ${MAX_NESTING} levels: ${chain.join(' → ')}; flatten them`;
+      const message = `leads to plans nested more than ${MAX_NESTING} levels deep: ${chain.join(' → ')}; flatten them`;
       return { reason: 'NestingTooDeep', message };
     }
-    // A name that an execution decides is not followed further: it may lead elsewhere.
+    // A name that depends on the execution is not followed, because it may resolve to a different plan.
     const next = new Set(usesOf(name).flatMap((use) => (use.fixed ? [use.name] : [])));
     for (const below of next) {
       left -= 1;
@@ -77,6 +78,6 @@ function checkOne(
   const why = ready === undefined ? '' : ` (${ready.reason}: ${ready.message.slice(0, 300)})`;
   return {
     reason: 'NestedPlanInvalid',
-    message: `is "${name}", and DRPlan "${namespace}/${name}" is Invalid${why}; correct that plan`,
+    message: `is "${name}", but DRPlan "${namespace}/${name}" is Invalid${why}; correct that plan`,
   };
 }

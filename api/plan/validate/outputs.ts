@@ -9,7 +9,7 @@ import type { Action } from '../types.js';
 import { error } from '../../core/fields.js';
 import { textsOf } from './sample.js';
 
-/** Outputs that actions of one type have and others never, with that type. */
+/** Maps each type-specific output to the action type that has it. */
 const OWNERS: ReadonlyMap<string, string> = new Map(
   Object.entries<ActionDescriptor>(ACTIONS).flatMap(([type, { outputs = {} }]) =>
     Object.keys(outputs).map((name): [string, string] => [name, type]),
@@ -17,9 +17,9 @@ const OWNERS: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Placeholders of outputs that an action can never have: misspelt ones, and those of another type. Reason
- * `UndefinedOutput`. One with a default is left alone, as is one of an action that does not exist, which the check of
- * references reports.
+ * Reports `UndefinedOutput` for placeholders of outputs that an action can never have: misspelled ones and those of
+ * another type. Skips placeholders with a default, and those that refer to a nonexistent action, which the reference
+ * check reports.
  */
 export function checkOutputFields(actions: readonly Action[], path: string): Problem[] {
   const types = new Map(actions.map((action) => [action.name, action.type]));
@@ -45,7 +45,7 @@ export function checkOutputFields(actions: readonly Action[], path: string): Pro
 
 function faultOf(path: readonly string[], type: string): string | undefined {
   const [first = '', ...rest] = path;
-  if (first === 'phase') return rest.length === 0 ? undefined : 'phase is a text and has no fields';
+  if (first === 'phase') return rest.length === 0 ? undefined : 'phase is a string and has no fields';
   const isOpen = (name: string): boolean => (OWNERS.get(name) ?? type) === type;
   const known = Object.keys(actionOutputsSchema.shape).filter(isOpen);
   if (!Object.hasOwn(actionOutputsSchema.shape, first) || !isOpen(first)) {
@@ -54,24 +54,24 @@ function faultOf(path: readonly string[], type: string): string | undefined {
   return walk(actionOutputsSchema.shape[first as keyof typeof actionOutputsSchema.shape], rest, first);
 }
 
-/** What is wrong with a path below an output, by the schema of outputs. */
+/** Checks a path under an output against the output's schema, and returns the problem, if any. */
 function walk(schema: unknown, path: readonly string[], at: string): string | undefined {
   const bare = schema instanceof z.ZodOptional ? (schema.unwrap() as unknown) : schema;
   const [key, ...rest] = path;
   if (bare instanceof z.ZodObject) {
     const fields = Object.keys(bare.shape);
-    if (key === undefined) return `output "${at}" is not a single value; name one of ${fields.join(', ')}`;
+    if (key === undefined) return `output "${at}" is not a single value; use one of ${fields.join(', ')}`;
     if (!fields.includes(key)) return `output "${at}" has no field "${key}"; it has ${fields.join(', ')}`;
     return walk(bare.shape[key], rest, `${at}.${key}`);
   }
   if (bare instanceof z.ZodArray) {
     if (key === undefined || !/^[0-9]+$/.test(key)) {
-      return `output "${at}" is a list; name an entry by its number, as in ${at}.0.name`;
+      return `output "${at}" is a list; select an entry by index, as in ${at}.0.name`;
     }
     return walk(bare.element, rest, `${at}.${key}`);
   }
   if (bare instanceof z.ZodRecord) {
-    if (key === undefined) return `output "${at}" has many values; name one of them, as in ${at}.NAME`;
+    if (key === undefined) return `output "${at}" is a map; select a key, as in ${at}.NAME`;
     return walk(bare.valueType, rest, `${at}.${key}`);
   }
   return key === undefined ? undefined : `output "${at}" is a single value and has no field "${key}"`;

@@ -11,12 +11,12 @@ import type { Action, DRPlan, DRPlanExecution, Scalar } from '../types.js';
 import { warning } from '../../core/fields.js';
 import type { WorkflowLookup } from './plan.js';
 
-/** A Localization or Globalization that an action writes, with its values. */
+/** A rendered Localization or Globalization that an action writes. */
 export interface WrittenOverride extends OverrideObject {
   operation: string;
-  /** Of the block in the action. */
+  /** Field path of the action's block. */
   path: string;
-  /** Of the body in the block: empty, or `.spec`. */
+  /** Path of the body within the block: empty or `.spec`. */
   body: string;
 }
 
@@ -24,10 +24,10 @@ export interface WrittenOverride extends OverrideObject {
 export type KnownScope = Pick<RenderScope, 'params' | 'planName'> & Partial<RenderScope>;
 
 /**
- * Overrides that the actions of a plan write, in the order of the plan. What is not known before an execution, or before
- * the run, is left out, and so is what is deleted.
+ * Lists the overrides that a plan's actions write, in plan order. Omits deletions and overrides that cannot be rendered
+ * before an execution exists or before the run.
  *
- * @param execution gives further values
+ * @param execution provides additional values
  */
 export function writtenOverrides(
   plan: DRPlan,
@@ -64,7 +64,7 @@ export function writtenOverrides(
   );
 }
 
-/** Overrides that actions write with these values. */
+/** Lists the overrides that actions write, given these values. */
 export function overridesIn(
   actions: readonly Action[],
   known: KnownScope | { params: Record<string, Scalar> },
@@ -115,11 +115,11 @@ function read(action: Action, scope: RenderScope, path: string): WrittenOverride
 }
 
 /**
- * Warns about overrides with a JSONPatch whose path does not exist: the action would be refused when it runs, as
- * Clusternet would pass over the patch without a word (S3.35). Each is judged after what the
- * ones before it in the list have written. An override without a target is passed over, as a plan may bring it.
+ * Warns about overrides with a JSONPatch whose path does not exist. The action would be rejected when it runs, because
+ * Clusternet would silently skip the patch (S3.35). Each override is evaluated on top of those before it in the list.
+ * One whose target does not exist is skipped, because the plan may create the target.
  *
- * @param sources what is there about a feed; undefined where that cannot be read
+ * @param sources returns the existing objects for an override's feed, or undefined if they cannot be read
  */
 export function checkOverridePaths(
   overrides: readonly WrittenOverride[],
@@ -145,7 +145,7 @@ export function checkOverridePaths(
   });
 }
 
-/** A Patch that leaves the list alone keeps what is there. */
+/** A Patch that does not set the list keeps the existing overrides. */
 const isOwn = ({ spec }: WrittenOverride, index: number): boolean =>
   Array.isArray(spec.overrides) && index < spec.overrides.length;
 
@@ -158,8 +158,8 @@ function problemOf(
   const which = name === '' ? '' : `"${name}": `;
   const feed = isObject(spec.feed) ? String(spec.feed.kind) : 'object';
   const effect = isFault
-    ? 'as things are now the action will be refused, because Clusternet would not carry the patch out: correct the path, or use op add'
-    : 'Clusternet v0.18 adds it, other versions may pass over the patch: use op add to be sure';
+    ? 'the action would currently be rejected, because Clusternet would not apply the patch: correct the path, or use op add'
+    : 'Clusternet v0.18 adds it, but other versions may skip the patch: use op add to be safe';
   return warning(
     `${path}${body}.overrides[${override}].value`,
     'PatchPathNotFound',
@@ -173,7 +173,7 @@ function currentOf({ kind, name }: WrittenOverride, sources: OverrideSources) {
   return list.find(({ metadata }) => metadata.name === name);
 }
 
-/** What is there, and what the plan will have written by then. */
+/** Combines the live objects with those that the plan will have written by this point. */
 function withEarlier(
   written: WrittenOverride,
   sources: OverrideSources,
