@@ -24,23 +24,21 @@ import type { ReadableSpec } from './readable.js';
 import { checkRenderedNames } from './rendered-names.js';
 import { validateWorkflow } from './workflow.js';
 
-/** Finds a DRWorkflow. */
 export type WorkflowLookup = (namespace: string, name: string) => DRWorkflow | undefined;
 
-/** What {@link validatePlan} may be given. */
 export interface PlanCheckOptions {
-  /** Problems of a workflow, for a caller that already knows them (default {@link validateWorkflow}). */
+  /** Supplies a workflow's problems, for a caller that already has them (default {@link validateWorkflow}). */
   workflowProblems?: (workflow: DRWorkflow) => readonly Problem[];
-  /** Finds the plans that this one runs as parts of itself. Absent: nothing is said about them. */
+  /** Looks up nested plans. If absent, they are not validated. */
   plan?: PlanLookup;
 }
 
 /**
- * Everything that can be said about a DRPlan and the workflows it uses before an execution exists. Any value is taken;
- * a value of the wrong shape gives problems, never an exception.
+ * Validates a DRPlan and the workflows that it uses, as far as possible before an execution exists. Accepts any value:
+ * a malformed one yields problems, never an exception.
  *
- * Errors about workflows have the reasons `WorkflowNotFound` and `WorkflowInvalid`. An unmet `required` only warns, as
- * an execution may still give the value (S2.2).
+ * Errors about workflows have the reasons `WorkflowNotFound` and `WorkflowInvalid`. A missing `required` value is only
+ * a warning, because an execution may still provide it (S2.2).
  */
 export function validatePlan(
   plan: unknown,
@@ -76,10 +74,13 @@ function checkPlanSpec(
   return dedupeProblems([...problems, ...nesting]);
 }
 
-/** Never rendered, and never empty: an empty name could come to mean somebody with more rights. */
+/**
+ * The name is never rendered and must not be empty, because an empty name could fall back to an identity with more
+ * permissions.
+ */
 function checkAccountName(name: string | undefined): Problem[] {
   if (name === undefined || isAccountName(name)) return [];
-  const message = `is ${show(name)}; must be the name of a ServiceAccount in the plan's namespace. Leave the field out for the default of the installation`;
+  const message = `is ${show(name)}; must be the name of a ServiceAccount in the plan's namespace. Omit the field to use the installation's default`;
   return [error('spec.serviceAccountName', 'InvalidName', message)];
 }
 
@@ -90,13 +91,13 @@ class PlanCheck {
   readonly #lookup: WorkflowLookup;
   readonly #workflowProblems: (workflow: DRWorkflow) => readonly Problem[];
   readonly #problems: Problem[] = [];
-  /** Workflows by key with their mentions: a plan often uses the same one many times. */
+  /** Cache of workflows and their references by key, because a plan often uses the same workflow many times. */
   readonly #workflows = new Map<string, { spec: DRWorkflowSpec; mentions: Mention[] } | undefined>();
-  /** Uses of an action with values that have been judged: a plan often repeats them. */
+  /** The combinations of action and parameter values whose names have been checked. A plan often repeats them. */
   readonly #named = new Set<string>();
-  /** Localizations that are written, each once for the same values. */
+  /** The Localization actions, once for each distinct set of values. */
   readonly #localizations: ActionUse[] = [];
-  /** Parameters that some workflow declares or uses, or some condition reads. */
+  /** Parameters that any workflow declares or uses, or that any condition reads. */
   readonly #known = new Set<string>();
 
   constructor(
@@ -132,10 +133,10 @@ class PlanCheck {
     }
     this.#problems.push(...checkPriorities(this.#localizations, this.#name));
     if (actions > MAX_ACTIONS) {
-      const message = `has ${actions} actions in all; a run may have ${MAX_ACTIONS}: split the plan`;
+      const message = `has ${actions} actions in total, but the limit for a run is ${MAX_ACTIONS}: split the plan`;
       this.#problems.push(error(path, 'PlanTooLarge', message));
     }
-    // With a workflow missing, nobody knows what it would have declared.
+    // If a workflow is missing, the parameters that it would declare are unknown.
     if (![...this.#workflows.values()].includes(undefined)) {
       this.#problems.push(...unknownParameters(globalParams, this.#known, 'spec.globalParams'));
     }
@@ -145,7 +146,7 @@ class PlanCheck {
   #checkStage(stage: Stage, path: string): void {
     if (stage.maxConcurrency !== undefined && stage.parallel !== true) {
       this.#problems.push(
-        warning(`${path}.maxConcurrency`, 'IgnoredField', 'has an effect with parallel: true only'),
+        warning(`${path}.maxConcurrency`, 'IgnoredField', 'applies only with parallel: true'),
       );
     }
     if (stage.when === undefined) return;
@@ -158,7 +159,7 @@ class PlanCheck {
       { at: 'plan', paths: { plan: 'spec.globalParams' } },
     );
     for (const name of undefinedIn(mention, merged)) {
-      const message = `uses parameter "${name}", which globalParams does not give; an execution must: add it, or correct the name`;
+      const message = `uses parameter "${name}", which globalParams does not set, so an execution must; add it, or correct the name`;
       this.#problems.push(warning(where, 'MissingParameter', message));
     }
     const names = new Set(this.#spec.stages.map((other) => other.name));
@@ -168,7 +169,7 @@ class PlanCheck {
     }
     if (mention.outputs.size > 0 || mention.dynamic.has('outputs')) {
       const message =
-        'reads outputs, which exist inside a workflow only; use phases, or the when of an action';
+        'reads outputs, which exist only inside a workflow; use phases, or an action\'s when';
       this.#problems.push(error(where, 'UndefinedOutput', message));
     }
   }
@@ -204,7 +205,7 @@ class PlanCheck {
     for (const mention of workflow.mentions) {
       for (const name of mention.params) this.#known.add(name);
       for (const name of undefinedIn(mention, merged)) {
-        // An unmet `required` has been reported by the merge.
+        // The merge has already reported a missing `required` value.
         if (!missing.has(name))
           this.#problems.push(undefinedParameter(name, declared.has(name), inside, mention));
       }
@@ -262,12 +263,12 @@ function undefinedParameter(name: string, isDeclared: boolean, inside: string, m
     ? warning(
         path,
         'MissingParameter',
-        `uses parameter "${name}", which has no value yet; an execution must give it`,
+        `uses parameter "${name}", which has no value yet; an execution must set it`,
       )
     : error(
         path,
         'UndefinedParameter',
-        `uses parameter "${name}", which neither the workflow declares nor this plan gives; declare it, give it, or correct the name`,
+        `uses parameter "${name}", which the workflow does not declare and this plan does not set; declare it, set it, or correct the name`,
       );
 }
 
@@ -275,7 +276,7 @@ function checkReserved(params: readonly Parameter[]): Problem[] {
   return params.flatMap(({ name }, index) => {
     if (name !== 'mode') return [];
     const message =
-      'is mode, which spec.mode of an execution replaces; conditions and hooks go by that, never by this parameter';
+      'is mode, which an execution\'s spec.mode overrides; conditions and hooks use spec.mode, never this parameter';
     return [warning(`spec.globalParams[${index}].name`, 'ReservedParameter', message)];
   });
 }
@@ -283,6 +284,6 @@ function checkReserved(params: readonly Parameter[]): Problem[] {
 function checkOnFailure(spec: DRPlanSpec): Problem[] {
   if (spec.failurePolicy !== 'Continue' || spec.onFailure === undefined || spec.onFailure === 'Stop')
     return [];
-  const message = `is ${spec.onFailure}, which happens where the plan would stop; with failurePolicy Continue it does not`;
+  const message = `is ${spec.onFailure}, which applies when a failure stops the plan; with failurePolicy Continue, that never happens`;
   return [warning('spec.onFailure', 'IgnoredField', message)];
 }

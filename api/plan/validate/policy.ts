@@ -10,14 +10,14 @@ import { error } from '../../core/fields.js';
 import { isSample } from './sample.js';
 
 /**
- * What the policies for a plan's namespace refuse of it, as far as it is written down: what placeholders stand for is
- * judged when an action runs. Reason `PolicyRefused`. Of a plan that was validated.
+ * Checks the statically known parts of a validated plan against the policies for its namespace, and reports
+ * `PolicyRefused`. Values that come from placeholders are checked when the action runs.
  */
 export function checkPolicy(
   plan: DRPlan,
   lookup: (namespace: string, name: string) => DRWorkflow | undefined,
   policies: readonly DRPolicySpec[],
-  /** Account that the plan acts as; undefined = the controller. */
+  /** The ServiceAccount that the plan acts as. Undefined means the controller's own identity. */
   account: string | undefined,
 ): Problem[] {
   const { namespace = 'default' } = plan.metadata;
@@ -50,7 +50,7 @@ export function checkPolicy(
   return problems;
 }
 
-/** What is refused of one action. A template that cannot be rendered is the matter of other checks. */
+/** Checks one action against policy. Other checks report templates that cannot be rendered. */
 function refusals(action: Action, policy: Policy, planNamespace: string): RefusedPlace[] {
   const block = blockOf(action);
   return block === undefined

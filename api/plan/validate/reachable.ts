@@ -4,15 +4,15 @@ import type { DRPlanSpec, Stage } from '../types.js';
 import { evaluateWhen, whenReferences } from '../when/when.js';
 import { warning } from '../../core/fields.js';
 
-/** Evaluations for one plan: each takes a fraction of a millisecond, and admission must answer at once. */
+/** Limits the evaluations per plan. Each takes a fraction of a millisecond, but admission must respond quickly. */
 const MAX_EVALUATIONS = 300;
 const ENDED_WELL = ['Succeeded', 'Skipped'];
 
 /**
- * Stages whose `when` is false whatever happens before them, such as one that waits for the failure of a stage it
- * depends on: dependents of a failed stage are skipped (S4.8). Reason `UnreachableStage`.
+ * Reports `UnreachableStage` for stages whose `when` is false no matter what happens earlier. An example is a stage
+ * that waits for one of its dependencies to fail: the dependents of a failed stage are skipped (S4.8).
  *
- * Only conditions over phases, runMode and operation are judged; parameters may change with every execution.
+ * Only conditions on phases, runMode and operation are analyzed, because parameters can differ in every execution.
  */
 export function checkReachable(spec: DRPlanSpec): Problem[] {
   const { stages } = spec;
@@ -52,7 +52,7 @@ function unreachable(index: number, names: readonly string[], possible: readonly
   const why =
     seen.length === 0
       ? ''
-      : ` when this stage's turn comes ${seen.join(', ')}, as a failure skips what follows;`;
+      : ` when this stage is due, ${seen.join(', ')}, because a failure skips later stages;`;
   return warning(
     path,
     'UnreachableStage',
@@ -60,7 +60,7 @@ function unreachable(index: number, names: readonly string[], possible: readonly
   );
 }
 
-/** Positions that have ended before each stage starts. */
+/** For each stage, the indexes of the stages that finish before it starts. */
 function orderOf(stages: readonly Stage[]): { graph: boolean; before: Set<number>[] } {
   const graph = isGraph(stages);
   const edges = dependencies(stages);
@@ -78,7 +78,7 @@ function orderOf(stages: readonly Stage[]): { graph: boolean; before: Set<number
   return { graph, before };
 }
 
-/** Phases of another stage that a stage may see when its turn comes. */
+/** The phases that another stage can be in when this stage is due to start. */
 function phasesSeen(
   spec: DRPlanSpec,
   order: { graph: boolean; before: readonly Set<number>[] },
@@ -86,7 +86,7 @@ function phasesSeen(
   other: number,
 ): string[] {
   const policy = spec.stages[other]?.failurePolicy ?? spec.failurePolicy ?? 'Stop';
-  // A person may let the run go on past a failure.
+  // With onFailure Pause, a user can continue the run after a failure.
   const survives = policy === 'Continue' || spec.onFailure === 'Pause';
   if (order.before[index]?.has(other) === true) {
     return order.graph || !survives ? ENDED_WELL : [...ENDED_WELL, 'Failed'];
@@ -95,7 +95,6 @@ function phasesSeen(
   return ['Pending', 'Running', ...ENDED_WELL, ...(survives ? ['Failed'] : [])];
 }
 
-/** All ways to take one value of each list. */
 function* product(lists: readonly string[][]): Generator<string[]> {
   const [first, ...rest] = lists;
   if (first === undefined) {

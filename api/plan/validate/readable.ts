@@ -1,4 +1,4 @@
-/** Checks of a spec that its schema refuses in places: whatever else is wrong is reported too. */
+/** Validates a spec that partly fails its schema, so that its other problems are reported too. */
 import type { z } from 'zod';
 import { isObject } from '../../core/json.js';
 import { dedupeProblems } from '../../core/problem.js';
@@ -6,17 +6,17 @@ import type { Problem } from '../../core/problem.js';
 import { member, readSpec } from '../../core/fields.js';
 import { MAX_NAME_LENGTH } from './names.js';
 
-/** What is read, and how far a part of it goes without the rest. */
+/** A spec's schema, and how to validate the rest of the spec when a part is invalid. */
 export interface ReadableSpec<T> {
   schema: z.ZodType<T>;
   kind: string;
-  /** A list whose entries cannot do without each other: one that cannot be read at all has a stand-in. */
+  /** A list whose entries refer to each other. An entry that cannot be parsed is replaced with a stand-in. */
   entries?: { field: string; standIn: (name: string) => unknown };
 }
 
 /**
- * Reads the spec of an object of unknown shape and checks it. Where the schema refuses a part, the rest is checked all
- * the same, and only problems that hold whatever the refused part becomes are reported.
+ * Parses and validates the spec of an untyped object. If the schema rejects a part, the rest is still validated, and
+ * only problems that do not depend on the rejected part are reported.
  */
 export function checkReadable<T>(
   read: ReadableSpec<T>,
@@ -37,10 +37,13 @@ export function checkReadable<T>(
 
 type Path = readonly PropertyKey[];
 
-/** Each round can bring up what the one before has uncovered: an object without a field that it needs. */
+/** Removing a field can cause a new error, such as a missing required field, so parsing takes several rounds. */
 const MAX_ROUNDS = 6;
 
-/** A spec without what its schema refuses, and what that is; undefined where it cannot do without. */
+/**
+ * Returns the spec without the parts that its schema rejects, and the paths of those parts. Returns undefined if no
+ * valid spec remains.
+ */
 function readPart<T>(
   { schema, entries }: ReadableSpec<T>,
   spec: unknown,
@@ -60,8 +63,8 @@ function readPart<T>(
 }
 
 /**
- * Takes away a field, or the nearest around it that can go: what is not there cannot, nor can an entry of a list, as the
- * others would move. Returns its path; undefined where that is the whole.
+ * Removes a field, or its nearest removable ancestor. A missing field cannot be removed, and neither can a list entry,
+ * because the other entries would shift. Returns the removed path, or undefined if the whole spec would have to go.
  */
 function leaveOut(root: unknown, path: Path, entries: ReadableSpec<unknown>['entries']): Path | undefined {
   for (let length = path.length; length > 1; length -= 1) {
@@ -72,7 +75,7 @@ function leaveOut(root: unknown, path: Path, entries: ReadableSpec<unknown>['ent
       if (entries === undefined || length !== 3 || cut[1] !== entries.field) continue;
       const entry: unknown = holder[key];
       const name = isObject(entry) && typeof entry.name === 'string' ? entry.name : '';
-      // The other is no name that somebody writes.
+      // The fallback is a name that no user would write.
       const isName = name !== '' && name.length <= MAX_NAME_LENGTH.subdomain;
       holder[key] = entries.standIn(isName ? name : `?${key}`);
       return cut;
@@ -89,12 +92,12 @@ const inside = (value: unknown, key: PropertyKey): unknown =>
     ? (value as Record<PropertyKey, unknown>)[key]
     : undefined;
 
-/** What entries are called, and in which order they come. */
+/** The fields that determine the names and order of entries. */
 const ORDER_FIELDS: ReadonlySet<PropertyKey> = new Set(['name', 'dependsOn', 'hookType']);
 const ORDER_REASONS = ['UnknownDependency', 'DependencyCycle', 'UndefinedOutput', 'DuplicateName'];
 const PARAMETER_FIELDS: ReadonlySet<PropertyKey> = new Set(['parameters', 'globalParams', 'params']);
 const PARAMETER_REASONS = ['UndeclaredParameter', 'UndefinedParameter', 'MissingParameter'];
-/** What is said of a text by itself, whatever stands beside it. */
+/** Reasons that do not depend on a field's siblings. */
 const OWN_REASONS: readonly string[] = [
   ...ORDER_REASONS,
   ...PARAMETER_REASONS,
@@ -102,10 +105,10 @@ const OWN_REASONS: readonly string[] = [
   'InvalidWhen',
   'SuspectName',
 ];
-/** Nobody knows whether a parameter is read, or a stage reached, while something cannot be read. */
+/** Whether a parameter is used or a stage is reachable is unknown while any part of the spec is invalid. */
 const WHOLE_REASONS = ['UnusedParameter', 'UnknownParameter', 'UnreachableStage'];
 
-/** Whether a problem stays one whatever stands where something was left out. */
+/** Whether a problem remains valid regardless of what the removed parts contain. */
 function holds({ path, reason }: Problem, leftOut: readonly Path[]): boolean {
   if (WHOLE_REASONS.includes(reason)) return false;
   return leftOut.every((cut) => {
@@ -113,19 +116,19 @@ function holds({ path, reason }: Problem, leftOut: readonly Path[]): boolean {
     if (PARAMETER_REASONS.includes(reason) && cut.some((key) => PARAMETER_FIELDS.has(key))) return false;
     const at = pathOf(cut);
     if (isWithin(path, at) || isWithin(at, path)) return false;
-    // What is said of the fields beside it may come from its absence; on top, each field stands for itself.
+    // A problem in a sibling field may be caused by the removal. Top-level fields are independent of each other.
     const isBelow = typeof cut.at(-1) === 'string' && cut.length > 2;
     return !isBelow || OWN_REASONS.includes(reason) || parentOf(path) !== pathOf(cut.slice(0, -1));
   });
 }
 
-/** Whether it is an entry as a whole, or one of these fields of it. */
+/** Whether the removed part is a whole list entry or one of its {@link ORDER_FIELDS}. */
 const isOrder = (cut: Path): boolean =>
   typeof cut[2] === 'number' && (cut.length === 3 || (cut.length === 4 && ORDER_FIELDS.has(cut[3] ?? '')));
 
 const pathOf = (path: Path): string => path.reduce<string>(member, '');
 const parentOf = (path: string): string => path.replace(/(\.[^.[\]]+|\[[^[\]]*\])$/, '');
 
-/** Whether a path is another or leads into it. */
+/** Whether `path` equals `into` or is nested under it. */
 const isWithin = (path: string, into: string): boolean =>
   path === into || path.startsWith(`${into}.`) || path.startsWith(`${into}[`);

@@ -10,7 +10,7 @@ import type { Action, Scalar } from '../types.js';
 import { error, show, warning } from '../../core/fields.js';
 import { checkName } from './names.js';
 
-/** What names are filled in from: what a plan knows before there is an execution. */
+/** The values available for rendering names before an execution exists. */
 export interface NameScope {
   planName: string;
   params: Readonly<Record<string, Scalar>>;
@@ -18,15 +18,15 @@ export interface NameScope {
 
 type Form = 'label' | 'subdomain';
 
-/** Longest suffix that the command line and API server give the name of an execution. */
+/** The longest suffix that the CLI and the API server add to an execution's name. */
 const EXECUTION_SUFFIX = '-xxxxx';
-/** A line of a manifest in which a placeholder makes a name; only then is the manifest worth rendering. */
+/** Matches a manifest line with a placeholder in a name or namespace. Other manifests do not need to be rendered. */
 const NAMES_OBJECT = /["']?(?:name|namespace)["']?\s*:[^\n]*(?:\{\{|\$\()/;
 
 /**
- * Names that become too long, or otherwise impossible, once the plan's parameters are filled in: the API server would
- * refuse the object in the middle of a run. Reason `InvalidName`: an error when no execution can change the name, else a
- * warning. Names that hold outputs are unknown until then.
+ * Reports `InvalidName` for names that become too long or otherwise invalid once the plan's parameters are rendered.
+ * The API server would otherwise reject the object in the middle of a run. This is an error if no execution can change
+ * the name, and a warning otherwise. Names that use outputs cannot be checked before the run.
  */
 export function checkRenderedNames(action: Action, names: NameScope, path: string): Problem[] {
   const descriptor = findDescriptor(action.type);
@@ -64,7 +64,7 @@ function checkManifest(manifest: string, path: string, scope: RenderScope): Prob
   return documents.flatMap((document) => {
     const metadata = isObject(document) && isObject(document.metadata) ? document.metadata : {};
     const problems: Problem[] = [];
-    // Some kinds allow more characters than others, but none a longer name.
+    // Allowed characters vary by kind, but no kind allows a longer name.
     if (typeof metadata.name === 'string' && metadata.name.length > 253) {
       problems.push(badName(path, metadata.name, 'subdomain', canChange(manifest)));
     }
@@ -82,12 +82,12 @@ function badName(path: string, name: string, form: Form, open: boolean): Problem
   const fault =
     name.length > max
       ? `has ${name.length} characters; at most ${max} are allowed`
-      : `may have only lower-case letters, digits${form === 'label' ? '' : ', "."'} and "-"`;
+      : `may contain only lowercase letters, digits${form === 'label' ? '' : ', "."'} and "-"`;
   const message = `${what} becomes ${show(name)} with the parameters of this plan, which ${fault}; shorten or correct the values`;
   return open ? warning(path, 'InvalidName', message) : error(path, 'InvalidName', message);
 }
 
-/** Whether an execution can still change the name, by its own name or its parameters. */
+/** Whether an execution can still change the name, through its own name or its parameters. */
 function canChange(text: string): boolean {
   return findPlaceholders(text).placeholders.some(
     ({ reference }) =>
@@ -95,7 +95,7 @@ function canChange(text: string): boolean {
   );
 }
 
-/** Undefined when something is not known yet; what is wrong with the template is reported elsewhere. */
+/** Returns undefined if a value is not known yet. Template errors are reported elsewhere. */
 function rendered<T>(render: () => T): T | undefined {
   try {
     return render();

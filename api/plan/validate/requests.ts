@@ -1,4 +1,4 @@
-/** Checks of requests, which HTTP and Notify share. */
+/** Request validation shared by the HTTP and Notify actions. */
 import type { RefusedPlace } from '../actions/descriptor.js';
 import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
@@ -9,13 +9,13 @@ import { isSample, sampled, trySample } from './sample.js';
 
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 
-/** Checks the URL of a request, as far as placeholders let it be known. */
+/** Validates a request URL as far as its placeholders allow. */
 export function checkUrl(url: string, path: string): Problem[] {
   const authorityEnd = /^[^/?#]*:\/\/[^/?#]*/.exec(url)?.[0].length ?? url.length;
   const { placeholders } = findPlaceholders(url);
   const userInfo = userInfoProblem(url);
   if (userInfo !== undefined) return [error(path, 'InvalidURL', userInfo)];
-  // A value in the authority goes in as it is, so nothing else is known before it is there.
+  // A value in the authority is inserted verbatim, so nothing more can be checked until it is known.
   if (!placeholders.some((placeholder) => placeholder.start < authorityEnd)) {
     const sample = trySample(path, [url], (scope) => renderUrl(url, scope));
     if ('problems' in sample) return sample.problems;
@@ -25,12 +25,12 @@ export function checkUrl(url: string, path: string): Problem[] {
     warning(
       path,
       'InsecureTransport',
-      'is sent without TLS, so it can be read and changed on the way; use https',
+      'is sent without TLS, so it can be read and modified in transit; use https',
     ),
   ];
 }
 
-/** Warns of a request that takes any certificate. */
+/** Warns if a request skips certificate verification. */
 export const checkVerification = (
   { insecureSkipVerify }: { insecureSkipVerify?: boolean | undefined },
   path: string,
@@ -40,12 +40,12 @@ export const checkVerification = (
         warning(
           `${path}.insecureSkipVerify`,
           'InsecureTransport',
-          'the certificate of the server goes unchecked, so anyone on the way can answer in its place',
+          'the server certificate is not verified, so anyone on the network path can impersonate the server',
         ),
       ]
     : [];
 
-/** Checks names of headers: allowed characters, none twice. */
+/** Validates header names: allowed characters and no duplicates. */
 export function checkHeaderNames(
   headers: readonly { name: string }[],
   path: string,
@@ -55,18 +55,18 @@ export function checkHeaderNames(
   return headers.flatMap(({ name }, index) => checkHeaderName(name, `${path}[${index}].name`, known));
 }
 
-/** Checks the name of a header; `seen` has those of before, in lower case. */
+/** Validates one header name and adds it to `seen`, which holds the earlier names in lowercase. */
 export function checkHeaderName(name: string, where: string, seen: Set<string>): Problem[] {
   const isKnown = seen.has(name.toLowerCase());
   seen.add(name.toLowerCase());
   if (!HEADER_NAME.test(name)) {
-    const message = `header name ${show(name)} is not allowed; placeholders and spaces cannot stand in a name`;
+    const message = `header name ${show(name)} is not allowed; a name cannot contain placeholders or spaces`;
     return [error(where, 'InvalidHeader', message)];
   }
-  return isKnown ? [error(where, 'DuplicateName', `header "${name}" is given twice; remove one`)] : [];
+  return isKnown ? [error(where, 'DuplicateName', `header "${name}" appears twice; remove one`)] : [];
 }
 
-/** Whether policies refuse the host of a URL, as far as it is written down. */
+/** Checks the host of a URL against policy, if the host is statically known. */
 export function refusedUrl(url: string | undefined, policy: Policy, at: string): RefusedPlace[] {
   const text = url === undefined ? undefined : sampled([url], (scope) => renderString(url, scope));
   const parsed = text === undefined || isSample(hostPart(text)) ? undefined : toUrl(text);
@@ -75,7 +75,7 @@ export function refusedUrl(url: string | undefined, policy: Policy, at: string):
   return [{ at, why: policy.refuseHost(parsed.hostname, port) }];
 }
 
-/** What stands where a URL has its host: a value there may be any host. */
+/** The authority part of a URL. A placeholder there could render to any host. */
 const hostPart = (text: string): string => /^[a-z]+:\/\/([^/?#]*)/i.exec(text)?.[1] ?? text;
 
 function toUrl(text: string): URL | undefined {

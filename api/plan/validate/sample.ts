@@ -1,36 +1,36 @@
-/** Renders templates with made-up values, so that their structure can be checked before the real ones are known. */
+/** Renders templates with sample values, so that their structure can be validated before the real values are known. */
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import { RenderError } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import { error } from '../../core/fields.js';
 
-/** Mark of a made-up value; whatever holds it cannot be judged yet. */
+/** Marks a sample value. A string that contains it cannot be validated yet. */
 const MARK = 'sample-of-';
-/** Made-up value of {@link blankScope}: a character for private use, which no name may hold. */
+/** The sample value of {@link blankScope}: a private-use character, which no name may contain. */
 const BLANK = '\ue000';
 
-/** Whether a rendered value comes from a placeholder, so that nothing can be said about it. */
+/** Whether a rendered value comes from a placeholder and therefore cannot be validated. */
 export function isSample(value: unknown): boolean {
   return typeof value === 'string' && value.includes(MARK);
 }
 
-/** Whether a text holds a placeholder. */
+/** Whether a string contains a placeholder. */
 export function isTemplated(text: string): boolean {
   return findPlaceholders(text).placeholders.length > 0;
 }
 
-/** A scope in which every placeholder of the texts has a made-up value of its own. */
+/** A scope that gives each placeholder in `texts` its own sample value. */
 export function sampleScope(texts: readonly string[]): RenderScope {
   return scopeOf(texts, (what) => `${MARK}${what}`);
 }
 
-/** A scope whose values {@link withoutBlanks} takes out again: what is left of a text was written there. */
+/** A scope whose values {@link withoutBlanks} can remove again, which leaves only the literal text. */
 export function blankScope(texts: readonly string[]): RenderScope {
   return { ...scopeOf(texts, () => BLANK), operation: BLANK };
 }
 
-/** What was written in a text that {@link blankScope} has filled. */
+/** The literal part of a string rendered with {@link blankScope}. */
 export const withoutBlanks = (text: string): string => text.replaceAll(BLANK, '');
 
 function scopeOf(texts: readonly string[], sample: (what: string) => string): RenderScope {
@@ -53,7 +53,7 @@ function scopeOf(texts: readonly string[], sample: (what: string) => string): Re
   };
 }
 
-/** Later paths win, so that `a.b` and `a.b.c` in one text do not stop the check of the rest. */
+/** Deeper paths win, so that a string with both `a.b` and `a.b.c` does not block the remaining checks. */
 function put(view: Record<string, unknown>, path: readonly string[], value: string): void {
   let node = view;
   for (const [index, key] of path.entries()) {
@@ -77,7 +77,7 @@ function define(node: Record<string, unknown>, key: string, value: unknown): voi
   Object.defineProperty(node, key, { value, enumerable: true, configurable: true, writable: true });
 }
 
-/** Placeholder faults are reported once, by the check of all references. */
+/** Placeholder errors are reported once, by the reference check. */
 const REPORTED_ELSEWHERE = new Set<string>([
   'InvalidPlaceholder',
   'UndefinedParameter',
@@ -85,7 +85,7 @@ const REPORTED_ELSEWHERE = new Set<string>([
   'UndefinedName',
 ]);
 
-/** Renders; what is wrong with the template becomes a problem. */
+/** Renders with sample values and converts a template error into a problem. */
 export function trySample<T>(
   path: string,
   texts: readonly string[],
@@ -101,13 +101,13 @@ export function trySample<T>(
   }
 }
 
-/** What a template becomes with made-up values; undefined where it cannot be rendered, which other checks report. */
+/** Renders with sample values. Returns undefined if rendering fails, which other checks report. */
 export function sampled<T>(texts: readonly string[], render: (scope: RenderScope) => T): T | undefined {
   const sample = trySample('', texts, render);
   return 'value' in sample ? sample.value : undefined;
 }
 
-/** All texts inside a JSON value, keys included. */
+/** All strings in a JSON value, including keys. */
 export function textsOf(value: unknown): string[] {
   if (typeof value === 'string') return [value];
   if (Array.isArray(value)) return value.flatMap(textsOf);

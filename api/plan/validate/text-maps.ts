@@ -1,22 +1,22 @@
-/** Maps in which Kubernetes accepts only text, where YAML easily makes something else of it. */
+/** Validates maps in which Kubernetes accepts only strings but YAML easily produces another type. */
 import { NO_TEXT_HINT } from '../../core/yaml-hints.js';
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { error, member, show } from '../../core/fields.js';
 
 const IN_METADATA = ['labels', 'annotations'] as const;
-/** Groups whose objects hold others' metadata and selectors, and nothing that could be mistaken for them. */
+/** API groups whose specs embed metadata and selectors, and contain nothing that could be mistaken for those. */
 const WITH_TEMPLATES: ReadonlySet<string> = new Set(['', 'apps', 'batch', 'policy', 'networking.k8s.io']);
 const SELECTORS: ReadonlySet<string> = new Set(['matchLabels', 'nodeSelector']);
-/** Maps of text at the top of an object. */
+/** Top-level string maps, by kind. */
 const BY_KIND: Record<string, readonly string[]> = {
   'v1/ConfigMap': ['data', 'binaryData'],
   'v1/Secret': ['data', 'stringData'],
 };
 
 /**
- * Values that are no text in labels, annotations, selectors and the data of ConfigMaps and Secrets: the API server refuses
- * such an object as a whole. Null is let through, as it removes a key in a patch.
+ * Finds non-string values in labels, annotations, selectors and the data of ConfigMaps and Secrets. The API server
+ * rejects the whole object for one of these. Null is allowed, because it removes a key in a patch.
  */
 export function nonTexts(object: Record<string, unknown>): { path: string; value: unknown }[] {
   const { apiVersion, kind, metadata } = object;
@@ -33,15 +33,15 @@ export function nonTexts(object: Record<string, unknown>): { path: string; value
 }
 
 /**
- * Refuses what {@link nonTexts} finds.
+ * Reports the values that {@link nonTexts} finds as errors.
  *
- * @param which what the messages begin with
- * @param path of the field that the object is written in
+ * @param which the message prefix
+ * @param path the path of the field that contains the object
  */
 export const checkTextMaps = (object: Record<string, unknown>, which: string, path: string): Problem[] =>
   nonTexts(object).map(({ path: at, value }) => {
-    const found = object.kind === 'Secret' ? 'no text' : show(value);
-    return error(path, 'InvalidManifest', `${which}${at} is ${found}; must be text: ${NO_TEXT_HINT}`);
+    const found = object.kind === 'Secret' ? 'not a string' : show(value);
+    return error(path, 'InvalidManifest', `${which}${at} is ${found}; must be a string: ${NO_TEXT_HINT}`);
   });
 
 function metadataMaps(metadata: unknown, at: string): [at: string, map: unknown][] {

@@ -5,10 +5,10 @@ import type { DrKind } from '../kind-names.js';
 import { rollbackSchema } from '../schema/actions/action.js';
 
 /**
- * Fields of a spec that its kind does not have, as {@link unknownFieldsIn} finds them. Custom rollbacks, which are stored
- * as they are, are walked too.
+ * Reports a spec's unknown fields, using {@link unknownFieldsIn}. Also checks custom rollbacks, which are stored
+ * without schema validation.
  *
- * @param spec a checked spec, or any value
+ * @param spec a validated spec, or any other value
  */
 export const unknownFields = (kind: DrKind, spec: unknown): Problem[] =>
   unknownFieldsIn(drKind(kind).spec, spec, 'spec', (field) =>

@@ -5,8 +5,8 @@ import type { Action, Parameter } from '../types.js';
 import { warning } from '../../core/fields.js';
 
 /**
- * Parameters that a workflow declares and no action reads: a value given for one changes nothing. Reason
- * `UnusedParameter`. Says nothing while an action has a type that cannot be read.
+ * Reports `UnusedParameter` for parameters that a workflow declares but no action reads. Reports nothing if any action
+ * has an unknown type.
  */
 export function checkUnused(
   parameters: readonly Parameter[],
@@ -23,7 +23,7 @@ export function checkUnused(
           warning(
             `spec.parameters[${index}]`,
             'UnusedParameter',
-            `parameter "${name}" is used by no action, so its value changes nothing; use it, or remove it`,
+            `parameter "${name}" is not used by any action, so its value has no effect; use it or remove it`,
           ),
         ],
   );

@@ -17,21 +17,19 @@ import { checkReadable } from './readable.js';
 import type { ReadableSpec } from './readable.js';
 import { checkUnused } from './unused.js';
 
-/** Options of {@link validateWorkflow}. */
 export interface WorkflowCheckOptions {
   /**
-   * Parameters that plans give to the workflow. One that it uses, neither declared nor among these, is an error.
-   * Absent: nothing is known of plans, and it is a warning.
+   * The parameters that plans supply to the workflow. Using one that is neither declared nor in this set is an error.
+   * If the set is absent, the plans are unknown and it is only a warning.
    */
   supplied?: ReadonlySet<string>;
 }
 
 /**
- * Everything that can be said about a DRWorkflow from its own text. Any value is taken; a value of the
- * wrong shape gives problems, never an exception.
+ * Validates a DRWorkflow in isolation. Accepts any value: a malformed one yields problems, never an exception.
  *
- * Parameters that actions use but the workflow does not declare are errors unless a plan supplies them (S2.4). What a
- * plan itself must give is decided by the check of that plan.
+ * A parameter that actions use but the workflow does not declare is an error unless a plan supplies it (S2.4). What a
+ * particular plan must supply is checked when that plan is validated.
  */
 export function validateWorkflow(workflow: unknown, options: WorkflowCheckOptions = {}): Problem[] {
   return checkReadable(READABLE, workflow, (spec) => checkWorkflowSpec(spec, options));
@@ -74,7 +72,7 @@ function checkExecutor(spec: DRWorkflowSpec): Problem[] {
   if (type === 'Argo') {
     return [warning(path, 'UnsupportedExecutor', 'is Argo, which is reserved; the workflow runs natively')];
   }
-  return [error(path, 'InvalidField', `is ${show(type)}; allowed are Native, Argo`)];
+  return [error(path, 'InvalidField', `is ${show(type)}; must be Native or Argo`)];
 }
 
 function checkDeclarations(parameters: readonly Parameter[]): Problem[] {
@@ -82,17 +80,17 @@ function checkDeclarations(parameters: readonly Parameter[]): Problem[] {
   const { problems } = mergeParameters({ workflow: parameters }, { at: 'plan' });
   return [
     ...checkReferable(parameters, path, 'parameter'),
-    // Whoever uses the workflow gives the value.
+    // The plan or execution that uses the workflow supplies the value.
     ...problems.filter((problem) => problem.reason !== 'MissingParameter'),
     ...literalPlaceholders(parameters, path),
   ];
 }
 
-/** A hook comes before or after the actions that are none, whatever it depends on. */
+/** A hook runs before or after the regular actions, regardless of its dependencies. */
 function checkHookOrder(actions: readonly Action[], path: string): Problem[] {
   const byName = new Map(actions.map((action) => [action.name, action]));
   const rank = (action: Action): number => rankOf({ hook: hookOf(action)?.position });
-  const what = ({ hookType }: Action): string => (hookType ? `a ${hookType} hook` : 'no hook');
+  const what = ({ hookType }: Action): string => (hookType ? `a ${hookType} hook` : 'not a hook');
   return actions.flatMap((action, index) =>
     (action.dependsOn ?? []).flatMap((name, dependency) => {
       const other = byName.get(name);

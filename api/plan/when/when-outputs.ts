@@ -1,15 +1,15 @@
-/** What of the outputs of actions a condition reads: a task carries that, and no more. */
+/** Finds the action outputs that a condition reads, so that a task includes only those. */
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { childrenOf } from '../../core/when-ast.js';
 
 /**
- * Paths into what `outputs.<action>` shows, such as `httpResponse.statusCode` or `resourceRefs.0.name`; `''` is all of it.
- * Not the phase: that is always there.
+ * Paths under `outputs.<action>`, such as `httpResponse.statusCode` or `resourceRefs.0.name`. `''` means everything.
+ * The phase is not listed, because it is always included.
  */
 export interface OutputReads {
-  /** By name of the action; none where only the phase is read, or whether the action is there. */
+  /** Paths by action name. The set is empty if only the action's phase or presence is read. */
   named: Map<string, Set<string>>;
-  /** Of whichever actions a computed name stands for. */
+  /** Paths read through a computed action name, which may refer to any action. */
   any: Set<string>;
 }
 
@@ -42,7 +42,10 @@ export function outputReadsOf(ast: ASTNode): OutputReads {
   return reads;
 }
 
-/** A chain of accesses that begins at `outputs`; undefined for any other node. A computed step is undefined. */
+/**
+ * Parses a chain of accesses that starts at `outputs`. Returns undefined for any other node. A computed step is
+ * undefined.
+ */
 function chainOf(node: ASTNode): { steps: (string | undefined)[]; computed: ASTNode[] } | undefined {
   const steps: (string | undefined)[] = [];
   const computed: ASTNode[] = [];
@@ -57,7 +60,7 @@ function chainOf(node: ASTNode): { steps: (string | undefined)[]; computed: ASTN
   return isOutputs(at) ? { steps, computed } : undefined;
 }
 
-/** A field, or the place of an item. */
+/** A literal field name or list index. */
 function fixedStep(node: ASTNode): string | undefined {
   if (node.op !== 'value') return undefined;
   const { args } = node;
@@ -66,7 +69,7 @@ function fixedStep(node: ASTNode): string | undefined {
     : undefined;
 }
 
-/** The action of `has(outputs.a)`. */
+/** The action name in `has(outputs.a)`. */
 function presenceOf(node: ASTNode): string | undefined {
   if (node.op !== 'call' || node.args[0] !== 'has') return undefined;
   const [field] = node.args[1];
@@ -76,11 +79,11 @@ function presenceOf(node: ASTNode): string | undefined {
 
 const KEY_MACROS = new Set(['all', 'exists', 'exists_one', 'filter']);
 
-/** `outputs` itself, where a node reads nothing but its keys: the names of the actions. */
+/** Returns the `outputs` operand if the node reads only its keys, which are the action names. */
 function keysOnly(node: ASTNode): ASTNode | undefined {
   let operand: ASTNode | undefined;
   if (node.op === 'in') operand = node.args[1];
-  // With two variables a macro goes through the values too.
+  // With two variables, a macro also iterates over the values.
   else if (node.op === 'rcall' && KEY_MACROS.has(node.args[0]) && node.args[2].length <= 2)
     operand = node.args[1];
   else if (node.op === 'rcall' && node.args[0] === 'size') operand = node.args[1];

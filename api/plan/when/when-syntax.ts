@@ -1,8 +1,8 @@
 /**
- * Brings the accepted spellings of a condition to CEL: braces around it or its parts are taken off, and references
- * with a leading dot become indexes, so that names may hold `-`: `.outputs.x-y.phase` is
- * `outputs["x-y"]["phase"]`. A mode needs no quotes, as in `mode == install`. Works on tokens: text literals are left
- * alone.
+ * Converts the accepted forms of a condition to CEL. Braces around the condition or its parts are removed. References
+ * with a leading dot become index expressions, so that names may contain `-`: `.outputs.x-y.phase` becomes
+ * `outputs["x-y"]["phase"]`. A mode needs no quotes, as in `mode == install`. Works on tokens, so string literals are
+ * unchanged.
  */
 export function normaliseWhen(expression: string): { text: string } | { error: string } {
   let text = '';
@@ -14,7 +14,7 @@ export function normaliseWhen(expression: string): { text: string } | { error: s
     if (literal !== undefined) {
       if (/\{\{|\$\((?:params|outputs)\./.test(literal)) {
         return {
-          error: `${literal} holds a placeholder; write the name without quotes, as in params["x"] == "a"`,
+          error: `${literal} contains a placeholder; use the name without quotes, as in params["x"] == "a"`,
         };
       }
       text += literal;
@@ -40,9 +40,9 @@ export function normaliseWhen(expression: string): { text: string } | { error: s
       at += reference.length;
       continue;
     }
-    // A word is taken whole, so that no literal or reference is seen inside it.
+    // Consume a whole word, so that no literal or reference is matched inside it.
     const word = matchAt(WORD, expression, at) ?? expression.charAt(at);
-    // The original takes a mode without quotes.
+    // bcs-drplan-controller accepts an unquoted mode.
     text += BARE_MODE.test(word) && COMPARES_MODE.test(text) ? JSON.stringify(word) : word;
     at += word.length;
   }

@@ -17,32 +17,31 @@ import { outputReadsOf } from './when-outputs.js';
 import type { OutputReads } from './when-outputs.js';
 import { normaliseWhen } from './when-syntax.js';
 
-/** What a condition is evaluated over. */
+/** The variables available to a condition. */
 export interface WhenScope {
   /** Merged parameters. */
   params: Record<string, Scalar>;
-  /** Outputs of the ended actions of the same workflow instance; empty for a stage. */
+  /** Outputs of the finished actions in the same workflow instance. Empty for a stage. */
   outputs: OutputViews;
-  /** Absent while the execution sets no mode; then every comparison on `mode` is true (S1.18). */
+  /** Absent if the execution sets no mode. Every comparison on `mode` is then true (S1.18). */
   mode?: string;
   /** `Planned`, `Emergency` or `Drill`. */
   runMode: string;
   /** `Execute` or `Revert`. */
   operation: string;
-  /** Phases by name: of the actions of the workflow, or of the stages of the plan. */
+  /** Phases by name, of the workflow's actions or the plan's stages. */
   phases: Record<string, string>;
 }
 
-/** Result of a condition. */
 export type WhenResult = { value: boolean } | { error: string };
 
 /** Names that a condition uses. */
 export interface WhenReferences {
   params: Set<string>;
-  /** Those of `params` that are not asked for with `has(params.x)` or `"x" in params`: they must have a value. */
+  /** The `params` that are not guarded by `has(params.x)` or `"x" in params`. They must have a value. */
   requiredParams: Set<string>;
   outputs: Set<string>;
-  /** Which of their outputs. */
+  /** The paths read within those outputs. */
   outputReads: OutputReads;
   phases: Set<string>;
   /** Roots that are used as a whole or with a computed name, so that every entry may be read. */
@@ -54,12 +53,12 @@ const ALLOWED =
   'a CEL condition over params, outputs, mode, runMode, operation and phases, such as outputs["step1"].phase == "Succeeded"';
 
 /**
- * Checks a condition without evaluating it: syntax, names, types, and that it gives true or false. Paths are empty:
- * the caller knows the field. Reason `InvalidWhen`.
+ * Validates a condition without evaluating it: syntax, names, types and a boolean result. Reports `InvalidWhen` with an
+ * empty path, because only the caller knows the field.
  *
- * Accepted are CEL, the braces form `{{ .outputs.step1.phase == 'Succeeded' }}` and `mode == "install"` joined by
- * `||` (S4.7). `map`, `cel.bind` and more than 32 additions are refused: they let a short condition
- * use unbounded memory.
+ * Accepts CEL, the braces form `{{ .outputs.step1.phase == 'Succeeded' }}`, and `mode == "install"` joined by `||`
+ * (S4.7). Rejects `map`, `cel.bind` and more than 32 additions, because they let a short condition use unbounded
+ * memory.
  */
 export function checkWhen(expression: string): Problem[] {
   const compiled = compile(expression);
@@ -68,8 +67,8 @@ export function checkWhen(expression: string): Problem[] {
 }
 
 /**
- * Evaluates a condition. Unknown names, missing fields, a result that is not true or false, and an evaluation of
- * more than one second are errors. Whole numbers compare as CEL integers.
+ * Evaluates a condition. Unknown names, missing fields, a non-boolean result and an evaluation longer than one second
+ * are errors. Whole numbers are compared as CEL integers.
  */
 export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
   const compiled = compile(expression);
@@ -89,22 +88,22 @@ export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
     const value = bounded(() => evaluate(context) as unknown);
     if (typeof value === 'boolean') return { value };
     return {
-      error: `${shownCondition(expression)} gives ${describeValue(value)}; a condition must give true or false`,
+      error: `${shownCondition(expression)} evaluates to ${describeValue(value)}; a condition must be true or false`,
     };
   } catch (error) {
     return { error: `${shownCondition(expression)}: ${celReason(error)}${typeHint(expression, error)}` };
   }
 }
 
-/** A parameter that nobody declares as a number is text, and CEL compares no text with a number. */
+/** A parameter that is not declared as a number is a string, and CEL cannot compare a string with a number. */
 function typeHint(expression: string, error: unknown): string {
   const isMismatch = celReason(error).startsWith('no such overload') && /\bparams\b/.test(expression);
   return isMismatch
-    ? '; a parameter is text unless the workflow declares it with type number or boolean: do that, or compare with a text'
+    ? '; a parameter is a string unless the workflow declares it with type number or boolean: declare the type, or compare with a string'
     : '';
 }
 
-/** Names that a condition uses; empty when it is not valid, which {@link checkWhen} reports. */
+/** The names that a condition uses. Empty if the condition is invalid, which {@link checkWhen} reports. */
 export function whenReferences(expression: string): WhenReferences {
   const references: WhenReferences = {
     params: new Set(),
@@ -133,26 +132,26 @@ type Compiled = { ast: ASTNode; text: string } | { error: string };
 function compile(expression: string): Compiled {
   if (expression.length > MAX_CONDITION_LENGTH) {
     return {
-      error: `the condition has ${expression.length} characters; allowed are ${MAX_CONDITION_LENGTH}`,
+      error: `the condition has ${expression.length} characters, but the limit is ${MAX_CONDITION_LENGTH}`,
     };
   }
   const normal = normaliseWhen(expression);
-  if ('error' in normal) return { error: `${shownCondition(expression)}: ${normal.error}; write ${ALLOWED}` };
+  if ('error' in normal) return { error: `${shownCondition(expression)}: ${normal.error}; expected ${ALLOWED}` };
   try {
     const parsed = environment().parse(normal.text);
     const refused = whyForbidden(parsed.ast, RESERVED);
     if (refused !== undefined) return { error: `${shownCondition(expression)}: ${refused}` };
     const checked = parsed.check();
     if (!checked.valid)
-      return { error: `${shownCondition(expression)}: ${celReason(checked.error)}; write ${ALLOWED}` };
+      return { error: `${shownCondition(expression)}: ${celReason(checked.error)}; expected ${ALLOWED}` };
     if (checked.type !== 'bool' && checked.type !== 'dyn') {
       return {
-        error: `${shownCondition(expression)} gives ${checked.type ?? 'something else'}; a condition must give true or false`,
+        error: `${shownCondition(expression)} evaluates to ${checked.type ?? 'something else'}; a condition must be true or false`,
       };
     }
     return { ast: parsed.ast, text: normal.text };
   } catch (error) {
-    return { error: `${shownCondition(expression)}: ${celReason(error)}; write ${ALLOWED}` };
+    return { error: `${shownCondition(expression)}: ${celReason(error)}; expected ${ALLOWED}` };
   }
 }
 
