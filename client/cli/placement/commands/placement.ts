@@ -59,9 +59,9 @@ export function addPlacement(program: Command, perform: Perform): void {
     .description(
       'Manages applications that a DRPlacementControl protects. Every command that makes a change shows what will happen and asks for confirmation.',
     );
-  placement.commandsGroup('Looking:');
+  placement.commandsGroup('Inspect:');
   addLooking(placement, perform);
-  placement.commandsGroup('Moving:');
+  placement.commandsGroup('Move:');
   for (const move of MOVES) addMove(placement, perform, move);
   placement.commandsGroup('Troubleshoot:');
   addHelping(placement, perform);

@@ -120,7 +120,7 @@ function progressLines(context: CommandContext, progress: PlacementProgress | un
     ...section(context, 'Last cluster states', rows(answers)),
     ...section(
       context,
-      'Earlier',
+      'Earlier plans',
       rows(earlier.map((one) => [titleOf(one), `${age(one.endedAt, now)} ago`])),
     ),
   ];

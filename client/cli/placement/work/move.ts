@@ -126,7 +126,7 @@ async function intentOf(
       ...factsOf(opened),
       ...answers,
       ['last sync', synced === undefined ? 'unknown' : `${synced} (${age(synced, context.now())} ago)`],
-      ['lost', lossOf(verb, control, cluster)],
+      ['data loss', lossOf(verb, control, cluster)],
     ],
     warnings: [
       ...(isLeaving && answers.get(home) === HEARD
