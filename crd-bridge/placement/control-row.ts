@@ -1,4 +1,4 @@
-/** DRPlacementControls: each has a workflow for as long as it lives (P16). */
+/** The DRPlacementControl controller. Each object has a workflow for its whole lifetime (P16). */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { conditionOf, isAtRest } from '../../api/placement/control.js';
 import { leaseKey } from '../../api/placement/lease.js';
@@ -32,7 +32,6 @@ import {
 import { createRequests, type Requests } from './requests.js';
 import { createControlReview } from './review.js';
 
-/** Makes the row. */
 export function controlRow(deps: PlacementDeps): Row {
   const { caches, writer } = deps;
   const requests = createRequests(deps);
@@ -77,7 +76,7 @@ function controlKind(deps: PlacementDeps, requests: Requests): EntityKind<DRPlac
     retiresUnstarted: true,
     view: (control) => ({
       ...viewOf(control, RAMEN_FINALIZERS.drpc),
-      // What the original has observed, the workflow has not.
+      // An observedGeneration that Ramen wrote does not count as observed by the workflow.
       observed:
         sequenceOf(control, Date.now()) === undefined ? undefined : control.status?.observedGeneration,
       isIdle: isAtRest(control),
@@ -106,7 +105,7 @@ function controlKind(deps: PlacementDeps, requests: Requests): EntityKind<DRPlac
       const { name, namespace = '' } = control.metadata;
       const message =
         reason === 'TemporalMismatch'
-          ? `${trouble}, or, if that is lost: drover placement resolve ${name} adopt -n ${namespace}`
+          ? `${trouble}, or, if that Temporal is lost, run: drover placement resolve ${name} adopt -n ${namespace}`
           : trouble;
       await writer.status(caches.controls, refOf(control), (current) =>
         conditionOf(current, 'Progressing')?.reason === reason
@@ -152,7 +151,10 @@ function controlProjection(deps: PlacementDeps): EntityProjection<DRPlacementCon
   };
 }
 
-/** A DRPlacementControl goes with its Placement, which its finalizer holds until the protection has ended (P12.1). */
+/**
+ * Deletes a DRPlacementControl when its Placement is deleted. Its finalizer holds the Placement until protection has
+ * been removed (P12.1).
+ */
 async function followPlacement({ caches, kube }: PlacementDeps, control: DRPlacementControl): Promise<void> {
   const { namespace, name, uid, deletionTimestamp } = control.metadata;
   const placement = caches.placements.get(namespace, control.spec.placementRef.name ?? '');
@@ -160,7 +162,10 @@ async function followPlacement({ caches, kube }: PlacementDeps, control: DRPlace
   if (ownerKeys(placement).includes(keyOf(control))) await kube.delete({ ...DRPC, namespace, name }, { uid });
 }
 
-/** The bridge has written its trouble over condition Progressing. A workflow that looks finds that, and reports again. */
+/**
+ * If the bridge overwrote the Progressing condition with a problem of its own, sends a refresh signal. The workflow
+ * then notices the overwrite and reports its status again.
+ */
 async function clearTrouble({ workflows }: PlacementDeps, control: DRPlacementControl): Promise<void> {
   const progressing = conditionOf(control, 'Progressing');
   const epoch = annotatedEpoch(control.metadata);

@@ -1,4 +1,7 @@
-/** The status of a DRPlacementControl: what its workflow reports, and what the view of home shows (P10). Pure. */
+/**
+ * Builds the status of a DRPlacementControl from its workflow's reports and the view of the primary cluster (P10).
+ * Pure.
+ */
 import { conditionOf, homeOf, vrgNamespaceOf } from '../../api/placement/control.js';
 import { isHeard, isVrg, listOf, viewState } from '../../api/placement/managed-objects.js';
 import { DRPC_CONDITIONS, RAMEN_ANNOTATIONS, viewName } from '../../api/placement/names.js';
@@ -17,7 +20,10 @@ import { timeOf, wellFormed, withConditions, type Stated } from './conditions.js
 const MAX_PVCS = 1000;
 const MAX_SKEW_MS = 60_000;
 
-/** A status with some conditions set. All five are always there, in order: a column of the original reads the second (P1.2). */
+/**
+ * Sets conditions on a status. All five are always present and in order, because one of Ramen's printer columns reads
+ * the second (P1.2).
+ */
 export function stating(status: DrpcStatus | undefined, stated: Stated, now: string): DrpcStatus {
   const conditions = withConditions(status?.conditions, stated, now);
   const unstated = (type: string): RamenCondition => ({
@@ -33,7 +39,7 @@ export function stating(status: DrpcStatus | undefined, stated: Stated, now: str
   };
 }
 
-/** The status with an update of the workflow laid into it. */
+/** Merges an update from the workflow into the status. */
 export function withUpdate({ status }: DRPlacementControl, update: PlacementUpdate, now: string): DrpcStatus {
   return {
     ...stating(status, update.conditions, now),
@@ -47,22 +53,24 @@ export function withUpdate({ status }: DRPlacementControl, update: PlacementUpda
 }
 
 /**
- * The sequence of the newest update that a status shows. The schema has no field for it, but sequences are milliseconds of the
- * clock, so `lastUpdateTime` holds it. The original writes whole seconds there: those are no sequence.
+ * Returns the sequence number of the latest update in the status. The schema has no field for it, but sequence numbers
+ * are timestamps in milliseconds, so `lastUpdateTime` holds it. Ramen writes whole seconds there, which do not count as
+ * a sequence number.
  */
 export function sequenceOf({ status }: DRPlacementControl, now: number): number | undefined {
   const time = status?.lastUpdateTime ?? '';
   return time.includes('.') && Date.parse(time) < now + MAX_SKEW_MS ? Date.parse(time) : undefined;
 }
 
-/** The status with Protected, resourceConditions and the last sync, from the view of home (P10.5). */
+/** Sets the Protected condition, resourceConditions and the last sync from the view of the primary cluster (P10.5). */
 export function withProtection(
   control: DRPlacementControl,
   caches: Pick<PlacementCaches, 'managed' | 'views'>,
   now: string,
 ): DrpcStatus {
   const { metadata, status } = control;
-  // Of the same generation as Available: `kubectl wait` must not take the old home's protection for the new one's.
+  // Use the same generation as Available, so that `kubectl wait` does not mistake the previous primary's protection for
+  // the new one's.
   const observedGeneration = conditionOf(control, 'Available')?.observedGeneration;
   const saying = (is: RamenCondition['status'], reason: string, message: string): DrpcStatus =>
     stating(status, { Protected: { status: is, reason, message, observedGeneration } }, now);
@@ -70,10 +78,10 @@ export function withProtection(
   if (home === undefined || isLeaving(control, home))
     return { ...saying('Unknown', 'Unknown', 'the application is not placed yet'), ...NOTHING_SYNCED };
   if (!isHeard(caches.managed.get(undefined, home)))
-    return saying('Unknown', 'Unknown', `${home} does not answer`);
+    return saying('Unknown', 'Unknown', `${home} is unavailable`);
   const view = caches.views.get(home, viewName(metadata.name, vrgNamespaceOf(control)));
   const state = view === undefined ? 'processing' : viewState(view);
-  // A view is made anew for every fresh answer.
+  // The view is recreated for every fresh read, so this state is temporary.
   if (state === 'processing') return stating(status, {}, now);
   if (state === 'absent') return saying('False', 'Error', `${home} has no VolumeReplicationGroup`);
   const vrg = view?.status?.result;
@@ -112,7 +120,7 @@ function isLeaving(control: DRPlacementControl, home: string): boolean {
   );
 }
 
-/** A managed cluster may report anything; only what fits the hub's schema is taken. */
+/** A managed cluster may report anything, so only values that fit the hub's schema are copied. */
 function reportedBy({ metadata, status }: VolumeReplicationGroup, control: DRPlacementControl): DrpcStatus {
   const whole = (value: number | undefined): number | undefined =>
     Number.isSafeInteger(value) ? value : undefined;

@@ -3,14 +3,14 @@ import type { BridgeConfig } from '../config.js';
 import type { Services } from '../core/services.js';
 import type { PlacementCaches } from './caches.js';
 
-/** What the rows of placements work with. Their `gate` is closed while Ramen's own hub operator runs. */
+/** Dependencies of the placement controllers. Their `gate` is closed while Ramen's hub operator is running. */
 export interface PlacementDeps extends Services {
   caches: PlacementCaches;
-  /** Whether that operator held its Lease at the last look, or nobody has looked yet (P1.4). */
+  /** True if Ramen's hub operator held its Lease at the last check, or if the Lease has not been checked yet (P1.4). */
   isOriginalRunning: () => boolean;
 }
 
-/** The times that workflows are given (P11). */
+/** The timeouts and intervals passed to workflows (P11). */
 export function timesOf(config: BridgeConfig): PlacementTimes {
   const minute = config['placement-minute'];
   return {

@@ -1,4 +1,4 @@
-/** Metrics of placements (P10.6). Those named `ramen_…` are the original's, so that its alerts keep working. */
+/** Placement metrics (P10.6). The `ramen_…` metrics keep Ramen's names so that existing alerts keep working. */
 import type { Histogram, Registry } from 'prom-client';
 import { parseDuration } from '../../api/core/duration.js';
 import { conditionOf } from '../../api/placement/control.js';
@@ -25,31 +25,31 @@ const OF_CONTROLS: readonly {
   },
   {
     name: 'ramen_last_sync_duration_seconds',
-    help: 'How long that sync took.',
+    help: 'Duration of the last sync.',
     labelNames: [...OBJECT, 'scheduling_interval'],
     value: ({ status }) => (parseDuration(status?.lastGroupSyncDuration ?? '') ?? 0) / 1000,
   },
   {
     name: 'ramen_last_sync_data_bytes',
-    help: 'How many bytes that sync moved.',
+    help: 'Bytes transferred by the last sync.',
     labelNames: [...OBJECT, 'scheduling_interval'],
     value: ({ status }) => status?.lastGroupSyncBytes ?? 0,
   },
   {
     name: 'ramen_workload_protection_status',
-    help: '1 while condition Protected is True.',
+    help: '1 while the Protected condition is True.',
     labelNames: OBJECT,
     value: (control) => Number(conditionOf(control, 'Protected')?.status === 'True'),
   },
   {
     name: 'ramen_progression_state',
-    help: '1 while a person has to clean up on the old home.',
+    help: '1 while a user must clean up the previous primary cluster.',
     labelNames: [...OBJECT, 'state'],
     value: ({ status }) => Number(status?.progression === 'WaitOnUserToCleanUp'),
   },
 ];
 
-/** Registers them. Gauges are read from the caches at each scrape. */
+/** Registers the metrics. Gauges are read from the caches on each scrape. */
 export function createPlacementMetrics(
   registry: Registry,
   caches: Pick<PlacementCaches, 'controls' | 'policies'>,
@@ -76,7 +76,7 @@ export function createPlacementMetrics(
     );
   readGauge(registry, {
     name: 'ramen_policy_schedule_interval_seconds',
-    help: 'Time between two syncs under a policy.',
+    help: 'Interval between syncs for a policy.',
     labelNames: ['policyname'],
   }).add(() =>
     caches.policies
@@ -85,7 +85,7 @@ export function createPlacementMetrics(
   );
   readGauge(registry, {
     name: 'drover_placement_stuck',
-    help: 'Placements whose condition Stuck is True, by its reason.',
+    help: 'Placements whose Stuck condition is True, by reason.',
     labelNames: ['reason'],
   }).add(() =>
     controls().flatMap((control) => {
@@ -96,7 +96,7 @@ export function createPlacementMetrics(
   return {
     stepSeconds: createHistogram(registry, {
       name: 'drover_placement_step_seconds',
-      help: 'Time of a step of a placement, waits included.',
+      help: 'Duration of a placement step, including waits.',
       labelNames: ['action', 'step'] as const,
       buckets: [0.1, 0.3, 1, 3, 10, 30, 100, 300, 1000, 3000],
     }),

@@ -1,6 +1,7 @@
 /**
- * Lets new requests begin one after another, as fast as the hub answers (P11.4). In a disaster all come at once. Begun together,
- * they slow the hub until answers time out and are asked for again, and no application is back before nearly all are.
+ * Starts new requests one at a time, at a rate that follows the hub's latency (P11.4). In a disaster all requests
+ * arrive at once. If they started together, they would slow the hub until calls time out and are retried, and no
+ * application would recover until nearly all of them had.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { conditionOf } from '../../api/placement/control.js';
@@ -8,21 +9,24 @@ import type { DRPlacementControl } from '../../api/placement/types.js';
 import { keyOf } from '../core/object-ref.js';
 import type { Wake } from '../core/row.js';
 
-/** The pause between two, in reads of the hub. An action makes some hundred requests in a row, so about ten are at work. */
+/**
+ * The pause between two starts, as a multiple of the hub's read latency. An action makes around a hundred sequential
+ * requests, so about ten actions run at a time.
+ */
 const PAUSE_IN_READS = 12;
 /**
- * However slow the hub is, or if it does not answer. Well above what a small hub needs for one action: where this bound sets the
- * pace, nothing holds requests back any more.
+ * The longest pause, even if the hub is slow or unresponsive. It is well above the time that a small hub needs for one
+ * action, because once this limit sets the rate there is no more backpressure.
  */
 const MAX_PAUSE_MS = 3000;
 
-/** As a wake, it brings up the object whose turn has come. */
+/** Also a watch handler, which enqueues the object that is next in line. */
 export interface Pacing extends Wake {
-  /** Whether its newest spec may be passed on now. One that changes the course of a running plan always may. */
+  /** Whether the latest spec may be sent to the workflow now. A spec that redirects a running plan always may. */
   admits(control: DRPlacementControl): boolean;
 }
 
-/** @param probe reads something small from the hub */
+/** @param probe reads a small object from the hub, to measure its latency */
 export function createPacing(probe: () => Promise<unknown>): Pacing {
   const waiting = new Set<string>();
   const admitted = new Set<string>();

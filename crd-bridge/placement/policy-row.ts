@@ -1,4 +1,4 @@
-/** Ramen's DRPolicies: a condition and a finalizer, no workflow (P14.1). */
+/** The controller for Ramen's DRPolicies. It manages a condition and a finalizer, and starts no workflow (P14.1). */
 import { conditionOf } from '../../api/placement/control.js';
 import { RAMEN_FINALIZERS, RAMEN_GROUP } from '../../api/placement/names.js';
 import type { DRPolicy } from '../../api/placement/types.js';
@@ -12,7 +12,6 @@ import { labelForBackup, whenOriginalStops } from './ramen-entity.js';
 
 const FINALIZER = RAMEN_FINALIZERS.drPolicy;
 
-/** Makes the row. */
 export function policyRow(deps: PlacementDeps): Row {
   const { clusters, controls, policies } = deps.caches;
   const row = statusRow(deps, {
@@ -66,11 +65,11 @@ function validationOf({ clusters }: PlacementCaches, policy: DRPolicy): Stated[s
     const cluster = clusters.get(undefined, name);
     if (cluster === undefined) return no('DRClusterNotFound', `DRCluster ${name} does not exist; create it`);
     const validated = conditionOf(cluster, 'Validated');
-    // Never withdrawn: a store or cluster that is down is what the policy is for.
+    // Validated is never withdrawn, because a policy is needed most when a store or cluster is down.
     if (validated?.status !== 'True' && conditionOf(policy, 'Validated')?.status !== 'True')
       return no(
         'DRClustersUnavailable',
-        `DRCluster ${name} is not validated: ${validated?.message ?? 'it was not checked yet'}`,
+        `DRCluster ${name} is not validated: ${validated?.message ?? 'it has not been checked yet'}`,
       );
   }
   return { status: 'True', reason: 'Succeeded', message: 'both clusters are validated', observedGeneration };
@@ -79,7 +78,7 @@ function validationOf({ clusters }: PlacementCaches, policy: DRPolicy): Stated[s
 async function release({ caches, events, writer }: PlacementDeps, policy: DRPolicy): Promise<void> {
   const user = caches.controls.list().find(({ spec }) => spec.drPolicyRef.name === policy.metadata.name);
   if (user !== undefined) {
-    const message = `it stays while DRPlacementControl ${keyOf(user)} names it`;
+    const message = `cannot be deleted while DRPlacementControl ${keyOf(user)} references it`;
     events.record(policy, { type: 'Warning', reason: 'InUse', action: 'Delete', message, key: keyOf(user) });
     return;
   }

@@ -1,4 +1,4 @@
-/** What DRPlacementControl and DRCluster share as entities. */
+/** Helpers shared by the DRPlacementControl and DRCluster controllers. */
 import { createHash } from 'node:crypto';
 import { ApplicationFailure } from '@temporalio/common';
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
@@ -13,7 +13,7 @@ import { keyOf, refOf } from '../core/object-ref.js';
 import type { Wake } from '../core/row.js';
 import type { PlacementDeps } from './deps.js';
 
-/** What the metadata of an object say of its workflow. */
+/** Reads the state of an object's workflow from its metadata. */
 export function viewOf({ metadata }: DRCluster | DRPlacementControl, finalizer: string): EntityView {
   return {
     recorded: annotatedEpoch(metadata),
@@ -24,11 +24,10 @@ export function viewOf({ metadata }: DRCluster | DRPlacementControl, finalizer: 
   };
 }
 
-/** A short digest of any value. */
 export const digestOf = (value: unknown): string =>
   createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 16);
 
-/** Gives an object the label by which a backup of the hub takes it (P1.5). */
+/** Adds the label that includes an object in hub backups (P1.5). */
 export async function labelForBackup<T extends Cacheable>(
   { writer }: PlacementDeps,
   cache: Informer<T>,
@@ -39,7 +38,7 @@ export async function labelForBackup<T extends Cacheable>(
   }));
 }
 
-/** Brings up all objects of a kind once the original has stopped. */
+/** Enqueues all objects of a kind once Ramen's hub operator has stopped. */
 export const whenOriginalStops = <T extends Cacheable>(
   { gate }: PlacementDeps,
   cache: Informer<T>,
@@ -51,13 +50,13 @@ export const whenOriginalStops = <T extends Cacheable>(
     }),
 });
 
-/** @throws ApplicationFailure, which is tried again, while the original runs (P1.4) */
+/** @throws ApplicationFailure (retryable) while Ramen's hub operator is running (P1.4) */
 export function refuseWhileOriginalRuns({ isOriginalRunning }: PlacementDeps): void {
   if (isOriginalRunning())
     throw ApplicationFailure.retryable("Ramen's hub operator holds its Lease", 'OriginalControllerRunning');
 }
 
-/** Records the Events of an update. One that is sent twice is recorded once. */
+/** Records the Events of an update. An update that is delivered twice is recorded once. */
 export function recordEvents(
   { events }: PlacementDeps,
   object: Cacheable,

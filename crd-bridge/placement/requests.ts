@@ -1,6 +1,6 @@
 /**
- * Hands `D/resolve` and `D/abandon` to the workflow (P1.8). A request leaves the object once the workflow has it. After a crash
- * in between it is sent again, and the workflow knows its id.
+ * Delivers the `resolve` and `abandon` annotations to the workflow (P1.8). A request is removed from the object once
+ * the workflow has it. After a crash between the two steps it is sent again, and the workflow deduplicates it by ID.
  */
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { GROUP } from '../../api/core/group.js';
@@ -13,28 +13,29 @@ import { readRequests, requestAnnotation, type RequestRecord, type RequestRules 
 import { isElsewhere } from '../core/temporal-identity.js';
 import type { PlacementDeps } from './deps.js';
 
-/** What may be asked for at a DRPlacementControl. */
+/** The manual requests that a DRPlacementControl accepts. */
 export const CONTROL_REQUESTS: RequestRules = { group: GROUP, verbs: ['resolve', 'abandon'] };
 const KEYS: readonly string[] = [
   PLACEMENT_ANNOTATIONS.requests,
   PLACEMENT_ANNOTATIONS.resolve,
   PLACEMENT_ANNOTATIONS.abandon,
 ];
-/** Until a workflow that has ended may have its successor. */
+/** Time to allow for a workflow that has ended to be replaced by its successor. */
 const AGAIN_MS = 2000;
 
-/** The requests at DRPlacementControls. */
 export interface Requests {
-  /** Verifies an object's requests, lets it be reconciled, and delivers them. @returns when to look again, in milliseconds */
+  /**
+   * Verifies an object's requests, reconciles the object and delivers the requests. Returns the requeue delay in
+   * milliseconds.
+   */
   around(
     control: DRPlacementControl,
     reconcile: () => Promise<number | undefined>,
   ): Promise<number | undefined>;
-  /** During that reconcile: whether one of them is `adopt` (P13.2). */
+  /** Whether one of the requests is `adopt` (P13.2). Only valid during that reconcile. */
   asksToAdopt(control: DRPlacementControl): boolean;
 }
 
-/** Makes them. */
 export function createRequests(deps: PlacementDeps): Requests {
   const { caches, config, sealer, writer } = deps;
   const adopting = new Set<string | undefined>();
@@ -53,7 +54,7 @@ export function createRequests(deps: PlacementDeps): Requests {
         refuse(
           deps,
           control,
-          `annotation ${requestAnnotation(CONTROL_REQUESTS, verb)} was written while admission did not answer, so nobody knows who asked; write it again`,
+          `annotation ${requestAnnotation(CONTROL_REQUESTS, verb)} was set while the admission webhook was unavailable, so its author is unknown; set it again`,
         );
       if (requests.some((request) => parseRequest(request).verb === 'adopt')) adopting.add(uid);
       const again = await reconcile().finally(() => adopting.delete(uid));
@@ -70,7 +71,7 @@ export function createRequests(deps: PlacementDeps): Requests {
   };
 }
 
-/** @returns false where no workflow runs that could take it */
+/** @returns false if no workflow is running that could accept the request */
 async function deliver(
   deps: PlacementDeps,
   control: DRPlacementControl,
@@ -82,7 +83,7 @@ async function deliver(
   const { uid = '', resourceVersion = '' } = control.metadata;
   const epoch = annotatedEpoch(control.metadata);
   if (epoch === undefined || isElsewhere(epoch, deps.temporal)) return false;
-  // Without admission the same text has the same id each time, and no time.
+  // Without the admission webhook, the same text always has the same ID and no timestamp.
   const stamp =
     record.at === ''
       ? { id: `${record.id}/${resourceVersion}`, at: new Date().toISOString() }

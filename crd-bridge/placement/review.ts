@@ -1,4 +1,6 @@
-/** Admission of DRPlacementControls (P1.5, P1.8, P2). It fails open; the workflow judges every spec again. */
+/**
+ * Admission of DRPlacementControls (P1.5, P1.8, P2). It fails open, because the workflow validates every spec again.
+ */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { Refusal } from '../../api/core/refusal.js';
 import { homeOf, vrgNamespaceOf } from '../../api/placement/control.js';
@@ -21,13 +23,16 @@ import type { PlacementCaches } from './caches.js';
 import type { PlacementDeps } from './deps.js';
 import { CONTROL_REQUESTS } from './requests.js';
 
-/** Makes the rules. While the original runs, its objects are its own business. */
+/** While Ramen's hub operator is running, every request is allowed unchanged. */
 export const createControlReview = (deps: PlacementDeps): KindReview => ({
   validate: (request) => (deps.isOriginalRunning() ? allowed() : validate(deps, request)),
   stamp: (request) => (deps.isOriginalRunning() ? allowed() : stamp(deps, request)),
 });
 
-/** Refuses what only another spec can mend. What another object can mend is a warning: that may be applied next. */
+/**
+ * Rejects problems that only a spec change can fix. A problem that another object can fix is a warning, because that
+ * object may be applied next.
+ */
 function validate({ caches }: PlacementDeps, { object }: ReviewRequest): ReviewResponse {
   if (object === undefined) return allowed();
   // The API server has checked it against the schema.
@@ -61,7 +66,7 @@ function surroundingsOf(caches: PlacementCaches, control: DRPlacementControl): S
       ),
     works: [],
     neighbours: neighboursOf(control, caches.controls.list(), caches.policies.list()),
-    opsNamespace: { kind: 'unread', message: 'the bridge does not read the settings' },
+    opsNamespace: { kind: 'unread', message: 'the bridge does not read the Ramen config' },
     unsupported: {},
   };
 }
@@ -82,14 +87,15 @@ async function stamp(deps: PlacementDeps, request: ReviewRequest): Promise<Revie
       name: object.metadata.name,
     };
     if (authorization === 'Off' || (await createAccess(deps.kube)(subject, access))) return undefined;
-    const message = `${subject.user} lacks the verb "${asked.verb}" on drplacementcontrols in namespace ${namespace}; ClusterRole drover-placement-operator has it`;
+    const message = `${subject.user} lacks the verb "${asked.verb}" on drplacementcontrols in namespace ${namespace}; ClusterRole drover-placement-operator grants it`;
     if (authorization === 'Enforce') return { reason: 'Forbidden', message };
     warnings.push(message);
     return undefined;
   };
   const asked = await stampRequests(request, object, { rules: CONTROL_REQUESTS, sealer: deps.sealer, check });
   if (asked.kind === 'refused') return asked.response;
-  // A new object may come from a backup, with its plan: adoption decides what of that is believed (P13.3).
+  // A new object may be restored from a backup together with its plan. Adoption decides how much of that to trust
+  // (P13.3).
   const guarded =
     oldObject === undefined ? [ANNOTATIONS.workflow] : [ANNOTATIONS.workflow, ...RECORDED_ANNOTATIONS];
   const kept = Object.fromEntries(guarded.map((key) => [key, oldObject?.metadata.annotations?.[key]]));
@@ -97,6 +103,6 @@ async function stamp(deps: PlacementDeps, request: ReviewRequest): Promise<Revie
     (key) => ![undefined, kept[key]].includes(object.metadata.annotations?.[key]),
   );
   if (oldObject !== undefined)
-    warnings.push(...changed.map((key) => `annotation ${key} is Drover's own, and stays as it was`));
+    warnings.push(...changed.map((key) => `annotation ${key} is managed by Drover and was left unchanged`));
   return { allowed: true, warnings, patch: annotationPatch(object, { ...kept, ...asked.stamps }) };
 }

@@ -1,4 +1,4 @@
-/** The rows of placements in the bridge's table. */
+/** Creates the bridge's placement controllers. */
 import { isHeld, leaseKey, type Lease } from '../../api/placement/lease.js';
 import { RAMEN_LEASE } from '../../api/placement/names.js';
 import { createGate, type Gate } from '../core/gate.js';
@@ -10,10 +10,10 @@ import { controlRow } from './control-row.js';
 import type { PlacementDeps } from './deps.js';
 import { policyRow } from './policy-row.js';
 
-/** Between two readings of the Lease (P1.4). */
+/** Interval between reads of the Lease (P1.4). */
 const LEASE_MS = 3000;
 
-/** Makes the rows; none unless `--systems` names placement. */
+/** Returns no controllers unless `--systems` includes placement. */
 export function placementRows(services: Services): Row[] {
   if (!services.config.systems.includes('placement')) return [];
   const caches = placementCaches(services.cache);
@@ -27,10 +27,12 @@ export function placementRows(services: Services): Row[] {
   return [controlRow(deps), clusterRow(deps), { ...policyRow(deps), sweeps: [lease] }];
 }
 
-/** Closed while Ramen's own hub operator holds its Lease. Each DRPlacementControl is told so once. */
+/**
+ * A gate that is closed while Ramen's hub operator holds its Lease. Each DRPlacementControl gets one Event about it.
+ */
 function leaseGate({ config, events, kube, log }: Services, { controls }: PlacementCaches): Gate {
   const namespace = config['ramen-namespace'];
-  const message = `Ramen's hub operator holds Lease ${namespace}/${RAMEN_LEASE}; scale it to zero, and Drover takes its placements over`;
+  const message = `Ramen's hub operator holds Lease ${namespace}/${RAMEN_LEASE}; scale it to zero so that Drover can take over its placements`;
   const told = new Set<string | undefined>();
   return createGate({
     async look() {

@@ -4,11 +4,11 @@ import type { AgentsConfig } from './config.js';
 import type { KnobBoard } from './knobs.js';
 import type { Storage } from './volumes.js';
 
-/** What every agent of a managed cluster works with. */
+/** The dependencies shared by all simulated agents of a managed cluster. */
 export interface Surroundings {
   config: AgentsConfig;
   cluster: string;
-  /** The cluster's own API server, and the hub's. */
+  /** Clients for the cluster's own API server and for the hub's. */
   own: KubeClient;
   hub: KubeClient;
   link: Link;
@@ -17,16 +17,18 @@ export interface Surroundings {
   log: (line: string) => void;
 }
 
-/** An agent: it works until the signal aborts. */
+/** A simulated agent, which runs until the signal aborts. */
 export interface Agent {
   run(signal: AbortSignal): Promise<unknown>;
 }
 
-/** Milliseconds still to wait since something began that takes a while; 0 when it is over. */
+/** Tracks simulated delays. */
 export class Delays {
   readonly #since = new Map<string, number>();
 
-  /** @param key of what began: another key begins anew */
+  /**
+   * Returns the milliseconds left of a delay, or 0 once it has elapsed. The delay starts on the first call with `key`.
+   */
   left(key: string, delay: number): number {
     const since = this.#since.get(key) ?? Date.now();
     this.#since.set(key, since);

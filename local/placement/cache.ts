@@ -4,7 +4,7 @@ import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 
-/** A copy of the objects of a kind. */
+/** An informer-style cache of the objects of one kind. */
 export interface Cache<T extends KubeObject = KubeObject> {
   get(namespace: string | undefined, name: string): T | undefined;
   list(): T[];
@@ -12,30 +12,29 @@ export interface Cache<T extends KubeObject = KubeObject> {
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** What a cache is of. */
 export interface CacheOptions {
   kube: KubeClient;
   apiVersion: string;
   kind: string;
   namespace?: string;
   labelSelector?: string;
-  /** Called with `namespace/name` for each object of a list and each event. */
+  /** Called with `namespace/name` for each listed object and each watch event. */
   onKey: (key: string) => void;
   log: (line: string) => void;
-  /** A link that may be cut: while `cut` nothing is heard. */
+  /** While this link is cut, the cache receives no updates. */
   link?: Link;
 }
 
-/** What lies between an agent and the hub. */
+/** The simulated network link between an agent and the hub. */
 export interface Link {
   readonly cut: boolean;
-  /** Called when it is cut. */
+  /** Registers a listener that is called when the link is cut. */
   onCut(listener: () => void): () => void;
 }
 
 const RETRY_MS = 500;
 
-/** Makes a cache. Like every client of its kind it learns late of what happens while it is not connected. */
+/** Creates a cache. Like any informer, it learns of changes made while it was disconnected only after it reconnects. */
 export function createCache<T extends KubeObject = KubeObject>(options: CacheOptions): Cache<T> {
   const { apiVersion, kind, log, link } = options;
   const objects = new Map<string, T>();
@@ -53,7 +52,7 @@ export function createCache<T extends KubeObject = KubeObject>(options: CacheOpt
             await follow(options, objects, ended.signal);
           } catch (error) {
             const isOver = ended.signal.aborted || (error instanceof KubeError && error.code === 410);
-            if (!isOver) log(`${kind} (${apiVersion}): ${errorMessage(error)}; looking again`);
+            if (!isOver) log(`${kind} (${apiVersion}): ${errorMessage(error)}; retrying`);
           } finally {
             signal.removeEventListener('abort', stop);
             unlisten?.();
@@ -80,7 +79,7 @@ async function follow<T extends KubeObject>(
   objects.clear();
   for (const item of list.items) {
     const key = keyOf(item.metadata);
-    // Items of a list come without their kind.
+    // List items have no apiVersion or kind.
     objects.set(key, { ...item, apiVersion, kind });
     before.add(key);
   }
@@ -98,7 +97,6 @@ async function follow<T extends KubeObject>(
 const keyOf = ({ namespace, name }: { namespace?: string; name: string }): string =>
   namespace === undefined ? `/${name}` : `${namespace}/${name}`;
 
-/** The parts of a key of a cache. */
 export function partsOf(key: string): { namespace?: string; name: string } {
   const at = key.indexOf('/');
   const name = key.slice(at + 1);

@@ -1,4 +1,4 @@
-/** JSON with its keys in order, as an API server gives it back. */
+/** Serializes JSON with sorted keys, as an API server returns it. */
 export const canonical = (value: unknown): string =>
   JSON.stringify(value, (_key, item: unknown) =>
     item !== null && typeof item === 'object' && !Array.isArray(item)

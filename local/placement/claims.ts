@@ -1,4 +1,7 @@
-/** What a cluster does with claims, volumes and pods: provision, bind, protect what is in use, run what writes, delete. */
+/**
+ * Simulates a cluster's handling of PVCs, PVs and pods: provisioning, binding, in-use protection, writing workloads and
+ * deletion.
+ */
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { Agent, Surroundings } from './agent.js';
@@ -6,21 +9,19 @@ import { createCache, partsOf, type Cache } from './cache.js';
 import { claimsOf, KINDS, type Claim, type Deployment, type Volume } from './kinds.js';
 import { createQueue } from './queue.js';
 
-/** Name of the provisioner. */
 export const DRIVER = 'rbd.csi.simulator';
-/** A storage class whose name begins so is written by both clusters at once. */
+/** Storage classes with this name prefix are shared by both clusters. */
 const METRO_CLASS = 'metro';
 const IN_USE = 'kubernetes.io/pvc-protection';
 const BOUND = 'kubernetes.io/pv-protection';
 const LOOK_MS = 100;
 
-/** What runs in the cluster. */
 export interface Usage {
   /** Whether a pod uses a claim. */
   inUse(namespace: string, claim: string): boolean;
 }
 
-/** Takes a finalizer off an object; it may be gone already. */
+/** Removes a finalizer, ignoring NotFound and conflicts. */
 export async function dropFinalizer(
   kube: KubeClient,
   object: Claim | Volume,
@@ -41,7 +42,7 @@ export async function dropFinalizer(
     });
 }
 
-/** Makes the agent, and says what is in use. */
+/** Creates the agent, which also reports which claims are in use. */
 export function createClaimAgent(at: Surroundings): Agent & Usage {
   const { own, log } = at;
   const pods = createPods(at, () => deployments);
@@ -95,10 +96,10 @@ export function createClaimAgent(at: Surroundings): Agent & Usage {
   };
 }
 
-/** Pods of workloads: each writes a line to each of its volumes from time to time. */
+/** Simulates the pods of workloads. Each one periodically appends a line to each of its volumes. */
 function createPods(at: Surroundings, deployments: () => Cache<Deployment>) {
   const { knobs, storage } = at;
-  /** Until when the pods of a workload that was deleted still run, by claim. */
+  /** By claim, the time until which the pods of a deleted workload keep running. */
   const stopping = new Map<string, number>();
   const before = new Map<string, string[]>();
   const running = (): Deployment[] => deployments().list().filter(isRunning);
@@ -118,7 +119,10 @@ function createPods(at: Surroundings, deployments: () => Cache<Deployment>) {
       before.set(key, uses);
     },
     async run(signal: AbortSignal, claims: Cache<Claim>, volumes: Cache<Volume>): Promise<void> {
-      /** Claims whose pods have begun: a pod that runs goes on while its claim is being deleted, a new one does not start. */
+      /**
+       * Claims whose pods have started. A running pod continues while its claim is terminating, but a new pod does not
+       * start.
+       */
       const begun = new Set<string>();
       while (!signal.aborted) {
         const wanted = new Set([
@@ -165,7 +169,7 @@ async function lookAtClaim(
   return claim.status?.phase === 'Bound' ? undefined : bind(at, volumes, claim);
 }
 
-/** Binds a claim to the volume that is meant for it, or to a new one. */
+/** Binds a claim to the volume reserved for it, or to a new one. */
 async function bind(at: Surroundings, volumes: Cache<Volume>, claim: Claim): Promise<number | undefined> {
   const { own } = at;
   const { namespace = '', name, uid } = claim.metadata;
@@ -176,7 +180,7 @@ async function bind(at: Surroundings, volumes: Cache<Volume>, claim: Claim): Pro
       : metadata.name === wanted;
   let volume = volumes.list().find(fits);
   if (volume === undefined) {
-    // Restored, and its volume is on the way.
+    // The claim was restored and its volume has not been yet.
     if (wanted !== undefined) return LOOK_MS;
     volume = await provision(at, claim);
   }
@@ -192,7 +196,7 @@ async function bind(at: Surroundings, volumes: Cache<Volume>, claim: Claim): Pro
   return undefined;
 }
 
-/** A new volume for a claim, empty. */
+/** Provisions an empty volume for a claim. */
 async function provision({ own, storage }: Surroundings, claim: Claim): Promise<Volume> {
   const { namespace = '', name, uid = '' } = claim.metadata;
   const { storageClassName = 'regional', accessModes, resources } = claim.spec;
@@ -218,7 +222,7 @@ async function provision({ own, storage }: Surroundings, claim: Claim): Promise<
   return present ?? own.create<Volume>(volume);
 }
 
-/** A volume whose claim is gone is deleted or kept, as it says. */
+/** Deletes or retains a volume whose claim is gone, according to its reclaim policy. */
 async function lookAtVolume(
   { own, storage, log }: Surroundings,
   claims: Cache<Claim>,
@@ -243,9 +247,9 @@ async function lookAtVolume(
       return undefined;
     }
     const id = csi?.volumeHandle;
-    // Of a secondary copy only what the cluster knows of it goes: the copy is the peer's.
+    // For a secondary image, only the PV is deleted, because the replica belongs to the peer.
     if (id !== undefined && storage.get(id)?.role === 'primary') {
-      log(`volume ${name}: its image ${id} is deleted`);
+      log(`volume ${name}: deleting its image ${id}`);
       await storage.remove(id);
     }
     if (volume.metadata.deletionTimestamp === undefined) await own.delete({ ...KINDS.volume, name });

@@ -2,34 +2,34 @@ import { readFile } from 'node:fs/promises';
 import type { Knobs } from './knobs.js';
 import type { StoreProfile } from './s3.js';
 
-/** What a managed cluster's process of agents is started with. */
+/** Configuration of the process that runs a managed cluster's agents. */
 export interface AgentsConfig {
   cluster: string;
-  /** Kubeconfig files, of our own making. */
+  /** Paths of kubeconfig files that the test environment generated. */
   hub: string;
   own: string;
-  /** Port of its knobs, and of its storage for the peer. */
+  /** Port of the settings API, and of the storage API that the peer calls. */
   port: number;
-  /** The storage of the peer: `http://127.0.0.1:PORT`. */
+  /** URL of the peer's storage: `http://127.0.0.1:PORT`. */
   peer: string;
-  /** Folder of its volumes. */
+  /** Directory of the cluster's volumes. */
   volumes: string;
-  /** Folder of what both clusters write at once (Metro). */
+  /** Directory of the volumes that both clusters share (Metro). */
   shared: string;
   stores: Record<string, StoreProfile>;
   knobs: Partial<Knobs>;
-  /** Between two renewals of its lease on the hub. */
+  /** Interval between renewals of the cluster's Lease on the hub. */
   leaseMs: number;
 }
 
-/** What the part on the hub is started with. */
+/** Configuration of the simulator's hub process. */
 export interface HubConfig {
   hub: string;
   port: number;
-  /** A lease this old means that its cluster is not available. */
+  /** A cluster is unavailable once its Lease is this old. */
   leaseMs: number;
 }
 
-/** Reads a configuration that a stand has written. */
+/** Reads a configuration file that the test environment wrote. */
 export const readConfig = async <T>(file: string): Promise<T> =>
   JSON.parse(await readFile(file, 'utf8')) as T;

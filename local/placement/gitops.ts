@@ -1,6 +1,7 @@
 /**
- * Deploys applications where a PlacementDecision says so, a retained one too, and removes them where none does. An
- * application is a ConfigMap beside its Placement, labelled with the Placement's name: what Git would hold.
+ * Simulates GitOps. Deploys an application to every cluster in its PlacementDecision, including retained ones, and
+ * removes it from the others. A ConfigMap in the Placement's namespace, labeled with the Placement's name, stands in
+ * for the Git repository.
  */
 import { parseAllDocuments } from 'yaml';
 import { KubeError } from '../../kube/error.js';
@@ -10,21 +11,23 @@ import { createCache, partsOf } from './cache.js';
 import { KINDS, type Decision } from './kinds.js';
 import { createQueue } from './queue.js';
 
-/** Label of a ConfigMap that holds an application: the name of its Placement. Its data: `namespace`, `manifests`. */
+/**
+ * Label on an application's ConfigMap, set to the name of its Placement. The ConfigMap has the keys `namespace` and
+ * `manifests`.
+ */
 export const APPLICATION_LABEL = 'simulator.drover.dev/placement';
 const PLACEMENT_LABEL = 'cluster.open-cluster-management.io/placement';
 const OWNER_LABEL = 'simulator.drover.dev/application';
-/** Annotation on an object that is not removed with its application, as the claims of a StatefulSet are not. */
+/** Annotation for objects that outlive their application, like the claims of a StatefulSet. */
 const KEEP = 'simulator.drover.dev/keep';
 const LOOK_MS = 200;
-/** Drift is repaired this often. */
+/** Interval at which drift is repaired. */
 const HEAL_MS = 10_000;
 
 interface Application extends KubeObject {
   data?: { namespace?: string; manifests?: string };
 }
 
-/** Makes the agent. */
 export function createGitopsAgent(at: Surroundings): Agent {
   const { hub, link, log } = at;
   const common = { kube: hub, link, log };
@@ -48,7 +51,7 @@ export function createGitopsAgent(at: Surroundings): Agent {
     if (link.cut) return LOOK_MS * 5;
     const { namespace = '', name } = partsOf(key);
     const application = applications.get(namespace, name);
-    // An application that is not in Git any more stays where it is.
+    // An application that was removed from Git stays deployed.
     if (application === undefined) return undefined;
     const placement = application.metadata.labels?.[APPLICATION_LABEL];
     const said = decisions
@@ -59,7 +62,8 @@ export function createGitopsAgent(at: Surroundings): Agent {
           metadata.labels?.[PLACEMENT_LABEL] === placement &&
           status !== undefined,
       );
-    // As with Argo CD's generator, no answer is not the answer "nowhere": on a restored hub applications stay where they are.
+    // As with Argo CD's generator, a missing decision is not an empty one. On a restored hub, applications stay where
+    // they are.
     if (said.length === 0) return undefined;
     const isHere = said.some(
       ({ status }) => status?.decisions?.some(({ clusterName }) => clusterName === at.cluster) === true,
@@ -86,7 +90,10 @@ const objectsOf = ({ data, metadata }: Application): { key: ObjectKey; object: T
     ];
   });
 
-/** In the cluster: the application is deployed there. Without it nothing is removed, as what was restored there already. */
+/**
+ * The marker on the cluster that records that the application was deployed there. Without it nothing is removed, which
+ * protects objects that were already restored there.
+ */
 const markOf = ({ metadata }: Application): ObjectKey => ({
   ...KINDS.configMap,
   namespace: 'kube-system',

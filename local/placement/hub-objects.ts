@@ -2,13 +2,11 @@ import { stringify } from 'yaml';
 import type { TypedObject } from '../../kube/object.js';
 import type { StoreProfile } from './s3.js';
 
-/** Namespace of Ramen's settings on the hub. */
 export const RAMEN_NAMESPACE = 'ramen-system';
 
-/** Name of the profile of a cluster's store. */
 export const profileOf = (cluster: string): string => `s3-${cluster}`;
 
-/** What is on the hub for the managed clusters of a stand, in the order to apply it. */
+/** Builds the hub objects for a test environment's managed clusters, in the order in which to apply them. */
 export function hubObjects(clusters: readonly string[], stores: Record<string, StoreProfile>): TypedObject[] {
   const namespace = (name: string): TypedObject => ({
     apiVersion: 'v1',
@@ -36,7 +34,6 @@ export function hubObjects(clusters: readonly string[], stores: Record<string, S
   ];
 }
 
-/** Ramen's own settings, in its words. */
 const settings = (stores: Record<string, StoreProfile>): TypedObject => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../kube/object.js';
 
-/** Kinds that agents look at, by the names of their own upstream. */
+/** The kinds that the simulated agents use, with their upstream names. */
 export const KINDS = {
   work: { apiVersion: 'work.open-cluster-management.io/v1', kind: 'ManifestWork' },
   appliedWork: { apiVersion: 'work.open-cluster-management.io/v1', kind: 'AppliedManifestWork' },
@@ -19,7 +19,6 @@ export const KINDS = {
   namespace: { apiVersion: 'v1', kind: 'Namespace' },
 } as const;
 
-/** A condition. */
 export interface Condition {
   type: string;
   status: 'True' | 'False' | 'Unknown';
@@ -29,7 +28,7 @@ export interface Condition {
   lastTransitionTime: string;
 }
 
-/** Sets a condition as Kubernetes' own helper does: the time changes with the status alone. */
+/** Sets a condition like the Kubernetes helper does: the transition time changes only when the status changes. */
 export function setCondition(
   conditions: Condition[],
   next: Omit<Condition, 'lastTransitionTime'>,
@@ -45,11 +44,10 @@ export function setCondition(
     : conditions.map((condition) => (condition === before ? set : condition));
 }
 
-/** Finds a condition. */
 export const conditionOf = (conditions: Condition[] | undefined, type: string): Condition | undefined =>
   conditions?.find((condition) => condition.type === type);
 
-/** A ManifestWork, as far as agents read it. */
+/** The fields of a ManifestWork that the agents read. */
 export interface ManifestWork extends KubeObject {
   spec?: {
     workload?: { manifests?: (KubeObject | null)[] };
@@ -79,7 +77,7 @@ export interface Decision extends KubeObject {
   status?: { decisions?: { clusterName: string; reason?: string }[] };
 }
 
-/** Identifiers of a volume's storage in a VRG's status. */
+/** A volume's entry in a VRG's status. */
 export interface ProtectedPvc {
   name: string;
   namespace: string;
@@ -109,7 +107,6 @@ export interface Vrg extends KubeObject {
   status?: VrgStatus;
 }
 
-/** Status of a VolumeReplicationGroup. */
 export interface VrgStatus {
   state?: string;
   observedGeneration?: number;
@@ -124,13 +121,11 @@ export interface VrgStatus {
   kubeObjectProtection?: object;
 }
 
-/** A label selector. */
 export interface Selector {
   matchLabels?: Record<string, string>;
   matchExpressions?: { key: string; operator: string; values?: string[] }[];
 }
 
-/** Whether labels are selected. */
 export function selects(selector: Selector | undefined, labels: Record<string, string> = {}): boolean {
   const equal = Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
   return (
@@ -170,7 +165,6 @@ export interface Volume extends KubeObject {
   status?: { phase?: string };
 }
 
-/** A Deployment. */
 export interface Deployment extends KubeObject {
   spec: {
     replicas?: number;
@@ -180,7 +174,6 @@ export interface Deployment extends KubeObject {
   };
 }
 
-/** Names of the claims that a workload uses. */
 export const claimsOf = ({ spec }: Deployment): string[] =>
   (spec.template?.spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
     claim === undefined ? [] : [claim.claimName],

@@ -1,30 +1,30 @@
-/** What a test turns at a managed cluster. All times in milliseconds. */
+/** The settings that a test can change on a simulated managed cluster. All times are in milliseconds. */
 export interface Knobs {
-  /** No word from or to the hub. */
+  /** Cuts the connection to the hub in both directions. */
   partition: boolean;
-  /** Storage of the two clusters does not reach each other. */
+  /** Cuts the connection between the two clusters' storage. */
   storagePartition: boolean;
-  /** Time of the storage: 0.02 makes 1.2 s of a minute. */
+  /** Scales storage time: at 0.02, one minute takes 1.2 s. */
   timeScale: number;
-  /** Before a ManifestWork is applied. */
+  /** Delay before a ManifestWork is applied. */
   applyDelay: number;
-  /** Message with which every ManifestWork of a VolumeReplicationGroup is refused; empty: none is. */
+  /** If not empty, every ManifestWork of a VolumeReplicationGroup is rejected with this message. */
   applyRefused: string;
-  /** Between two repairs of drift: a time in this range each. */
+  /** The range from which each interval between drift repairs is chosen. */
   applyAgain: [number, number];
-  /** After which what was applied and has no ManifestWork is deleted. */
+  /** Delay before applied objects that have no ManifestWork are deleted. */
   evictAfter: number;
-  /** Before a view is answered. */
+  /** Delay before a view gets its result. */
   viewDelay: number;
-  /** Views are answered wrongly. */
+  /** Makes view results malformed in the given way. */
   viewMalformed: 'no' | 'noCondition' | 'twoConditions' | 'noResult' | 'otherKind' | 'failed';
-  /** Views are not answered any more. */
+  /** Stops updating views. */
   viewDead: boolean;
-  /** The lease on the hub is not renewed. */
+  /** Stops renewing the Lease on the hub. */
   leaseDead: boolean;
-  /** Before a VRG's new generation is looked at. */
+  /** Delay before a VRG's new generation is reconciled. */
   vrgDelay: number;
-  /** Between two looks at a VRG with which all is well. */
+  /** Interval between reconciles of a healthy VRG. */
   vrgAgain: number;
   restoreDelay: number;
   prepareDelay: number;
@@ -33,15 +33,15 @@ export interface Knobs {
   promoteDelay: number;
   resyncDelay: number;
   deleteDelay: number;
-  /** What a VRG's `status.state` says instead; empty: the truth. */
+  /** If not empty, overrides a VRG's `status.state`. */
   stateIs: string;
-  /** Who deploys applications does not delete their PVCs. */
+  /** The GitOps agent does not delete PVCs. */
   keepPvcs: boolean;
-  /** Until the pods of a workload that was deleted are gone. */
+  /** Time that the pods of a deleted workload take to stop. */
   podStop: number;
-  /** Between two lines that a workload writes. */
+  /** Interval between the lines that a workload writes. */
   write: number;
-  /** Nothing is written to or read from stores: their copies grow old. */
+  /** Stops reads from and writes to the S3 stores, so that their copies become stale. */
   storesFrozen: boolean;
   modeDelay: number;
   modeNever: boolean;
@@ -49,7 +49,7 @@ export interface Knobs {
   fenceNever: boolean;
 }
 
-/** A cluster that is well and quick. */
+/** A healthy cluster without delays. */
 export const DEFAULT_KNOBS: Knobs = {
   partition: false,
   storagePartition: false,
@@ -82,33 +82,37 @@ export const DEFAULT_KNOBS: Knobs = {
   fenceNever: false,
 };
 
-/** Lays changes over knobs. @throws Error naming a knob that there is not, or a value of the wrong type */
+/**
+ * Applies changes to the settings.
+ *
+ * @throws Error for an unknown setting or a value of the wrong type
+ */
 export function turn(knobs: Knobs, changes: Record<string, unknown>): Knobs {
   for (const [name, value] of Object.entries(changes)) {
     const known = (DEFAULT_KNOBS as unknown as Record<string, unknown>)[name];
-    if (known === undefined) throw new Error(`there is no knob ${name}`);
-    if (typeof value !== typeof known) throw new Error(`knob ${name} is a ${typeof known}`);
+    if (known === undefined) throw new Error(`unknown setting ${name}`);
+    if (typeof value !== typeof known) throw new Error(`setting ${name} must be a ${typeof known}`);
   }
   return { ...knobs, ...changes };
 }
 
-/** The knobs of a process, with those who want to know of changes. */
+/** Holds the settings of a process and notifies listeners of changes. */
 export class KnobBoard {
-  #knobs: Knobs;
+#settings: Knobs;
   readonly #listeners = new Set<() => void>();
 
   constructor(initial: Knobs) {
-    this.#knobs = initial;
+    this.#settings = initial;
   }
 
   get now(): Knobs {
-    return this.#knobs;
+    return this.#settings;
   }
 
   change(changes: Record<string, unknown>): Knobs {
-    this.#knobs = turn(this.#knobs, changes);
+this.#settings = turn(this.#settings, changes);
     for (const listener of this.#listeners) listener();
-    return this.#knobs;
+    return this.#settings;
   }
 
   onChange(listener: () => void): () => void {

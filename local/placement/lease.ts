@@ -1,4 +1,4 @@
-/** The lease of a managed cluster on the hub, and what the hub makes of it. */
+/** A managed cluster's Lease on the hub, and the availability that the hub derives from it. */
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -10,10 +10,10 @@ import { createQueue } from './queue.js';
 const NAME = 'managed-cluster-lease';
 const TYPE = 'ManagedClusterConditionAvailable';
 
-/** As leases want their times: with microseconds. */
+/** Lease timestamps need microsecond precision. */
 const microTime = (): string => new Date().toISOString().replace('Z', '000Z');
 
-/** Renews the lease. */
+/** Creates the agent that renews the Lease. */
 export function createLeaseAgent(at: Surroundings): Agent {
   const { cluster, hub, own, link, knobs, log, config } = at;
   const key = { ...KINDS.lease, namespace: cluster, name: NAME };
@@ -22,7 +22,7 @@ export function createLeaseAgent(at: Surroundings): Agent {
     log,
     handle: async () => {
       if (link.cut || knobs.now.leaseDead) return config.leaseMs;
-      // An agent whose own cluster is gone is gone with it.
+      // A real agent goes down with its own cluster.
       await own.text({ method: 'GET', path: '/readyz', timeoutMs: 2000 }, 100);
       const spec = { holderIdentity: cluster, renewTime: microTime() };
       await hub.patch(key, { spec }, { kind: 'merge' }).catch(async (error: unknown) => {
@@ -48,7 +48,7 @@ interface Lease extends KubeObject {
   spec?: { renewTime?: string };
 }
 
-/** The hub's own part: whether a cluster is available follows its lease. */
+/** Creates the hub controller that derives a cluster's availability from its Lease. */
 export function createLeaseController(options: {
   hub: KubeClient;
   log: (line: string) => void;

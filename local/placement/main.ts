@@ -5,7 +5,7 @@ if ((role !== 'agents' && role !== 'hub') || file === undefined) {
   process.stderr.write('usage: node placement.js agents|hub CONFIG\n');
   process.exit(2);
 }
-// On a full disk lines are lost, and nothing else.
+// On a full disk, drop log lines instead of crashing.
 process.stdout.on('error', () => undefined);
 const controller = new AbortController();
 for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => controller.abort());

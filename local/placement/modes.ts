@@ -1,4 +1,4 @@
-/** MaintenanceMode and NetworkFence: what storage does for a failover. */
+/** Simulates the storage side of MaintenanceMode and NetworkFence during a failover. */
 import type { KubeObject } from '../../kube/object.js';
 import { Delays, type Agent, type Surroundings } from './agent.js';
 import { createCache, partsOf } from './cache.js';
@@ -15,7 +15,7 @@ interface Fence extends KubeObject {
   status?: { result?: string; message?: string };
 }
 
-/** Activates maintenance modes that are asked for. */
+/** Creates the agent that activates requested maintenance modes. */
 export function createModeAgent(at: Surroundings): Agent {
   const { own, knobs, log } = at;
   const delays = new Delays();
@@ -51,7 +51,10 @@ export function createModeAgent(at: Surroundings): Agent {
 
 const FENCE_NAME = /^network-fence-(.+)$/;
 
-/** Fences a cluster off the storage that both write, by the name of the NetworkFence. */
+/**
+ * Creates the agent that fences a cluster off from the shared storage. The cluster's name comes from the NetworkFence's
+ * name.
+ */
 export function createFenceAgent(at: Surroundings): Agent {
   const { own, knobs, storage, log } = at;
   const delays = new Delays();
