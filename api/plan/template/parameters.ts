@@ -232,7 +232,7 @@ function invalid(name: string, value: Scalar, candidate: Candidate): Problem {
 }
 
 function missing(name: string, candidate: Candidate, at: MergeOptions['at']): Problem {
-  const empty = candidate.value === '' ? 'it has no value at any level' : 'no level gives it a value';
+  const empty = candidate.value === '' ? 'its value is empty' : 'it has no value at any level';
   return {
     severity: at === 'plan' ? 'warning' : 'error',
     path: candidate.path,
