@@ -1,48 +1,47 @@
 /**
- * What bridge, client, worker, activities and workflows of Terraform runs agree on (docs/dev/contracts/terraform.md). What passes
- * Temporal is names, references, digests and small facts: never a variable, a plan, a state, a token, or a line of a log
- * (T17.2). Nobody is believed because he can reach Temporal: what counts stands in the server's store, and only the bridge
- * puts it there (T2.6).
+ * The contract between the bridge, client, worker, activities and workflows of Terraform runs
+ * (docs/dev/contracts/terraform.md). Only names, references, digests and small facts pass through Temporal: never a
+ * variable, plan, state, token or log line (T17.2). Access to Temporal grants no trust. The authoritative data is in
+ * the server's store, and only the bridge writes it (T2.6).
  *
- * Who speaks to whom:
+ * Messages between components:
  *
- * | From          | To            | By                                                                             |
- * | ------------- | ------------- | ------------------------------------------------------------------------------ |
- * | `tfRun`       | `tfWorkspace` | signals `enqueue`, `leave`, `released`, sent by the bridge: {@link TfBridge}    |
- * | `tfWorkspace` | `tfRun`       | signal `granted`, `locked`                                                     |
- * | `tfOperation` | `tfRun`       | signal `operation`, and its result                                             |
- * | `tfTaskStage` | `tfRun`       | signal `tasks`, and its result                                                 |
- * | bridge        | `tfRun`       | signals `cancel`, `look`; update `request`                                     |
- * | bridge        | `tfWorkspace` | those of every entity, signal `runClosed`; update `request`                    |
+ * | From          | To            | Message                                                                          |
+ * | ------------- | ------------- | -------------------------------------------------------------------------------- |
+ * | `tfRun`       | `tfWorkspace` | signals `enqueue`, `leave`, `released`, relayed by the bridge: {@link TfBridge}  |
+ * | `tfWorkspace` | `tfRun`       | signals `granted`, `locked`                                                      |
+ * | `tfOperation` | `tfRun`       | signal `operation`, and its result                                               |
+ * | `tfTaskStage` | `tfRun`       | signal `tasks`, and its result                                                   |
+ * | bridge        | `tfRun`       | signals `cancel`, `look` (refresh); update `request`                             |
+ * | bridge        | `tfWorkspace` | the signals of all long-lived objects, and `runClosed`; update `request`         |
  */
 import type { MirrorOptions, ObjectRef } from '../core/contract.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type { OperationId } from '../../api/terraform/operation-terms.js';
 
-/** Types of workflows. */
+/** Workflow type names. */
 export const TF_WORKFLOWS = {
-  /** Looks after one Workspace: who may go on, and when (T3). */
+  /** Manages one Workspace, and decides which run proceeds when (T3). */
   workspace: 'tfWorkspace',
   /** One TerraformRun (T4). */
   run: 'tfRun',
-  /** One plan or apply of a run, by a runner (T7). */
+  /** One plan or apply of a run, executed by a runner (T7). */
   operation: 'tfOperation',
   /** The tasks of one stage of a run (T10). */
   taskStage: 'tfTaskStage',
-  /** Tells the targets of one event (T11). */
+  /** Sends one event to its targets (T11). */
   notify: 'tfNotify',
-  /** Ends a run that was terminated, reset or lost while it had the slot (T16.3). */
+  /** Settles a run that was terminated, reset or lost while it held the slot (T16.3). */
   settle: 'tfSettle',
 } as const;
 
-/** What the ids of all workflows of workspaces in a cluster begin with; then `<namespace>/<name>/<uid8>/<epoch>`. */
+/** The prefix of all workspace workflow IDs in a cluster. It is followed by `<namespace>/<name>/<uid8>/<epoch>`. */
 export const workspaceIdPrefix = (cluster: string): string => `tfw/${cluster}/`;
-/** What the ids of all workflows of runs in a cluster begin with; then `<namespace>/<name>/<uid8>`. */
+/** The prefix of all run workflow IDs in a cluster. It is followed by `<namespace>/<name>/<uid8>`. */
 export const runIdPrefix = (cluster: string): string => `tfr/${cluster}/`;
-/** Id of the workflow of a run. */
 export const runWorkflowId = (cluster: string, { namespace, name, uid }: ObjectRef): string =>
   `${runIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}`;
-/** Ids of the workflows that a run starts, by its own. */
+/** The IDs of a run's child workflows, derived from the run's workflow ID. */
 export const childIds = {
   plan: (run: string, n: number): string => `${run}/plan-${n}`,
   apply: (run: string): string => `${run}/apply`,
@@ -54,50 +53,64 @@ export const childIds = {
 
 /** Task queues on which engines are started and watched (T2.5). */
 export interface IacQueues {
-  /** Hosts of the installation itself, for executionMode `local`. */
+  /** The installation's own hosts, for executionMode `local`. */
   local: string;
   /** Hosts of a pool, for executionMode `agent`. */
   pool: (pool: string) => string;
-  /** One host, by the id that it keeps in its work folder. */
+  /** A single host, by the ID stored in its work directory. */
   host: (hostId: string) => string;
 }
 
-/** The queues of a cluster, by the first eight characters of its id. */
+/** Returns the task queues of a cluster. `cluster` is the first eight characters of its ID. */
 export function iacQueues(cluster: string): IacQueues {
   const local = `drover-iac-${cluster}`;
   return { local, pool: (pool) => `${local}/${pool}`, host: (hostId) => `${local}/host/${hostId}` };
 }
 
-/** Signals beyond those that workflows of every kind have. */
+/** Signals in addition to those that all Drover workflows handle. */
 export const TF_SIGNALS = {
-  /** To a workspace, a {@link QueuedRun}: it waits for its turn. Sent again every ten minutes until it is granted. */
+  /**
+   * To a workspace, with a {@link QueuedRun}: the run is waiting for its turn. Repeated every ten minutes until it is
+   * granted.
+   */
   enqueue: 'enqueue',
-  /** To a workspace, `{run}`: it waits no longer. */
+  /** To a workspace, with `{run}`: the run leaves the queue. */
   leave: 'leave',
-  /** To a workspace, `{run}`: it has given back what it had. */
+  /** To a workspace, with `{run}`: the run has released its turn. */
   released: 'released',
-  /** To a workspace, a {@link ClosedRun}: the bridge has found its workflow ended without a word, or gone. */
+  /**
+   * To a workspace, with a {@link ClosedRun}: the bridge found that the run's workflow closed without reporting, or no
+   * longer exists.
+   */
   runClosed: 'runClosed',
-  /** To a run, a {@link Granted}. May come again. */
+  /** To a run, with a {@link Granted}. It may be delivered more than once. */
   granted: 'granted',
-  /** To a run, a {@link Waiting}: why it is not its turn. */
+  /** To a run, with a {@link Waiting}: why the run is still queued. */
   locked: 'locked',
-  /** To a run, from its operation: an {@link OperationTold}. It is shown, and decides nothing. */
+  /** To a run from its operation, with an {@link OperationTold}. It is only displayed, and never drives a decision. */
   operation: 'operation',
-  /** To a run, from a stage of tasks: a list of {@link TaskResult}. It is shown, and decides nothing. */
+  /**
+   * To a run from a task stage, with a list of {@link TaskResult}. It is only displayed, and never drives a decision.
+   */
   tasks: 'tasks',
 } as const;
 
-/** Update of a run or a workspace, with {@link RequestNotice}; answers with {@link RequestOutcome} (T1.8). */
+/**
+ * The update for manual requests on a run or workspace. It takes a {@link RequestNotice} and returns a
+ * {@link RequestOutcome} (T1.8).
+ */
 export const REQUEST_UPDATE = 'request';
-/** Query of a run, without an argument: a `TfRunUpdate`, all of it. */
+/** A run query without arguments. It returns the complete `TfRunUpdate`. */
 export const PROGRESS_QUERY = 'progress';
-/** Query of a workspace, without an argument: {@link QueueView}. */
+/** A workspace query without arguments. It returns a {@link QueueView}. */
 export const QUEUE_QUERY = 'queue';
 
-/** Input of {@link TF_WORKFLOWS.run}. Only where to find things: all that decides is pinned (T5.1). */
+/**
+ * Input of {@link TF_WORKFLOWS.run}. It holds only references, because everything that drives decisions is pinned
+ * (T5.1).
+ */
 export interface TfRunInput {
-  /** First eight characters of the kube-system namespace's uid. */
+  /** The first eight characters of the kube-system namespace's UID. */
   cluster: string;
   object: ObjectRef;
   workspace: { name: string; uid: string };
@@ -107,34 +120,36 @@ export interface TfRunInput {
   createdAt: string;
   mirror: MirrorOptions;
   times?: Partial<TfTimes>;
-  /** After it has asked so often for its turn it continues as new. Absent: 500. */
+  /** The run continues as new after this many requests for its turn. Default: 500. */
   maxAsks?: number;
 }
 
-/** Times in milliseconds. Inputs, so that no test waits for them. */
+/** Intervals and timeouts in milliseconds. They are inputs so that tests can shorten them. */
 export interface TfTimes {
-  /** Between two `enqueue` of a run that waits (T3.5). */
+  /** The interval between `enqueue` signals of a waiting run (T3.5). */
   enqueue: number;
-  /** From the last sign of life of a runner to `HostSilent` (T7.5). */
+  /** The time from a runner's last heartbeat to `HostSilent` (T7.5). */
   hostSilent: number;
-  /** Between two Events about something that waits for a person. */
+  /** The interval between reminder Events for a problem that needs a user's attention. */
   remind: number;
-  /** After a host said that it is full (T2.5). */
+  /** The retry delay after a host reports that it is full (T2.5). */
   hostFull: number;
-  /** How long a host's own queue may be silent before its record is watched from the main one (T16.1). */
+  /** How long a host's task queue may go unpolled before the record is watched from the main queue (T16.1). */
   hostQueue: number;
-  /** From the interrupt of an apply to `Stuck` (T7.7). */
+  /** The time from interrupting an apply to `Stuck` (T7.7). */
   stuck: number;
-  /** From the interrupt of a plan to its kill, and of an apply to the earliest kill (T15.2, T15.3). */
+  /**
+   * The time from interrupting a plan to killing it, and the minimum time before an apply may be killed (T15.2, T15.3).
+   */
   kill: number;
-  /** How long a task that was not passed may be overridden, where it says so (T10.6). */
+  /** How long an overridable task that did not pass can be overridden (T10.6). */
   override: number;
-  /** First and longest time between two looks at task results. */
+  /** The initial and maximum intervals between polls of task results. */
   taskPoll: number;
   maxTaskPoll: number;
 }
 
-/** Times of a usual run. */
+/** The defaults. */
 export const TF_TIMES: TfTimes = {
   enqueue: 600_000,
   hostSilent: 60_000,
@@ -148,11 +163,11 @@ export const TF_TIMES: TfTimes = {
   maxTaskPoll: 60_000,
 };
 
-/** `plan` is read as `plan_only`. */
+/** The spec value `plan` is normalized to `plan_only`. */
 export type RunType = 'plan_only' | 'plan_and_apply' | 'drift_check';
-/** When tasks are called. */
+/** The stages at which tasks are called. */
 export type TaskStage = 'pre_plan' | 'post_plan' | 'pre_apply' | 'post_apply';
-/** What targets are told of (T11.1). */
+/** The events that are sent to notification targets (T11.1). */
 export type RunEvent =
   | 'task_created'
   | 'task_planning'
@@ -166,22 +181,25 @@ export type RunEvent =
   | 'drift_detected'
   | 'attention_required';
 
-/** What the workflow of a workspace is told of its object. Nothing of its content: that is pinned for each run. */
+/**
+ * The part of a Workspace's spec that its workflow receives. It excludes the configuration, which is pinned for each
+ * run.
+ */
 export interface WorkspaceDesired {
   locked?: { reason: string };
   maxConcurrentPlans: number;
   drift?: { intervalMs: number; startTime: string; endTime: string; timeZone: string };
-  /** Whether it may go while its state has resources. Absent: Refuse. */
+  /** Whether the workspace may be deleted while its state has resources. Default: Refuse. */
   deletionPolicy?: 'Refuse' | 'Orphan';
-  /** After so many grants the workflow continues as new. Absent: 500. */
+  /** The workflow continues as new after this many grants. Default: 500. */
   maxGrants?: number;
-  /** Times of what the workflow of a workspace starts. */
+  /** Timings for the workflows that the workspace's workflow starts. */
   times?: Partial<TfTimes>;
 }
 
-/** A run that waits for its turn. */
+/** A run in a workspace's queue. */
 export interface QueuedRun {
-  /** Uid. */
+  /** The run's UID. */
   run: string;
   name: string;
   workflowId: string;
@@ -190,18 +208,21 @@ export interface QueuedRun {
   createdAt: string;
 }
 
-/** The turn of a run: for the slot, or only to plan beside others. It takes the slot itself, by `tfGrant`. */
+/**
+ * Grants a run its turn: either for the slot, or to plan alongside other runs. The run acquires the slot itself, with
+ * `tfGrant`.
+ */
 export interface Granted {
   run: string;
 }
 
-/** Why something does not go on, in a stable word and for a person. */
+/** Why progress is blocked, with a machine-readable reason and a human-readable message. */
 export interface Waiting {
   reason: string;
   message: string;
 }
 
-/** A run whose workflow is no more. */
+/** A run whose workflow has closed or no longer exists. */
 export interface ClosedRun {
   run: string;
   name: string;
@@ -209,28 +230,28 @@ export interface ClosedRun {
   how: 'terminated' | 'failed' | 'timedOut' | 'lost';
 }
 
-/** A workspace that was deleted, and whose name another one has now. */
+/** A deleted workspace whose name has been reused. */
 export interface FormerWorkspace {
   uid: string;
-  /** In which the run has its slot; absent where it has none. */
+  /** The turn in which the run holds that workspace's slot, if it does. */
   turn?: number;
 }
 
-/** Who is where in the queue of a workspace. */
+/** The contents of a workspace's queue. */
 export interface QueueView {
   locked?: { reason: string };
-  /** The run that has the turn to change the state. */
+  /** The run whose turn it is to change the state. */
   current?: QueuedRun;
   planning: QueuedRun[];
   waiting: QueuedRun[];
 }
 
-/** A person's request, which admission has recorded at the object (T1.8). */
+/** Refers to a manual request that the admission webhook has recorded on the object (T1.8). */
 export interface RequestNotice {
   id: string;
 }
 
-/** What came of a request. Refused: reasons of T6.5, for a person. */
+/** The outcome of a request. T6.5 lists the rejection reasons, which are shown to the user. */
 export type RequestOutcome =
   | { kind: 'done'; message: string }
   | { kind: 'refused'; reason: string; message: string };
@@ -238,19 +259,19 @@ export type RequestOutcome =
 /** Input of {@link TF_WORKFLOWS.operation}. */
 export interface TfOperationInput {
   cluster: string;
-  /** Workflow id of the run, which is told. */
+  /** The workflow ID of the run, which receives progress signals. */
   parent: string;
   operation: OperationId;
   run: string;
   place: ExecutionPlace;
   times: TfTimes;
-  /** Handed on when it continues as new. */
+  /** State carried over continue-as-new. */
   carried?: { hostId: string; revision: number };
-  /** When a host was first asked, where it has continued as new before one had room. */
+  /** When the operation first tried to start. Set if it continued as new before any host had capacity. */
   waitingSince?: number;
 }
 
-/** Where an operation is carried out. */
+/** Where an operation runs. */
 export type ExecutionPlace = { mode: 'local' } | { mode: 'agent'; pool: string } | { mode: 'k8s' };
 
 /** Input of {@link TF_WORKFLOWS.taskStage}. */
@@ -259,7 +280,7 @@ export interface TfTaskStageInput {
   parent: string;
   run: string;
   stage: TaskStage;
-  /** Names of the tasks of the stage, as pinned: those of the global namespace as `namespace/name`. */
+  /** The stage's tasks, with their pinned names. Tasks from the global namespace are named `namespace/name`. */
   tasks: { name: string; isMandatory: boolean; timeoutMs: number; maxRunMs: number }[];
   times: TfTimes;
 }
@@ -270,7 +291,7 @@ export interface TfNotifyInput {
   parent: string;
   run: string;
   event: RunEvent;
-  /** Tells one reason of `attention_required` from another. */
+  /** For `attention_required`, the problem that needs attention. */
   about?: string;
   targets: string[];
 }
@@ -280,21 +301,21 @@ export interface TfSettleInput {
   cluster: string;
   workspace: ObjectRef;
   closed: ClosedRun;
-  /** Where its operations are carried out. Absent: their records alone are followed. */
+  /** Where the run's operations execute. If absent, only their records are watched. */
   place?: ExecutionPlace;
-  /** In which it has the slot; absent where it has none. */
+  /** The turn in which the run holds the slot, if it does. */
   turn?: number;
-  /** The workspace that it has worked on, where that is another one: its state stays there. */
+  /** The workspace that the run worked on, if it is a different one. The state stays with that workspace. */
   former?: { uid: string };
   times: TfTimes;
 }
 
-/** How a run ends that had no workflow any more. */
+/** The final status of a run that no longer had a workflow. */
 export interface TfSettleResult {
   phase: 'failed' | 'apply_unknown';
   reason: string;
   message: string;
-  /** What may or may not exist, of `apply_unknown` (T8.9). */
+  /** For `apply_unknown`, the resources that may or may not exist (T8.9). */
   inDoubt?: Pick<InDoubt, 'address' | 'action' | 'id'>[];
 }
 
@@ -329,5 +350,5 @@ export interface TaskResult {
   overrideAt?: string;
 }
 
-/** What `attention_required` can be about. */
+/** The problems that `attention_required` can report. */
 export const TROUBLES = ['HostSilent', 'Stuck', 'Saving'] as const;

@@ -7,22 +7,22 @@ import type { RunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
 /**
- * Waits until enough persons have approved the plan, one has rejected it, or the time is up; the first of these counts
- * (T6.4). A workspace that applies by itself has the permit from the bridge (T6.6).
+ * Waits until the plan has enough approvals, is rejected, or times out, whichever happens first (T6.4). An auto-apply
+ * workspace gets its permit from the bridge instead (T6.6).
  */
 export async function decide(run: RunContext): Promise<RunEnd | undefined> {
   const { input, status, state } = run;
   const { autoApply, approval } = pinOf(run);
   const { plan } = state;
-  if (plan === undefined) throw new Error('no plan to decide on');
-  let why = 'waits for an approval';
+  if (plan === undefined) throw new Error('there is no plan to approve');
+  let why = 'waiting for approval';
   if (autoApply) {
     const { tfAutoPermit } = bridgeActivities<TfRunBridgeActivities>(input, 'permit');
     const { digest, inDoubtCreated } = plan;
     const answer = await tfAutoPermit({ object: input.object, planDigest: digest, inDoubtCreated });
     if (run.isCancelled()) return cancelledEnd(run);
     if (answer.kind === 'permitted') return undefined;
-    why = `waits for an approval, although the workspace applies by itself: ${answer.message}`;
+    why = `waiting for approval despite autoApply: ${answer.message}`;
   }
   const asking: NonNullable<typeof state.asking> = { decision: undefined };
   state.asking = asking;
@@ -33,10 +33,10 @@ export async function decide(run: RunContext): Promise<RunEnd | undefined> {
       approveBy: new Date(Date.now() + approval.timeoutMs).toISOString(),
     });
   status.enter('apply_pending');
-  status.waits({ reason: 'ApprovalRequired', message: `${why} of plan ${plan.digest.slice(0, 12)}` });
+  status.waits({ reason: 'ApprovalRequired', message: `${why} (plan ${plan.digest.slice(0, 12)})` });
   run.notify('approval_required');
   await condition(() => asking.decision !== undefined || run.isCancelled(), approval.timeoutMs, {
-    summary: 'waits for an approval',
+    summary: 'waiting for approval',
   });
   state.asking = undefined;
   status.waits(undefined);
@@ -47,6 +47,6 @@ export async function decide(run: RunContext): Promise<RunEnd | undefined> {
   return {
     phase: 'cancelled',
     reason: 'ApprovalTimeout',
-    message: `nobody had approved the plan after ${formatDuration(approval.timeoutMs)}`,
+    message: `the plan was not approved within ${formatDuration(approval.timeoutMs)}`,
   };
 }

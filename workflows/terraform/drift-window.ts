@@ -1,6 +1,9 @@
-/** When a workspace is next checked for drift (T13.1). Pure: what it says depends on its arguments and on the zones that Node knows. */
+/**
+ * Computes when a workspace is next checked for drift (T13.1). The result depends only on the arguments and on Node's
+ * time zone data.
+ */
 
-/** When checks may begin, and how often. */
+/** When and how often checks may start. */
 export interface DriftSchedule {
   intervalMs: number;
   /** Times of day, `HH:MM` or `HH:MM:SS`. An end before the start is on the next day. */
@@ -13,11 +16,12 @@ const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
 
 /**
- * The time of the next check: an interval after the last one, moved into the window. One that is more than an hour late is
- * left out. What is moved is spread over the window by the uid, so that workspaces of one schedule do not begin at once.
+ * Returns the time of the next check: one interval after the last, moved into the window. A check that is more than an
+ * hour overdue is skipped. Moved checks are spread over the window by UID, so that workspaces with the same schedule do
+ * not all start at once.
  *
- * @param last when the last check was; undefined before the first, which comes somewhere in the first interval
- * @returns milliseconds since the epoch
+ * @param last the time of the last check; if undefined, the first check falls somewhere in the first interval
+ * @returns milliseconds since the Unix epoch
  */
 export function nextDriftCheck(
   schedule: DriftSchedule,
@@ -40,13 +44,13 @@ function intoWindow({ startTime, endTime, timeZone }: DriftSchedule, at: number,
   return toUtc(moved, timeZone);
 }
 
-/** A moment of a zone's own clock. One that the clock leaves out is taken as if it were not. */
+/** Converts local time to UTC. A time that the local clock skips is treated as if it existed. */
 function toUtc(local: number, timeZone: string): number {
   const guess = local - offsetOf(local, timeZone);
   return local - offsetOf(guess, timeZone);
 }
 
-/** How far the clock of a zone is ahead of UTC at a moment. */
+/** Returns how far a time zone is ahead of UTC at the given time. */
 function offsetOf(at: number, timeZone: string): number {
   const format = new Intl.DateTimeFormat('en-US', {
     timeZone,
@@ -76,7 +80,7 @@ function timeOfDay(text: string): number {
   return ((hours * 60 + minutes) * 60 + seconds) * 1000;
 }
 
-/** A number from 0 to below 1 that is always the same for a uid. */
+/** Maps a UID to a stable number in [0, 1). */
 function phaseOf(uid: string): number {
   let hash = 2_166_136_261;
   for (let i = 0; i < uid.length; i += 1) hash = Math.imul(hash ^ uid.charCodeAt(i), 16_777_619);

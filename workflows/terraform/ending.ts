@@ -7,8 +7,8 @@ import { askTasks } from './run-tasks.js';
 import { giveBack, leaveQueue } from './turn.js';
 
 /**
- * Everything between the work of a run and its terminal phase: tasks that are told afterwards, the slot, runs that follow.
- * None of it changes how the run ends, and nothing of it can be cancelled (T3.4).
+ * Runs the steps between a run's main work and its terminal phase: post-apply tasks, releasing the slot, and follow-up
+ * runs. These steps cannot be canceled, and never change how the run ends (T3.4).
  */
 export async function endRun(run: RunContext, end: RunEnd): Promise<void> {
   const { state, status } = run;
@@ -27,7 +27,7 @@ export async function endRun(run: RunContext, end: RunEnd): Promise<void> {
   await status.finish(end);
 }
 
-/** What is told of an end. */
+/** Returns the notification event for a terminal phase. */
 function eventOf({ phase }: RunEnd): RunEvent {
   switch (phase) {
     case 'success':
@@ -43,7 +43,7 @@ function eventOf({ phase }: RunEnd): RunEvent {
   }
 }
 
-/** Creates the runs that follow one that was applied (T12.4). */
+/** Creates the triggered runs after a successful apply (T12.4). */
 async function fireTriggers({ input, status }: RunContext, { phase }: RunEnd): Promise<void> {
   const { tfCreateRun } = bridgeActivities<TfRunBridgeActivities>(input, 'trigger a run');
   const triggers = status.get('triggers') ?? [];
@@ -59,7 +59,7 @@ async function fireTriggers({ input, status }: RunContext, { phase }: RunEnd): P
       continue;
     }
     if (trigger.temporarilyDisabled === true) {
-      fired.push({ ...trigger, status: 'skipped' as const, errorMessage: 'switched off for this run' });
+      fired.push({ ...trigger, status: 'skipped' as const, errorMessage: 'disabled for this run' });
       continue;
     }
     const created = await tfCreateRun({
@@ -83,9 +83,9 @@ async function fireTriggers({ input, status }: RunContext, { phase }: RunEnd): P
   status.set('triggers', fired);
 }
 
-/** Has another run find out what was done (T8.8). */
+/** Creates a reconcile run to determine what the apply did (T8.8). */
 async function reconcile({ input, status }: RunContext): Promise<void> {
-  const { tfCreateRun } = bridgeActivities<TfRunBridgeActivities>(input, 'create the run that reconciles');
+  const { tfCreateRun } = bridgeActivities<TfRunBridgeActivities>(input, 'create the reconcile run');
   const created = await tfCreateRun({ object: input.object, create: { kind: 'reconcile' } });
   status.note(
     created.kind === 'created'
@@ -93,7 +93,7 @@ async function reconcile({ input, status }: RunContext): Promise<void> {
           key: 'reconcile',
           type: 'Normal',
           reason: 'Reconciling',
-          message: `run "${created.name}" finds out what was done`,
+          message: `run "${created.name}" will determine what the apply changed`,
         }
       : { key: 'reconcile', type: 'Warning', reason: created.reason, message: created.message },
   );

@@ -14,15 +14,15 @@ import type { TfOperationInput } from './contract.js';
 import type { OperationEndNews, OperationNews } from './contract-activities.js';
 import type { tfOperation } from './operation.js';
 
-/** How long one look at a record waits for something new. */
+/** How long one poll of a record waits for a change. */
 const RECORD_WAIT_MS = 30_000;
 
 /**
- * Has an operation carried out by a workflow of its own, which outlives the one that asks. Where that one runs already, as
- * after a reset, or was ended from outside, the record is followed instead (T16.3).
+ * Runs an operation in a child workflow that outlives its parent. If that workflow is already running, as after a
+ * reset, or was closed externally, follows the operation's record instead (T16.3).
  *
- * @param told called with what the record says; the workflow of the operation tells its run by signals
- * @throws CancelledFailure when the current scope is cancelled and nothing was begun
+ * @param onUpdate called with updates from the record; the child workflow reports to its run by signal instead
+ * @throws CancelledFailure if the current scope is canceled before the operation starts
  */
 export async function followOperation(
   workflowId: string,
@@ -34,7 +34,7 @@ export async function followOperation(
       workflowId,
       args: [input],
       parentClosePolicy: ParentClosePolicy.ABANDON,
-      // What was begun when a cancel came is told by its end.
+      // The child's result shows whether the operation had started when the cancellation arrived.
       cancellationType: ChildWorkflowCancellationType.WAIT_CANCELLATION_COMPLETED,
       staticSummary: cutSummary(input.operation),
     });
@@ -48,7 +48,7 @@ export async function followOperation(
   return CancellationScope.nonCancellable(() => followRecord(input, told));
 }
 
-/** Follows what the server says of an operation, to its end. */
+/** Polls the server's record of an operation until the operation ends. */
 export async function followRecord(
   input: TfOperationInput,
   told: (news: OperationNews) => void,

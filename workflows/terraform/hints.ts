@@ -1,4 +1,7 @@
-/** What signals bring may be anything. An exception in their handlers would stop the run, and keep its slot. */
+/**
+ * Signal payloads are untrusted and may have any shape. An exception in a signal handler would stall the run while it
+ * holds its slot.
+ */
 import { isObject } from '../../api/core/json.js';
 import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
 import type { TaskResult, Waiting } from './contract.js';
@@ -14,16 +17,16 @@ const isNews = (said: unknown): boolean =>
   Array.isArray(said.moves) &&
   said.moves.every((move) => hasTexts(move, 'address', 'action', 'status'));
 
-/** Of the signal `locked`. */
+/** Validates the payload of the `locked` signal. */
 export const isWaiting = (said: unknown): said is Waiting & object => hasTexts(said, 'reason', 'message');
 
-/** Of the signal `operation`. */
+/** Validates the payload of the `operation` signal. */
 export const isTold = (said: unknown): said is OperationTold & object =>
   hasTexts(said, 'operation') &&
   (said.news === undefined || isNews(said.news)) &&
   (said.waiting === undefined || isWaiting(said.waiting));
 
-/** Of the signal `tasks`. */
+/** Validates the payload of the `tasks` signal. */
 export const areTaskResults = (said: unknown): said is TaskResult[] =>
   Array.isArray(said) &&
   said.every((result) => hasTexts(result, 'name', 'stage', 'enforcementLevel', 'status'));

@@ -16,23 +16,23 @@ import type { tfNotify } from './notify.js';
 import type { RunContext } from './run-context.js';
 import type { RunStatus } from './run-status.js';
 
-/** Deliveries that status shows. */
+/** The number of deliveries shown in status. */
 const MAX_ROWS = 10;
 type Row = NonNullable<TfRunUpdate['notifications']>[number];
 
-/** Tells targets, and waits for none of them. */
+/** Sends notifications without blocking the run. */
 export interface Notices {
   notify: RunContext['notify'];
-  /** Resolves once everything that tells somebody has begun: it outlives its run, but not if it was never begun. */
+  /** Resolves once all notification workflows have started. They outlive the run, but only if they have started. */
   begun: () => Promise<void>;
-  /** Resolves once nobody is being told any more, or after a time. */
+  /** Resolves once all deliveries have finished, or after a timeout. */
   told: () => Promise<void>;
 }
 
-/** How long a run waits to show who was told of its end. A delivery goes on without it. */
+/** How long a run waits to record its final deliveries in status. Deliveries continue after that. */
 const MAX_TOLD_MS = 3_600_000;
 
-/** Tells targets by workflows of their own: each event once, whatever becomes of the run (T11.1). */
+/** Sends each event exactly once, in a child workflow that is independent of what happens to the run (T11.1). */
 export function createNotices(
   input: TfRunInput,
   { status, pin }: { status: RunStatus; pin: () => PinSummary | undefined },
@@ -64,7 +64,7 @@ export function createNotices(
         workflowId: childIds.notify(own, event, about),
         args: [task],
         parentClosePolicy: ParentClosePolicy.ABANDON,
-        // After a reset nobody is told twice.
+        // Prevents duplicate notifications after a reset.
         workflowIdReusePolicy: WorkflowIdReusePolicy.REJECT_DUPLICATE,
         staticSummary: cutSummary(label),
       }).finally(() => {
@@ -80,7 +80,7 @@ export function createNotices(
         answers.map((answer) => ({ ...answer, completedAt: now() })),
       );
     } catch {
-      // Told before the run was reset, or ended from outside: nothing that changes a run.
+      // The event was sent before a reset, or the child was closed externally. Neither affects the run.
     } finally {
       telling -= 1;
     }
@@ -96,16 +96,16 @@ export function createNotices(
     begun: () => condition(() => pending === 0),
     told: async () => {
       if (telling > 0)
-        await condition(() => telling === 0, MAX_TOLD_MS, { summary: 'until everybody was told' });
+        await condition(() => telling === 0, MAX_TOLD_MS, { summary: 'waiting for notifications' });
     },
   };
 }
 
-/** Reminders, a day's at the usual interval, after which they come less often: a history has an end. */
+/** After this many reminders (one day at the default interval) they slow down, because workflow history is limited. */
 const OFTEN = 144;
 const LATER = 6;
 
-/** Reminds of what a person has to look at, in Events and, once a reason, by a notification. */
+/** Reports problems that need a user's attention, with repeated Events and one notification per reason. */
 export function createTrouble(
   times: TfTimes,
   { status, notify }: Pick<RunContext, 'status' | 'notify'>,
@@ -117,7 +117,7 @@ export function createTrouble(
     for (let n = 1; ; n += 1) {
       status.note({ key: `${reason}-${Date.now()}`, type: 'Warning', reason, message });
       const ms = n < OFTEN ? times.remind : times.remind * LATER;
-      await condition(() => false, ms, { summary: `reminds of ${reason}` });
+      await condition(() => false, ms, { summary: `reminder for ${reason}` });
     }
   }
 

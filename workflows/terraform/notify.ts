@@ -3,16 +3,16 @@ import type { TfNotifyInput } from './contract.js';
 import type { DeliveryAnswer } from './contract-activities.js';
 import { checkNotifyOrigin } from './origin.js';
 
-/** What came of telling one target. */
+/** The result of notifying one target. */
 export type Delivery = DeliveryAnswer & { name: string };
 
-/** Tells the targets of one event, each by itself. Whatever comes of it changes no run (T11.3). */
+/** Sends one event to each of its targets independently. The outcome never affects the run (T11.3). */
 export async function tfNotify(input: TfNotifyInput): Promise<Delivery[]> {
   checkNotifyOrigin(input);
   const { run, event, about, targets } = input;
   return Promise.all(
     targets.map(async (target) => {
-      const { tfDeliver } = outwardActivities(input, `tell ${target}`);
+      const { tfDeliver } = outwardActivities(input, `notify ${target}`);
       const answer = await tfDeliver({
         run,
         event,

@@ -11,24 +11,23 @@ import { TF_SIGNALS } from './contract.js';
 import type { TfOperationInput, Waiting } from './contract.js';
 import type { OperationNews, OperationTold } from './contract-activities.js';
 
-/** What an operation tells its run. */
+/** The signal with which an operation reports to its run. */
 const operationSignal = defineSignal<[OperationTold]>(TF_SIGNALS.operation);
-/** Least time between two tellings; what comes in between is told with the next. */
+/** The minimum interval between reports. Changes in between are sent with the next report. */
 const TELL_MS = 300;
 
-/** Tells the run of an operation how far it is. */
+/** Reports an operation's progress to its run. */
 export interface Teller {
-  /** Something is new. */
   news: (news: OperationNews) => void;
-  /** It waits, or does so no longer. */
+  /** Sets or clears the reason why the operation is waiting. */
   waits: (waiting: Waiting | undefined) => void;
-  /** Tells what was held back, and resolves once it has arrived. */
+  /** Sends any pending report, and resolves once it is delivered. */
   last: () => Promise<void>;
-  /** How often it was asked to look. */
+  /** The number of refresh (`look`) signals received. */
   looks: () => number;
 }
 
-/** Begins to tell the run of an operation. Call it before the first await. */
+/** Call this before the workflow's first await. */
 export function createTeller({ parent, operation }: TfOperationInput): Teller {
   const run = getExternalWorkflowHandle(parent);
   let told: OperationTold = { operation };
@@ -40,7 +39,7 @@ export function createTeller({ parent, operation }: TfOperationInput): Teller {
     looks += 1;
   });
 
-  /** What a run shows of it: heartbeats and revisions are not worth a signal. */
+  /** Covers only what the run displays. Heartbeats and revisions are not worth a signal. */
   const face = ({ news, waiting }: OperationTold): string =>
     JSON.stringify([news?.step, news?.moves, news?.isInterrupted, news?.host, news?.state, waiting]);
 
@@ -49,8 +48,8 @@ export function createTeller({ parent, operation }: TfOperationInput): Teller {
     if (next === shown || (!isLast && Date.now() - lastMs < TELL_MS)) return;
     shown = next;
     lastMs = Date.now();
-    setCurrentDetails(told.waiting?.message ?? told.news?.step ?? 'begins');
-    // A run that has ended meanwhile needs no news.
+    setCurrentDetails(told.waiting?.message ?? told.news?.step ?? 'starting');
+    // The run may have ended in the meantime, in which case it needs no report.
     sending = CancellationScope.nonCancellable(() => run.signal(operationSignal, told)).catch(
       () => undefined,
     );

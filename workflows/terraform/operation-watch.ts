@@ -10,22 +10,22 @@ import type { TfOperationInput, Waiting } from './contract.js';
 import type { OperationEndNews, OperationNews, WatchTask } from './contract-activities.js';
 import type { Teller } from './operation-teller.js';
 
-/** What a watch has come to. */
+/** The result of watching an operation. */
 export type Watched =
   | { kind: 'ended'; end: OperationEndNews }
-  /** The history is long: it goes on as new. */
+  /** The history is long, so the workflow must continue as new. */
   | { kind: 'long'; revision: number }
-  /** It has not begun, and its host is silent: any host may have it. */
+  /** The operation has not started and its host is unresponsive, so any host may take it. */
   | { kind: 'elsewhere'; revision: number };
 
-/** After so many answers the workflow continues as new. */
+/** The workflow continues as new after this many watch results. */
 const MAX_WATCHES = 200;
 const FIRST_WAIT_MS = 2000;
 const MAX_WAIT_MS = 60_000;
 
 /**
- * Watches an operation on its host. While the host does not answer, what the server says is watched beside it, so that an
- * end is seen wherever it comes from (T16.1).
+ * Watches an operation on its host. While the host is unresponsive, it also watches the server's record, so that the
+ * end is seen from either source (T16.1).
  */
 export async function watchOperation(
   input: TfOperationInput,
@@ -84,7 +84,7 @@ export async function watchOperation(
     while (found === undefined) {
       const looks = teller.looks();
       await condition(() => found !== undefined || teller.looks() > looks, graceMs, {
-        summary: 'listens for its host',
+        summary: 'waiting for the host',
       });
       const isAsked = teller.looks() > looks;
       while (found === undefined && (isAsked || Date.now() - answeredAt >= graceMs)) {
@@ -104,7 +104,7 @@ export async function watchOperation(
   return found ?? { kind: 'elsewhere', revision: latest?.revision ?? revision };
 }
 
-/** How long the next watch waits for something new: longer each time that nothing came. */
+/** The wait time of the next watch. It doubles whenever a watch returns no change. */
 function createWaits(maxMs: number): { next: () => number; answered: (isNew: boolean) => void } {
   let ms = Math.min(FIRST_WAIT_MS, maxMs);
   return {
@@ -115,7 +115,10 @@ function createWaits(maxMs: number): { next: () => number; answered: (isNew: boo
   };
 }
 
-/** Why an operation is waited for whose runner gives no sign of life. Silence is no proof of death (T7.5). */
+/**
+ * Returns the `HostSilent` reason if the runner's heartbeats have stopped. Silence does not prove that the runner is
+ * dead (T7.5).
+ */
 function silenceOf(
   { operation, host, heartbeatAt, end }: OperationNews,
   { begunAt, from, limitMs }: { begunAt: number; from: string; limitMs: number },
@@ -125,12 +128,11 @@ function silenceOf(
   return {
     reason: 'HostSilent',
     message:
-      `host "${host ?? from}" has given no sign of life of ${operation} since ${new Date(last).toISOString()}. ` +
-      'Its engine may be at work: it is taken up when the host is back. If the host is gone for good, release the run',
+      `host "${host ?? from}" has sent no heartbeat for ${operation} since ${new Date(last).toISOString()}. The engine may still be running, and the run resumes when the host is back. If the host is permanently gone, release the run`,
   };
 }
 
-/** Nobody has taken a task from the queue of a host. */
+/** Whether no worker picked up the task from the host's queue. */
 const isQueueSilent = (error: unknown): boolean =>
   error instanceof ActivityFailure &&
   error.cause instanceof TimeoutFailure &&

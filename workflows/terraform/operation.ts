@@ -8,15 +8,15 @@ import { createTeller } from './operation-teller.js';
 import type { Teller } from './operation-teller.js';
 import { watchOperation } from './operation-watch.js';
 
-/** Longest wait at one full host. Another may have room meanwhile, so waits begin short. */
+/** The longest wait at one full host. Waits start short, because another host may have capacity. */
 const MAX_HOST_WAIT_MS = 30_000;
-/** Times that hosts are asked before the history is begun anew. */
+/** The number of start attempts before the workflow continues as new. */
 const MAX_ASKS = 200;
 const BOUNDS_ASKS = 'bounds-asks-of-full-hosts';
 
 /**
- * One plan or apply of a run: hands it to a host, and watches it to its end. It outlives its run, and gives nothing up: a
- * host that is silent is waited for (T7.5).
+ * Runs one plan or apply: hands it to a host and watches it until it ends. It outlives its run and never gives up, so
+ * an unresponsive host is waited for indefinitely (T7.5).
  */
 export async function tfOperation(input: TfOperationInput): Promise<OperationEndNews> {
   checkOperationOrigin(input);
@@ -30,7 +30,7 @@ export async function tfOperation(input: TfOperationInput): Promise<OperationEnd
       ({ hostId } = started);
     }
     const place = { hostId, revision };
-    // What has begun is watched to its end, whoever cancels its workflow.
+    // A started operation is watched until it ends, even if this workflow is canceled.
     const seen = await CancellationScope.nonCancellable(() => watchOperation(input, place, teller));
     switch (seen.kind) {
       case 'ended':
@@ -46,7 +46,7 @@ export async function tfOperation(input: TfOperationInput): Promise<OperationEnd
   }
 }
 
-/** Asks hosts until one has taken it, or it is refused for good. */
+/** Retries the start until a host accepts the operation or it is permanently rejected. */
 async function startSomewhere(
   input: TfOperationInput,
   teller: Teller,
@@ -57,10 +57,10 @@ async function startSomewhere(
     const scope = new CancellationScope();
     void scope
       .run(async () => {
-        await condition(() => false, times.hostQueue, { summary: 'waits for a host' });
+        await condition(() => false, times.hostQueue, { summary: 'waiting for a host' });
         teller.waits({
           reason: 'NoHost',
-          message: `no worker takes what is on queue "${startQueue(input.cluster, place)}"; it goes on as soon as one does${place.mode === 'local' ? '. A worker runs engines itself only with --iac-local-execution; or use executionMode agent or k8s' : ''}`,
+          message: `no worker is polling task queue "${startQueue(input.cluster, place)}"; the run continues as soon as one does${place.mode === 'local' ? '. Start a worker with --iac-local-execution, or use executionMode agent or k8s' : ''}`,
         });
       })
       .catch(() => undefined);
@@ -78,7 +78,7 @@ async function startSomewhere(
     if (asks >= MAX_ASKS && patched(BOUNDS_ASKS)) {
       await teller.last();
       const { carried: _, ...unstarted } = input;
-      // A cancel does not reach the next run of a workflow.
+      // A cancellation does not carry over to the next Temporal run.
       if (!CancellationScope.current().consideredCancelled)
         await continueAsNew<typeof tfOperation>({ ...unstarted, waitingSince: since });
     }

@@ -10,15 +10,15 @@ import { followOperation } from './follow.js';
 import { pinOf } from './run-context.js';
 import type { LiveOperation, RunContext } from './run-context.js';
 
-/** Where the operations of a run are carried out. */
+/** Returns where a run's operations execute. */
 export function placeOf({ executionMode, agentPool = '' }: PinSummary): ExecutionPlace {
   return executionMode === 'agent' ? { mode: 'agent', pool: agentPool } : { mode: executionMode };
 }
 
 /**
- * Has an operation of the run carried out, and stops it when the run is cancelled (T15.2).
+ * Runs one of the run's operations, and stops it if the run is canceled (T15.2).
  *
- * @param news called with what it tells while it goes on
+ * @param onUpdate called with the operation's progress updates
  */
 export async function runOperation(
   run: RunContext,
@@ -61,7 +61,10 @@ interface Stopping {
   ended: Promise<OperationEndNews>;
 }
 
-/** Revokes what was not begun. What was, is stopped where it is a plan; an apply goes on, as only a person interrupts it. */
+/**
+ * Revokes an operation that has not started. A started plan is stopped. A started apply continues, because only a user
+ * may interrupt it.
+ */
 async function stop(run: RunContext, stopping: Stopping): Promise<OperationEndNews> {
   const { operation, scope, ended } = stopping;
   const reason = run.state.cancel?.reason ?? 'the run was cancelled';
@@ -72,7 +75,7 @@ async function stop(run: RunContext, stopping: Stopping): Promise<OperationEndNe
       reason,
     });
   if ((await revoke()).kind === 'revoked') {
-    // An attempt to start it may be under way: it is waited for, and what it has prepared is revoked too.
+    // A start attempt may be in flight. Wait for it, and revoke whatever it prepared.
     scope.cancel();
     try {
       return await ended;
@@ -103,12 +106,12 @@ async function stopBegun(
   let isOver = false;
   const over = (): void => void (isOver = true);
   ended.then(over, over);
-  const wasSoon = await condition(() => isOver, times.kill, { summary: 'waits for the interrupted plan' });
+  const wasSoon = await condition(() => isOver, times.kill, { summary: 'waiting for the interrupted plan' });
   if (!wasSoon) await tfStopPlan({ ...order, order: 'kill' });
   return ended;
 }
 
-/** Something was begun although its workflow was let go: it is followed anew. */
+/** Follows an operation again after it started despite the cancellation of its workflow. */
 function followAgain(
   { input, times, state }: RunContext,
   { id, news }: LiveOperation,

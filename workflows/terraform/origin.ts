@@ -3,8 +3,8 @@ import { childIds, workspaceIdPrefix } from './contract.js';
 import type { TfNotifyInput, TfOperationInput, TfSettleInput, TfTaskStageInput } from './contract.js';
 
 /**
- * Ends a workflow at once that was not started by the one that it claims to belong to. It keeps what is started by hand from
- * doing anything; what somebody does who runs workflows of his own is refused by the server (T2.6).
+ * Fails the workflow immediately unless it was started by the parent that it claims. This stops manually started
+ * workflows from doing anything. Attackers who run their own workflows are rejected by the server instead (T2.6).
  *
  * @throws ApplicationFailure `NotSealed`
  */
@@ -14,30 +14,28 @@ function checkOrigin(isOf: (parent: string) => boolean, ownId: string): void {
     parent !== undefined && parent.namespace === namespace && isOf(parent.workflowId) && workflowId === ownId;
   if (isOwn) return;
   throw ApplicationFailure.nonRetryable(
-    'it was not started by its run: nothing was done; look who may start workflows in this namespace of Temporal',
+    'this workflow was not started by its run and did nothing; check who may start workflows in this Temporal namespace',
     'NotSealed',
   );
 }
 
 const SETTLE = '/settle';
 
-/** Of an operation: its run, or what settles that. */
+/** An operation's parent must be its run, or the workflow that settles that run. */
 export function checkOperationOrigin({ parent, operation, run }: TfOperationInput): void {
   const ofRun = parent.endsWith(SETTLE) ? parent.slice(0, -SETTLE.length) : parent;
   checkOrigin((id) => id === parent, `${ofRun}/${operation.slice(run.length + 1)}`);
 }
 
-/** Of the tasks of a stage. */
 export function checkTasksOrigin({ parent, stage }: TfTaskStageInput): void {
   checkOrigin((id) => id === parent, childIds.tasks(parent, stage));
 }
 
-/** Of a notification. */
 export function checkNotifyOrigin({ parent, event, about }: TfNotifyInput): void {
   checkOrigin((id) => id === parent, childIds.notify(parent, event, about));
 }
 
-/** Of what settles a run: its workspace. */
+/** A settle workflow's parent must be its workspace. */
 export function checkSettleOrigin({ cluster, workspace, closed }: TfSettleInput): void {
   const { namespace, name, uid } = workspace;
   const ofWorkspace = `${workspaceIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}/`;

@@ -1,12 +1,12 @@
-/** Phases and stages of a run, and how one follows the other (T4.1). Pure: no clock, no Temporal. */
+/** The phases and stages of a run, and their transitions (T4.1). Pure: no clock and no Temporal calls. */
 import { isEnd } from '../../api/terraform/run-ends.js';
 import type { EndPhase } from '../../api/terraform/run-ends.js';
 import type { OperationStep } from '../../api/terraform/operation-terms.js';
 import type { RunType, TaskStage } from './contract.js';
 
-/** Phases that a run passes through. */
+/** The non-terminal phases. */
 export type LivePhase = 'pending' | 'running' | 'apply_pending';
-/** Stages, in their order. */
+/** The stages in order. */
 export const STAGES = [
   'pending',
   'fetching',
@@ -26,7 +26,7 @@ export const STAGES = [
 /** One of {@link STAGES}. */
 export type Stage = (typeof STAGES)[number];
 
-/** Where a run is. */
+/** A run's current phase and stage. */
 export interface Place {
   phase: LivePhase | EndPhase;
   stage: Stage;
@@ -35,30 +35,30 @@ export interface Place {
 /** How a run ends. */
 export interface RunEnd {
   phase: EndPhase;
-  /** Stable, in CamelCase. */
+  /** Machine-readable, in CamelCase. */
   reason: string;
   message: string;
-  /** A failed apply has changed something. */
+  /** Set if a failed apply made some changes. */
   isPartial?: true;
 }
 
-/** Where every run begins. */
 export const FIRST: Place = { phase: 'pending', stage: 'pending' };
 
-/** Stages after each other, but for an apply, which prepares its folder anew where it is not reused. */
+/** The stages from which an apply may go back to prepare its directory again, if it cannot reuse the plan's. */
 const AFTER_PLAN_MADE: readonly Stage[] = ['pre_apply_run_tasks', 'restoring_plan'];
 
 /**
- * The place after a stage was entered. What comes late is passed over: a stage that lies behind, and any after the end.
+ * Returns the position after entering a stage. Late updates are ignored: earlier stages, and any stage after the run
+ * has ended.
  *
- * @returns the same object where nothing changes
+ * @returns the same object if nothing changes
  */
 export function enter(place: Place, stage: Stage): Place {
   if (isEnd(place.phase) || place.stage === stage) return place;
   const goesBack = STAGES.indexOf(stage) < STAGES.indexOf(place.stage);
   const isPlanAgain = PLAN_STAGES.includes(stage) && PLAN_STAGES.includes(place.stage);
   const isPreparing = (stage === 'fetching' || stage === 'init') && AFTER_PLAN_MADE.includes(place.stage);
-  // The folder of an apply is prepared by stages that its plan has passed already.
+  // An apply prepares its directory in stages that the plan has already passed.
   const comesBack =
     AFTER_PLAN_MADE.includes(stage) || stage === 'applying' || stage === 'saving_state' || !goesBack;
   if (!comesBack && !isPlanAgain && !isPreparing) return place;
@@ -71,36 +71,36 @@ function livePhaseOf(stage: Stage): LivePhase {
   return stage === 'pending' || stage === 'apply_pending' ? stage : 'running';
 }
 
-/** The place after the end. `success` has completed; all others keep the stage that was reached. */
+/** Returns the final position. `success` moves to `completed`; other phases keep the stage that was reached. */
 export function endAt(place: Place, { phase }: Pick<RunEnd, 'phase'>): Place {
   if (isEnd(place.phase)) return place;
   return { phase, stage: phase === 'success' ? 'completed' : place.stage };
 }
 
-/** The stage of a run while its operation is at a step. */
+/** Maps an operation's step to the run's stage. */
 export function stageOfStep(kind: 'plan' | 'apply', step: OperationStep): Stage {
-  // What a run has fetched, its plan only unpacks.
+  // The run has already fetched its inputs, so the plan only unpacks them.
   return kind === 'plan' && step === 'fetching' ? 'init' : step;
 }
 
-/** The stage of a run while its tasks are asked. */
+/** Maps a task stage to the run's stage. */
 export const stageOfTasks = (stage: TaskStage): Stage => `${stage}_run_tasks`;
 
-/** What a cancel does to a run (T15). */
+/** The effect of canceling a run (T15). */
 export type CancelEffect =
-  /** It ends at once. */
+  /** The run ends immediately. */
   | 'atOnce'
-  /** Its operation is revoked; a plan that has begun is interrupted. */
+  /** The operation is revoked, or interrupted if it is a plan that has started. */
   | 'stopsOperation'
-  /** An engine is changing things: that needs an interrupt. */
+  /** An engine is making changes, so an explicit interrupt is required. */
   | 'needsInterrupt'
-  /** Nothing is left to be cancelled. */
+  /** There is nothing left to cancel. */
   | 'recorded';
 
 /**
- * What a cancel does now.
+ * Returns the effect of a cancellation at this point.
  *
- * @param operation what goes on; undefined between operations
+ * @param operation the operation in progress, or undefined between operations
  */
 export function cancelEffect({ phase, stage }: Place, operation: 'plan' | 'apply' | undefined): CancelEffect {
   if (isEnd(phase)) return 'recorded';
@@ -125,18 +125,18 @@ export function cancelEffect({ phase, stage }: Place, operation: 'plan' | 'apply
   }
 }
 
-/** What follows a plan that was made. */
+/** Returns how a run ends after a successful plan, or `decide` if the plan needs approval. */
 export function afterPlan(type: RunType, hasChanges: boolean): RunEnd | 'decide' {
   if (type === 'plan_only')
     return { phase: 'success', reason: 'Planned', message: hasChanges ? 'there are changes' : 'no changes' };
   if (type === 'drift_check')
     return hasChanges
-      ? { phase: 'success', reason: 'Drifted', message: 'what exists differs from the state' }
-      : { phase: 'success', reason: 'NoDrift', message: 'what exists is as the state says' };
+      ? { phase: 'success', reason: 'Drifted', message: 'the real infrastructure differs from the state' }
+      : { phase: 'success', reason: 'NoDrift', message: 'the real infrastructure matches the state' };
   return hasChanges
     ? 'decide'
     : { phase: 'planned_and_finished', reason: 'NoChanges', message: 'no changes: nothing to apply' };
 }
 
-/** Tasks are asked about every run but a check for drift (T4.1). */
+/** Run tasks are called for every run except drift checks (T4.1). */
 export const asksTasks = (type: RunType): boolean => type !== 'drift_check';

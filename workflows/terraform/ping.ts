@@ -2,7 +2,7 @@ import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow'
 import { taskQueues } from '../core/contract.js';
 import type { PingAnswer, TfPingActivities, TfPingInput } from './contract-ping.js';
 
-/** Asks a RunTask whether it is there, and says what it answered (T10.1). Not to be asked is no answer: it is tried again. */
+/** Pings a RunTask and returns its response (T10.1). A failure to send the ping is not a response, and is retried. */
 export function tfPing({ cluster, object }: TfPingInput): Promise<PingAnswer> {
   const { tfPingTask } = proxyActivities<TfPingActivities>({
     taskQueue: taskQueues(cluster).worker,

@@ -13,7 +13,7 @@ import { plannedRows } from './resources.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
 import type { RunContext } from './run-context.js';
 
-/** A plan proven dead is repeated twice (T7.4). */
+/** A plan whose runner is proven dead is retried twice (T7.4). */
 const MAX_PLANS = 3;
 
 /** Fetches configuration and variables. */
@@ -31,7 +31,7 @@ export async function fetchInputs(run: RunContext): Promise<RunEnd | undefined> 
   }
 }
 
-/** Makes the plan; once more where its runner is proven dead. */
+/** Runs the plan, and retries it if its runner is proven dead. */
 export async function makePlan(run: RunContext): Promise<RunEnd | undefined> {
   run.status.enter('init');
   run.notify('task_planning');
@@ -47,21 +47,21 @@ export async function makePlan(run: RunContext): Promise<RunEnd | undefined> {
       key: `plan-lost-${n}`,
       type: 'Warning',
       reason: 'PlanLost',
-      message: `plan ${n} was lost with its runner${n < MAX_PLANS ? '; it is made once more' : ''}`,
+      message: `plan ${n} was lost with its runner${n < MAX_PLANS ? '; retrying' : ''}`,
     });
   }
   return failedEnd({
     reason: 'PlanLost',
-    message: `the runner of the plan died ${MAX_PLANS} times; see what ends it on its host, then create a new run`,
+    message: `the plan's runner died ${MAX_PLANS} times; find out what kills it on its host, then create a new run`,
   });
 }
 
-/** Takes over what a plan has come to; undefined: it goes on. */
+/** Records a plan's result. Returns undefined if the run continues. */
 function judgeEnd(run: RunContext, end: OperationEndNews): RunEnd | undefined | 'again' {
   const { verdict, engine } = end;
   if (engine !== undefined) run.status.progress({ engineVersion: `${engine.name} ${engine.version}` });
   if (verdict.kind === 'revoked') return 'again';
-  if (verdict.kind === 'apply') throw new Error('an apply instead of a plan');
+  if (verdict.kind === 'apply') throw new Error('expected the result of a plan, but got that of an apply');
   switch (verdict.verdict.phase) {
     case 'lost':
       return 'again';
@@ -100,7 +100,7 @@ function showPlan(run: RunContext, { digest, facts }: { digest: string; facts: P
   if (drift.hasDrift && drift.digest !== knownDrift) run.notify('drift_detected');
 }
 
-/** What a check for drift has found: its digest tells a new drift from a known one (T13.3). */
+/** Summarizes a drift check. The digest distinguishes new drift from known drift (T13.3). */
 function driftOf({ hasChanges, drifted, driftedCount, outputs }: PlanFacts) {
   return {
     hasDrift: hasChanges,
@@ -110,7 +110,7 @@ function driftOf({ hasChanges, drifted, driftedCount, outputs }: PlanFacts) {
   };
 }
 
-/** How the run ends after its plan; undefined: there is something to decide and apply. */
+/** Returns how the run ends after its plan, or undefined if there are changes to approve and apply. */
 export function endAfterPlan(run: RunContext): RunEnd | undefined {
   const next = afterPlan(pinOf(run).type, run.state.plan?.facts.hasChanges ?? false);
   return next === 'decide' ? undefined : next;

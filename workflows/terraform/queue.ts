@@ -1,49 +1,47 @@
-/** Whose turn it is in a workspace (T3.2). Pure: it only orders, the server grants. */
+/** The run queue of a workspace (T3.2). These pure functions only order runs; the server grants the slot. */
 import type { ClosedRun, QueuedRun, QueueView, Waiting } from './contract.js';
 
-/** Who is where. Changed by the functions below, which give a new one. */
+/** An immutable queue. The functions below return a new one. */
 export interface Queue {
-  /** Has the turn to change the state. */
+  /** The run whose turn it is to change the state. */
   current?: QueuedRun;
   planning: readonly QueuedRun[];
   waiting: readonly QueuedRun[];
 }
 
-/** What holds the whole workspace back. */
+/** The constraints that apply to the whole workspace. */
 export interface Hold {
-  /** A person has locked it: nothing is granted. */
+  /** A user has locked the workspace, so no run is granted. */
   locked?: { reason: string };
-  /** The store is not what it was, or the like: nothing is granted. */
+  /** No run is granted, for example because the store's content has changed unexpectedly. */
   blocked?: Waiting;
-  /** The end of an apply is not known: only what only plans, and what reconciles, is granted (T8.8). */
+  /** The outcome of an apply is unknown, so only plan-only and reconcile runs are granted (T8.8). */
   isRecovering: boolean;
   maxConcurrentPlans: number;
 }
 
-/** Nobody. */
 export const EMPTY: Queue = { planning: [], waiting: [] };
 
-/** Whether a run needs the slot, or only plans beside others. */
+/** Whether a run needs the slot. Other runs only plan, and may do so concurrently. */
 const changes = ({ type }: Pick<QueuedRun, 'type'>): boolean => type === 'plan_and_apply';
 
-/** Reconcile runs first, then by creation, then by uid. */
+/** Orders reconcile runs first, then by creation time, then by UID. */
 export function inOrder(a: QueuedRun, b: QueuedRun): number {
   if (a.isReconcile !== b.isReconcile) return a.isReconcile ? -1 : 1;
   if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt ? -1 : 1;
   return a.run < b.run ? -1 : a.run > b.run ? 1 : 0;
 }
 
-/** Whether a run has its turn already. */
 export const hasTurn = ({ current, planning }: Queue, run: string): boolean =>
   current?.run === run || planning.some((one) => one.run === run);
 
-/** With a run that waits; the same queue where it is known. */
+/** Adds a waiting run. Returns the same queue if the run is already in it. */
 export function enqueued(queue: Queue, run: QueuedRun): Queue {
   if (hasTurn(queue, run.run) || queue.waiting.some((one) => one.run === run.run)) return queue;
   return { ...queue, waiting: [...queue.waiting, run].toSorted(inOrder) };
 }
 
-/** Without a run, wherever it was; the same queue where it is not known. */
+/** Removes a run from any position. Returns the same queue if the run is not in it. */
 export function without(queue: Queue, run: string): Queue {
   const { current, planning, waiting } = queue;
   if (!hasTurn(queue, run) && !waiting.some((one) => one.run === run)) return queue;
@@ -55,7 +53,7 @@ export function without(queue: Queue, run: string): Queue {
   };
 }
 
-/** Gives the turn to whoever may have it now. */
+/** Grants a turn to every run that may have one now. */
 export function grant(queue: Queue, hold: Hold): { queue: Queue; granted: QueuedRun[] } {
   const granted: QueuedRun[] = [];
   if (holdOf(hold) !== undefined) return { queue, granted };
@@ -77,7 +75,7 @@ export function grant(queue: Queue, hold: Hold): { queue: Queue; granted: Queued
   return { queue: { ...(current !== undefined && { current }), planning, waiting }, granted };
 }
 
-/** The queue of a workspace whose workflow is new: who has a turn keeps it. */
+/** Rebuilds the queue for a new workspace workflow. Runs that have a turn keep it. */
 export function rebuilt(runs: readonly (QueuedRun & { isGranted: boolean })[]): Queue {
   let queue = EMPTY;
   for (const { isGranted, ...run } of runs) {
@@ -94,12 +92,12 @@ const mayRecover = ({ type, isReconcile }: QueuedRun): boolean => isReconcile ||
 function holdOf({ locked, blocked }: Hold): Waiting | undefined {
   if (locked !== undefined) {
     const why = locked.reason === '' ? '' : `: ${locked.reason}`;
-    return { reason: 'Locked', message: `the workspace is locked${why}; it goes on when it is unlocked` };
+    return { reason: 'Locked', message: `the workspace is locked${why}; the run continues when it is unlocked` };
   }
   return blocked;
 }
 
-/** Why a run that waits has no turn, for a person. */
+/** Explains why a waiting run has not been granted a turn. */
 export function whyWaiting(queue: Queue, hold: Hold, run: QueuedRun): Waiting {
   const held = holdOf(hold);
   if (held !== undefined) return held;
@@ -107,10 +105,10 @@ export function whyWaiting(queue: Queue, hold: Hold, run: QueuedRun): Waiting {
     return {
       reason: 'NeedsReconcile',
       message:
-        'how the last apply ended is not known: a run that reconciles has to end first, or somebody resolves it',
+        'the outcome of the last apply is unknown; a reconcile run must finish first, or a user must resolve the workspace',
     };
   if (!changes(run))
-    return { reason: 'Queued', message: `${queue.planning.length} plans go on, which is as many as may` };
+    return { reason: 'Queued', message: `${queue.planning.length} plans are running, which is the limit` };
   const { current } = queue;
   return {
     reason: 'Queued',
@@ -118,7 +116,6 @@ export function whyWaiting(queue: Queue, hold: Hold, run: QueuedRun): Waiting {
   };
 }
 
-/** As a query shows it. */
 export const viewOf = ({ current, planning, waiting }: Queue, { locked }: Hold): QueueView => ({
   ...(locked !== undefined && { locked }),
   ...(current !== undefined && { current }),
@@ -126,7 +123,7 @@ export const viewOf = ({ current, planning, waiting }: Queue, { locked }: Hold):
   waiting: [...waiting],
 });
 
-/** A run whose workflow did not take its turn. */
+/** Describes a run whose workflow did not accept its turn. */
 export const lostRun = ({ run, name, workflowId }: QueuedRun): ClosedRun => ({
   run,
   name,

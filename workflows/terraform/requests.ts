@@ -14,8 +14,8 @@ const requestUpdate = defineUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDA
 const MAX_ID = 253;
 
 /**
- * Listens for what persons ask of the run. The update carries an id alone: what was asked, and whether that person may, is
- * read and judged by the bridge (T1.8). The same id has the same answer.
+ * Handles manual requests for the run. The update carries only an ID. The bridge reads the request and checks that the
+ * user is authorized (T1.8). The same ID always gets the same outcome.
  */
 export function listenForRequests(run: RunContext): void {
   const outcomes = new Map<string, Promise<RequestOutcome>>();
@@ -33,7 +33,7 @@ export function listenForRequests(run: RunContext): void {
       validator: (notice: unknown) => {
         const id = isObject(notice) ? notice.id : undefined;
         if (typeof id !== 'string' || id === '' || id.length > MAX_ID)
-          throw new Error('a request needs the id of its record');
+          throw new Error('a request must have the ID of its record');
       },
     },
   );
@@ -44,7 +44,7 @@ async function handle(run: RunContext, id: string): Promise<RequestOutcome> {
   const { tfConfirmRequest } = bridgeActivities<TfRunBridgeActivities>(input, 'confirm a request');
   const confirmed = await tfConfirmRequest({ object: input.object, id, context: contextOf(run) });
   const outcome = act(run, confirmed);
-  // Of what the bridge has refused it has told itself.
+  // The bridge has already reported the requests that it rejected.
   if (confirmed.kind === 'refused') return outcome;
   run.status.note({
     key: `request-${id}`,
@@ -68,7 +68,7 @@ function contextOf(run: RunContext): RequestContext {
       },
     }),
     ...(overridable.length > 0 && { overridable }),
-    // The stage says that it waits; a decision may have come a moment ago.
+    // The stage still shows that the run is waiting, but a decision may have just been made.
     ...(asking?.decision !== undefined && { phase: 'running' }),
   };
 }
@@ -76,7 +76,7 @@ function contextOf(run: RunContext): RequestContext {
 const done = (message: string): RequestOutcome => ({ kind: 'done', message });
 const refuse = (reason: string, message: string): RequestOutcome => ({ kind: 'refused', reason, message });
 
-/** Does what was confirmed, as the run is now: it may have gone on while the bridge was asked. */
+/** Applies a confirmed request to the run's current state, which may have changed during the call to the bridge. */
 function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
   switch (confirmed.kind) {
     case 'refused':
@@ -86,8 +86,8 @@ function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
     case 'override': {
       const { task, user } = confirmed;
       return overrideTask(run, confirmed)
-        ? done(`${user} has overridden the result of task "${task}"`)
-        : refuse('NotOverridable', `task "${task}" has no result now that may be overridden`);
+        ? done(`${user} overrode the result of task "${task}"`)
+        : refuse('NotOverridable', `task "${task}" currently has no result that can be overridden`);
     }
     case 'trigger':
       return switchTrigger(run, confirmed);
@@ -95,11 +95,11 @@ function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
       return cancel(run, confirmed);
     case 'kill':
       if (run.state.operation !== undefined) run.state.operation.interruptedAt ??= new Date().toISOString();
-      return done(`${confirmed.user} has the engine killed: ${confirmed.reason}`);
+      return done(`${confirmed.user} requested that the engine be killed: ${confirmed.reason}`);
     case 'release':
-      return done(`${confirmed.user} has released the run: ${confirmed.reason}`);
+      return done(`${confirmed.user} released the run: ${confirmed.reason}`);
     case 'resolve':
-      return refuse('NotAWorkspace', 'resolve is a request of the workspace');
+      return refuse('NotAWorkspace', 'resolve applies to a workspace, not to a run');
   }
 }
 
@@ -107,7 +107,7 @@ function answer(run: RunContext, said: Extract<ConfirmedRequest, { kind: 'answer
   const { asking } = run.state;
   const { user, at, comment, permitted } = said;
   if (asking === undefined || asking.decision !== undefined || run.isCancelled())
-    return refuse('NotApplyPending', 'the run does not wait for an approval any more');
+    return refuse('NotApplyPending', 'the run is no longer waiting for approval');
   const answers = run.status.get('answers') ?? [];
   run.status.set('answers', [
     ...answers,
@@ -116,13 +116,13 @@ function answer(run: RunContext, said: Extract<ConfirmedRequest, { kind: 'answer
   if (said.answer === 'reject') {
     const why = comment === undefined ? '' : `: ${comment}`;
     asking.decision = { phase: 'cancelled', reason: 'Rejected', message: `rejected by ${user}${why}` };
-    return done(`${user} has rejected the plan`);
+    return done(`${user} rejected the plan`);
   }
   if (permitted) asking.decision = 'approved';
-  return done(permitted ? `${user} has approved the plan` : `${user} has approved; others have to as well`);
+  return done(permitted ? `${user} approved the plan` : `${user} approved; more approvals are required`);
 }
 
-/** Counts until the state is saved (T12.3). */
+/** Takes effect only until the state is saved (T12.3). */
 function switchTrigger(
   run: RunContext,
   { name, isOn, user, at }: Extract<ConfirmedRequest, { kind: 'trigger' }>,
@@ -132,7 +132,7 @@ function switchTrigger(
   if (!triggers.some((one) => one.name === name))
     return refuse('UnknownTrigger', `the run has no trigger "${name}"`);
   if (isEnd(phase) || STAGES.indexOf(stage) > STAGES.indexOf('saving_state'))
-    return refuse('TooLate', 'triggers are fired already');
+    return refuse('TooLate', 'the triggers have already fired');
   run.status.set(
     'triggers',
     triggers.map((one) => {
@@ -141,7 +141,7 @@ function switchTrigger(
       return isOn ? rest : { ...rest, temporarilyDisabled: true, disabledBy: user, disabledAt: at };
     }),
   );
-  return done(`${user} has switched trigger "${name}" ${isOn ? 'on' : 'off'} for this run`);
+  return done(`${user} switched trigger "${name}" ${isOn ? 'on' : 'off'} for this run`);
 }
 
 function cancel(
@@ -150,9 +150,9 @@ function cancel(
 ): RequestOutcome {
   const { operation } = run.state;
   if (interrupt && operation?.kind === 'apply') {
-    // The order is in the store already; the engine ends by itself.
+    // The interrupt order is already stored, and the engine will exit by itself.
     operation.interruptedAt ??= new Date().toISOString();
-    return done(`${user} has the engine interrupted: it saves its state and ends`);
+    return done(`${user} interrupted the engine; it will save its state and exit`);
   }
   return cancelRun(run, { requestedBy: user, via: 'Annotation', time: new Date().toISOString() });
 }

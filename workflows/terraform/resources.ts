@@ -1,14 +1,14 @@
-/** Rows of the resources that a plan changes, as they move while it is applied (T4.4). Pure. */
+/** Pure functions that maintain the status rows of a plan's resources during an apply (T4.4). */
 import type { InDoubt, ResourceMove } from '../../api/terraform/operation-result.js';
 import { shortAddress } from '../../api/terraform/plan-facts.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { TfRunUpdate } from './contract-updates.js';
 
-/** The rows that a run shows. */
+/** The resource rows in a run's status. */
 export type Resources = NonNullable<TfRunUpdate['resources']>;
 type Row = Resources['rows'][number];
 
-/** Rows of a plan that nobody has begun to apply. */
+/** Returns the rows for a plan that has not been applied yet. */
 export function plannedRows({ resources, resourceCount }: PlanFacts): Resources {
   return {
     rows: resources.map(({ address, action }) => ({
@@ -20,7 +20,7 @@ export function plannedRows({ resources, resourceCount }: PlanFacts): Resources 
   };
 }
 
-/** The rows after what the engine has told, one by one: a row of which it tells nothing stays as it is. */
+/** Applies the engine's progress to the rows. Rows without a move are unchanged. */
 export function movedRows({ rows, leftOut }: Resources, moves: readonly ResourceMove[]): Resources {
   const byAddress = new Map<string, ResourceMove[]>();
   for (const move of moves) {
@@ -36,14 +36,14 @@ export function movedRows({ rows, leftOut }: Resources, moves: readonly Resource
   };
 }
 
-/** A replacement is completed once the old one is gone and the new one is there. */
+/** A replacement is complete once both its delete and its create are. */
 function statusOf({ action }: Row, moves: readonly ResourceMove[]): Row['applyStatus'] {
   if (moves.some(({ status }) => status === 'failed')) return 'failed';
   const completed = moves.filter(({ status }) => status === 'completed').length;
   return completed >= (action === 'replace' ? 2 : 1) ? 'completed' : 'applying';
 }
 
-/** The rows once nothing moves any more: of what was begun and not ended, nobody knows. */
+/** Finalizes the rows after an apply. Actions that started but did not finish become `unknown`. */
 export function settledRows(
   { rows, leftOut }: Resources,
   inDoubt: readonly { address: string }[],
@@ -59,6 +59,6 @@ export function settledRows(
   };
 }
 
-/** What is in doubt, as status names it. */
+/** Reduces in-doubt entries to the fields shown in status. */
 export const briefDoubts = (inDoubt: readonly InDoubt[]): Pick<InDoubt, 'address' | 'action' | 'id'>[] =>
   inDoubt.map(({ address, action, id }) => ({ address, action, ...(id !== undefined && { id }) }));

@@ -3,14 +3,14 @@ import type { RequestOutcome } from './contract.js';
 import type { RunContext } from './run-context.js';
 import { cancelEffect } from './phases.js';
 
-/** Cancels a run, as far as that is possible where it is (T15). Any number of cancels has the effect of one. */
+/** Cancels a run, as far as its current stage allows (T15). Repeated cancellations have no further effect. */
 export function cancelRun(
   run: Pick<RunContext, 'state' | 'status' | 'forward'>,
   record: CancelRecord,
 ): RequestOutcome {
   const { state, status, forward } = run;
   const by = record.requestedBy ?? record.via;
-  if (state.cancel !== undefined) return { kind: 'done', message: 'the run is being cancelled already' };
+  if (state.cancel !== undefined) return { kind: 'done', message: 'the run is already being cancelled' };
   switch (cancelEffect(status.place(), state.operation?.kind)) {
     case 'atOnce':
     case 'stopsOperation':
@@ -35,16 +35,16 @@ export function cancelRun(
         key: 'cancel-late',
         type: 'Normal',
         reason: 'CancelTooLate',
-        message: `cancelled by ${by}: nothing is left to be cancelled`,
+        message: `cancelled by ${by}: there is nothing left to cancel`,
       });
-      return { kind: 'refused', reason: 'CancelTooLate', message: 'nothing is left to be cancelled' };
+      return { kind: 'refused', reason: 'CancelTooLate', message: 'there is nothing left to cancel' };
   }
 }
 
 const NEEDS_INTERRUPT =
-  'the engine is applying: a cancel does not stop it. To have it interrupted and its state saved, cancel with interrupt';
+  'the engine is applying, and a cancel does not stop it. To interrupt it and save its state, cancel with interrupt';
 
-/** Says why a cancel is not carried out. */
+/** Emits an Event that explains why a cancellation was not executed. */
 export function tellNeedsInterrupt({ status }: Pick<RunContext, 'status'>): void {
   status.note({
     key: 'cancel-needs-interrupt',

@@ -8,79 +8,77 @@ import type { OperationNews } from './contract-activities.js';
 import type { RunEnd } from './phases.js';
 import type { RunStatus } from './run-status.js';
 
-/** An operation that goes on. */
+/** An operation in progress. */
 export interface LiveOperation {
   id: OperationId;
   kind: OperationKind;
-  /** Since when its engine is asked to stop. */
+  /** When its engine was asked to stop. */
   interruptedAt?: string;
-  /** Takes what it tells. */
+  /** Receives the operation's progress updates. */
   news: (news: OperationNews) => void;
 }
 
-/** A plan that was made. */
+/** A completed plan. */
 export interface MadePlan {
   digest: string;
   facts: PlanFacts;
-  /** What it creates of that which is in doubt in the workspace. */
+  /** The workspace's in-doubt addresses that this plan creates. */
   inDoubtCreated: string[];
 }
 
-/** What the parts of a run share. */
+/** The context shared by all steps of a run. */
 export interface RunContext {
   input: TfRunInput;
   times: TfTimes;
-  /** As the workspace knows it. */
+  /** This run's entry in the workspace's queue. */
   self: QueuedRun;
   status: RunStatus;
-  /** Cancelled with the run: what ends at once then. */
+  /** The scope of work that ends immediately when the run is canceled. */
   forward: CancellationScope;
-  /** What the run has found and decided so far. Changed in place. */
+  /** Mutated in place. */
   state: RunState;
-  /** Whether the run is being cancelled. */
   isCancelled: () => boolean;
-  /** A cancel that came too late to be carried out is none. */
+  /** Withdraws a cancellation that arrived too late to take effect. */
   takeBackCancel: () => void;
-  /** Tells the targets of an event; of `attention_required` also what it is about. */
+  /** Sends an event to its targets. For `attention_required`, `about` names the problem. */
   notify: (event: RunEvent, about?: string) => void;
-  /** Something goes wrong that a person has to look at; reminded of until it ends. */
+  /** Problems that need a user's attention. Reminders are emitted until the problem ends. */
   trouble: {
     begin: (reason: (typeof TROUBLES)[number], message: string) => void;
     end: (reason: string) => void;
   };
 }
 
-/** What a run has found and decided so far. */
+/** What a run has learned and decided so far. */
 export interface RunState {
-  /** Its workspace has said that it is its turn. */
+  /** The workspace has granted the run its turn. */
   isGranted: boolean;
-  /** It has asked for a turn. */
+  /** The run has requested a turn. */
   hasAsked: boolean;
-  /** It has given its turn back. */
+  /** The run has released its turn. */
   isReleased: boolean;
   pin: PinSummary | undefined;
-  /** In which it has the slot. */
+  /** The turn in which the run holds the slot. */
   turn: number | undefined;
   plan: MadePlan | undefined;
   operation: LiveOperation | undefined;
-  /** While it waits for an approval. */
+  /** Set while the run waits for approval. */
   asking: { decision: RunEnd | 'approved' | undefined } | undefined;
   /** Results of tasks, by stage and name. */
   tasks: Map<string, TaskResult>;
-  /** Names of mandatory ones that hold the run up, and may be overridden. */
+  /** The names of the overridable mandatory tasks that are blocking the run. */
   overridable: string[];
   cancel: CancelRecord | undefined;
-  /** How often it was told to look. */
+  /** The number of refresh (`look`) signals received. */
   looks: number;
 }
 
-/** What a run that must be pinned has pinned. */
+/** Returns the pin of a run that must already be pinned. */
 export function pinOf({ state }: RunContext): PinSummary {
   if (state.pin === undefined) throw new Error('not pinned yet');
   return state.pin;
 }
 
-/** How a run ends that was cancelled. */
 export function cancelledEnd({ state }: RunContext): RunEnd {
   const { requestedBy, reason } = state.cancel ?? {};
   const by = requestedBy === undefined ? '' : ` by ${requestedBy}`;
@@ -88,7 +86,6 @@ export function cancelledEnd({ state }: RunContext): RunEnd {
   return { phase: 'cancelled', reason: 'Cancelled', message: `cancelled${by}${why}` };
 }
 
-/** How a run ends that has failed. */
 export const failedEnd = ({ reason, message }: { reason: string; message: string }): RunEnd => ({
   phase: 'failed',
   reason,
