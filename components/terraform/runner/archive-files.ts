@@ -1,4 +1,4 @@
-/** Unpacks a configuration: all of an archive is looked at before a file of it is written (T5.2). */
+/** Unpacks a configuration archive. The whole archive is validated before any file is written (T5.2). */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { link, mkdir, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -17,9 +17,9 @@ const KINDS: Partial<Record<Header['type'], ArchiveEntry['kind']>> = {
 };
 
 /**
- * Unpacks a tar file into a folder that is empty.
+ * Unpacks a tar file into an empty folder.
  *
- * @returns the paths that were left out, or a refusal `InvalidArchive`
+ * @returns the paths that were skipped, or an `InvalidArchive` refusal
  */
 export async function unpackArchive(file: string, folder: string): Promise<{ leftOut: string[] } | Refusal> {
   const entries: ArchiveEntry[] = [];
@@ -28,10 +28,10 @@ export async function unpackArchive(file: string, folder: string): Promise<{ lef
     return Promise.resolve();
   });
   if (problem !== undefined)
-    return { reason: 'InvalidArchive', message: `the archive is no tar file: ${problem}` };
+    return { reason: 'InvalidArchive', message: `the archive is not a valid tar file: ${problem}` };
   const content = checkArchive(entries);
   if ('reason' in content) return content;
-  // By position: entries that were left out have no path here.
+  // Keyed by position in the archive. Skipped entries are not in the map.
   const paths = new Map(content.entries.map(({ position, path }) => [position, path]));
   let position = -1;
   const links: ArchiveEntry[] = [];
@@ -45,7 +45,7 @@ export async function unpackArchive(file: string, folder: string): Promise<{ lef
     if (entry.kind === 'file') await writeFile(join(folder, path), header.mode, body);
     if (entry.kind === 'symlink' || entry.kind === 'hardlink') links.push(entry);
   });
-  // Last: nothing is written through one.
+  // Links are created last so that no file is written through a link.
   for (const { path, kind, target = '' } of links) {
     if (kind === 'symlink') await symlink(target, join(folder, path));
     else await link(join(folder, target), join(folder, path));
@@ -61,12 +61,12 @@ const entryOf = (header: Header): ArchiveEntry => ({
 });
 
 async function writeFile(path: string, mode: number, body: AsyncIterable<Buffer>): Promise<void> {
-  // Of all rights only that to execute is taken over.
+  // Only the owner's execute bit is taken from the archive's mode.
   const isProgram = (mode & 0o100) !== 0;
   await pipeline(body, createWriteStream(path, { flags: 'wx', mode: isProgram ? 0o700 : 0o600 }));
 }
 
-/** Visits each entry in turn. @returns why the file is no archive, or undefined */
+/** Visits each entry in order. @returns why the file is not a valid archive, or undefined */
 async function eachEntry(
   file: string,
   visit: (header: Header, body: AsyncIterable<Buffer>) => Promise<void>,

@@ -1,4 +1,3 @@
-/** What all steps of an operation share. */
 import type { Logger } from 'pino';
 import type { secretsOf } from '../../../api/core/redact.js';
 import type { EngineProgress } from '../../../api/terraform/apply-progress.js';
@@ -11,7 +10,7 @@ import type { Interruption } from './interruption.js';
 import type { Pulse } from './pulse.js';
 import type { ServerClient } from './server-client.js';
 
-/** An operation that is being carried out. */
+/** The state and dependencies that all steps of a running operation share. */
 export interface Context {
   order: RunnerOrder;
   times: RunnerTimes;
@@ -23,24 +22,24 @@ export interface Context {
   progress: EngineProgress;
   secrets: ReturnType<typeof secretsOf>;
   log: Logger;
-  /** The runner's own variables. */
+  /** The runner's own environment variables. */
   env: NodeJS.ProcessEnv;
 }
 
-/** An engine that is ready to work. */
+/** An engine binary with its environment and working directory. */
 export interface ReadyEngine {
   identity: EngineIdentity;
   program: string;
   env: Record<string, string>;
-  /** Where it works. */
+  /** The working directory. */
   folder: string;
 }
 
-/** Runs the engine with some arguments. */
+/** Runs the engine with the given arguments. */
 export type RunStep = (
   args: readonly string[],
   options?: {
-    /** Of the main step alone. */
+    /** Set only for the main step. */
     timeoutMs?: number;
     out?: string;
     started?: (pid: number) => Promise<void>;

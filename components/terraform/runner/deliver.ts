@@ -1,4 +1,6 @@
-/** Brings the end of an operation to the server: tried again and again, and nothing interrupts it (T7.3, T8.6). */
+/**
+ * Delivers the outcome of an operation to the state server. Delivery is retried and cannot be interrupted (T7.3, T8.6).
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
@@ -9,54 +11,54 @@ import { lastWhole } from './state-file.js';
 
 const PAUSE_MS = 1000;
 
-/** What delivers. */
+/** The dependencies of {@link deliver}. */
 export interface Delivery {
   client: Pick<ServerClient, 'finishState' | 'storeState'>;
-  /** Sends the rest of the output. */
+  /** Sends the remaining output. */
   pulse: { finish(): Promise<void> };
   times: { serverAway: number };
   log: Logger;
 }
 
-/** The server was away for too long: what is in the folder stays there (T7.3). */
+/** The state server was unavailable for too long. The undelivered data stays in the operation folder (T7.3). */
 export class ServerAway extends Error {
   override readonly name = 'ServerAway';
 }
 
-/** The end of an operation. */
+/** The outcome of an operation, ready for delivery. */
 export interface Ending {
-  /** Of an apply that has begun. */
+  /** The state left by an apply that has started. */
   state: FoundState | undefined;
-  /** Where its last whole content is. */
+  /** The path of the last complete version of that state. */
   statePath: string;
-  /** Says how the operation has ended. */
+  /** Reports how the operation ended. */
   say: () => Promise<unknown>;
 }
 
 /**
- * Brings all that an operation has left: first the state, then the output, then how it has ended.
+ * Delivers the outcome of an operation in this order: the state, the output, the result.
  *
  * @throws ServerAway
  */
 export async function deliver(delivery: Delivery, { state, statePath, say }: Ending): Promise<void> {
   const { client, pulse } = delivery;
   if (state !== undefined) {
-    await insist(delivery, 'the state is not saved yet', () => saveState(client, state, statePath));
+    await insist(delivery, 'the state has not been saved yet', () => saveState(client, state, statePath));
   }
   try {
     await insist(
       delivery,
-      'the output is not sent yet',
+      'the output has not been sent yet',
       endedByOther(() => pulse.finish()),
     );
-    await insist(delivery, 'the result is not stored yet', endedByOther(say));
+    await insist(delivery, 'the result has not been stored yet', endedByOther(say));
   } catch (error) {
     if (!(error instanceof NotOurs)) throw error;
-    delivery.log.warn({ problem: error.message }, 'the operation is not that of this runner');
+    delivery.log.warn({ problem: error.message }, 'this runner no longer owns the operation');
   }
 }
 
-/** The operation is another runner's, or over: nobody wants to know. */
+/** The operation belongs to another runner or has ended, so there is nothing left to deliver. */
 class NotOurs extends Error {}
 const NOT_OURS: ReadonlySet<string> = new Set(['OtherRunner', 'Ended', 'UnknownOperation']);
 
@@ -71,7 +73,7 @@ function endedByOther<T>(ask: () => Promise<T>): () => Promise<T> {
   };
 }
 
-/** Makes the last whole content the final one, and stores it where it is not stored yet. */
+/** Marks the last complete state as final, uploading it first if the server does not have it. */
 async function saveState(client: Delivery['client'], state: FoundState, path: string): Promise<void> {
   const last = lastWhole(state);
   if (last === undefined) return;
@@ -86,9 +88,9 @@ async function saveState(client: Delivery['client'], state: FoundState, path: st
 }
 
 /**
- * Asks until it is done, whatever the server answers: refusals too may be mended by a person.
+ * Retries a request until it succeeds. Rejections are retried too, because a person may fix their cause.
  *
- * @throws ServerAway when it was asked for `serverAway` milliseconds
+ * @throws ServerAway after retrying for `serverAway` milliseconds
  */
 export async function insist<T>(
   { times, log }: Pick<Delivery, 'times' | 'log'>,
@@ -105,7 +107,7 @@ export async function insist<T>(
       if (problem !== told) log.warn({ problem }, what);
       told = problem;
       if (Date.now() >= deadline) throw new ServerAway(`${what}: ${problem}`);
-      // By chance: runners that lost their server together do not come back together.
+      // Jitter keeps runners that lost the server at the same time from retrying in lockstep.
       await sleep(PAUSE_MS * (0.5 + Math.random()));
     }
   }

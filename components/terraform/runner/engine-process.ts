@@ -1,4 +1,7 @@
-/** Runs the engine once: output into files, one SIGINT at most, a kill only where it is due (T7.2, T7.7). */
+/**
+ * Runs one engine command. Output goes to files, the engine gets at most one SIGINT, and it is killed only when a kill
+ * is due (T7.2, T7.7).
+ */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { open, type FileHandle } from 'node:fs/promises';
@@ -7,32 +10,34 @@ import type { EngineEnd } from '../../../api/terraform/operation-result.js';
 import { PRIVATE_FILE } from '../shared/durable-files.js';
 import type { Interruption } from './interruption.js';
 
-/** One run of the engine. */
+/** One invocation of the engine. */
 export interface EngineRun {
   program: string;
   args: readonly string[];
   folder: string;
   env: Readonly<Record<string, string>>;
-  /** Files that its output is appended to: never pipes, which kill it when their reader dies. */
+  /**
+   * The files that output is appended to. Pipes are never used, because the engine would die when their reader does.
+   */
   out: string;
   err: string;
   interruption: Interruption;
-  /** Interrupts it after so many milliseconds, by `timeout`. */
+  /** Interrupts the engine with the cause `timeout` after this many milliseconds. */
   timeoutMs?: number;
-  /** From the interrupt on; before that a kill waits that says no other time. In milliseconds. */
+  /** The delay from the interrupt to the kill, in milliseconds. Also the default for a kill order that has no delay. */
   killAfterMs: number;
-  /** Whether it is killed then without being told to. */
+  /** Whether to kill the engine after that delay even without a kill order. */
   isKilledBySelf: boolean;
-  /** Before it is sent its SIGINT. */
+  /** Called before SIGINT is sent. */
   beforeInterrupt?: () => Promise<void>;
-  /** When it runs. */
+  /** Called once the process has started. */
   started?: (pid: number) => Promise<void>;
 }
 
 /**
- * Runs an engine to its end.
+ * Runs the engine until it exits.
  *
- * @throws Error where it cannot be started
+ * @throws Error if it cannot be started
  */
 export async function runEngine(run: EngineRun): Promise<EngineEnd> {
   const [out, err] = await Promise.all([open(run.out, 'a', PRIVATE_FILE), open(run.err, 'a', PRIVATE_FILE)]);
@@ -46,7 +51,7 @@ export async function runEngine(run: EngineRun): Promise<EngineEnd> {
     const ended = endOf(child);
     const control = steer(child, run, listening);
     try {
-      // The engine works already: whatever goes wrong here, it is waited for.
+      // The engine is already running, so wait for it even if the callback fails.
       if (child.pid !== undefined) await run.started?.(child.pid).catch(() => undefined);
       const end = await ended;
       return end.kind === 'signalled' ? { ...end, byUs: control.hasKilled() } : end;
@@ -68,11 +73,17 @@ const endOf = (child: ChildProcess): Promise<EngineEnd> =>
     );
   });
 
-/** An engine has shown by its first line that it listens to signals; one that says nothing is taken to. */
+/**
+ * The engine's first output shows that its signal handlers are installed. A silent engine is assumed to have them after
+ * this long.
+ */
 const LISTENS_WITHIN_MS = 2000;
 const LOOK_MS = 20;
 
-/** Waits until the engine that writes into a file listens to signals: one that comes too early would end it. */
+/**
+ * Returns a function that waits until the engine writing to `out` handles signals. An earlier signal would terminate
+ * it.
+ */
 async function listeningOf(out: FileHandle): Promise<() => Promise<void>> {
   const { size } = await out.stat();
   const deadline = Date.now() + LISTENS_WITHIN_MS;
@@ -81,7 +92,7 @@ async function listeningOf(out: FileHandle): Promise<() => Promise<void>> {
   };
 }
 
-/** Passes on an interrupt once, and a kill when it is due. */
+/** Forwards an interrupt once, and kills the engine when a kill is due. */
 function steer(
   child: ChildProcess,
   run: EngineRun,
@@ -104,7 +115,7 @@ function steer(
   const look = (): void => {
     if (interruption.cause() !== undefined && interruptedAt === undefined) {
       interruptedAt = Date.now();
-      // Should the note of it not be written, the engine is interrupted all the same.
+      // Interrupt the engine even if the interrupt could not be recorded.
       void interrupt().catch(() => hasStopped || child.kill('SIGINT'));
     }
     const order = interruption.killOrder();
@@ -117,7 +128,7 @@ function steer(
   };
   const unwatch = interruption.watch(look);
   if (run.timeoutMs !== undefined) {
-    const message = `it took longer than ${Math.round(run.timeoutMs / 1000)} s`;
+    const message = `timed out after ${Math.round(run.timeoutMs / 1000)} s`;
     timers.push(setTimeout(() => interruption.interrupt({ by: 'timeout', reason: message }), run.timeoutMs));
   }
   return {

@@ -1,4 +1,4 @@
-/** Finds the engine of an operation and makes it ready (T2.4, T6.1). */
+/** Finds and initializes the engine of an operation (T2.4, T6.1). */
 import { readFile } from 'node:fs/promises';
 import { findEngines, fileDigest } from '../shared/engines.js';
 import {
@@ -14,10 +14,12 @@ import { runEngine } from './engine-process.js';
 import { writeDurably } from '../shared/durable-files.js';
 import { Refused, orRefused } from './refused.js';
 
-/** From these versions on `init` writes JSON too. */
+/** The first version of each engine whose `init` supports `-json`. */
 const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', opentofu: '1.8.0' };
 
-/** Finds the engine that was asked for; of an apply, the very program that made the plan. @throws Refused `EngineNotFound` */
+/**
+ * Finds the requested engine. An apply needs the exact binary that created the plan. @throws Refused `EngineNotFound`
+ */
 export async function findEngine(context: Context): Promise<{ identity: EngineIdentity; program: string }> {
   const { order, env } = context;
   const wanted = order.operation.engine;
@@ -30,24 +32,23 @@ export async function findEngine(context: Context): Promise<{ identity: EngineId
     throw new Refused({
       reason: 'EngineNotFound',
       message:
-        `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; ` +
-        `the plan was made by one with digest ${wanted.digest}, and only that may apply it`,
+        `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; the plan can be applied only by the binary that created it, which has digest ${wanted.digest}`,
     });
   }
   return { identity: { name: engine.name, version: engine.version, digest }, program: engine.path };
 }
 
-/** @throws Refused `EngineTooOld` where a newer engine has written the state */
+/** @throws Refused `EngineTooOld` if a newer engine wrote the state */
 export function checkStateVersion({ name, version }: EngineIdentity, facts: StateFacts | undefined): void {
   if (facts === undefined || !/^\d+\.\d+\.\d+/.test(facts.engineVersion)) return;
   if (compareEngineVersions(facts.engineVersion, version) <= 0) return;
   throw new Refused({
     reason: 'EngineTooOld',
-    message: `the state was written by version ${facts.engineVersion}; ${name} here is ${version}`,
+    message: `the state was written by version ${facts.engineVersion}, but the installed ${name} is ${version}`,
   });
 }
 
-/** Runs one command of an engine after the other, each under the operation's interrupt. */
+/** Returns a function that runs engine commands, each subject to the operation's interrupt. */
 export function stepsOf(context: Context, engine: ReadyEngine): RunStep {
   const { paths, interruption, times } = context;
   return (args, options = {}) =>
@@ -68,8 +69,8 @@ export function stepsOf(context: Context, engine: ReadyEngine): RunStep {
 }
 
 /**
- * Makes the engine ready to plan or apply. Its own state is a local file: a backend that slipped through the scan of the
- * configuration is not made ready, and a plan then fails.
+ * Runs `init` so that the engine can plan or apply. The engine's state is a local file. A backend that the
+ * configuration scan missed is not initialized, so the plan then fails.
  *
  * @throws Refused `InitFailed`
  */
@@ -90,12 +91,12 @@ export async function initialize(
   ]);
   if (end.kind === 'exited' && end.code === 0) return;
   await context.pulse.readOutput();
-  const how = end.kind === 'exited' ? `exit code ${end.code}` : `it was ended by ${end.signal}`;
+  const how = end.kind === 'exited' ? `exit code ${end.code}` : `terminated by ${end.signal}`;
   const told = firstError(context.progress.diagnostics()) ?? (await plainError(context))?.summary ?? how;
   throw new Refused({ reason: 'InitFailed', message: `init: ${told}` });
 }
 
-/** The first error in the text of an engine that writes no JSON at its init. */
+/** Finds the first error in the plain-text output of an engine whose `init` does not support JSON. */
 async function plainError({ paths, secrets }: Context): Promise<{ summary: string } | undefined> {
   const text = await readFile(paths.out, 'utf8').catch(() => '');
   const err = await readFile(paths.err, 'utf8').catch(() => '');

@@ -1,19 +1,19 @@
-/** What an engine sees of its host: built, not inherited (T5.4). */
+/** The engine's environment is built explicitly, not inherited from the host (T5.4). */
 import { readFile, writeFile } from 'node:fs/promises';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
 import { type FolderPaths } from './folder.js';
 import { PRIVATE_FILE, makePrivate } from '../shared/durable-files.js';
 
-/** Of the runner's own variables, those that an engine gets where they are set. */
+/** The runner's environment variables that the engine inherits if they are set. */
 const TAKEN_OVER = ['LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR'] as const;
 const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 
 /**
- * The variables of an engine: ours, then those that the host passes on, then those of the workspace. Names were checked
- * when the workspace was; ours win all the same.
+ * Builds the engine's environment from Drover's variables, the variables that the host passes through and the
+ * workspace's variables. Names were validated with the workspace, but Drover's variables still take precedence.
  *
- * @param own the runner's
+ * @param own the runner's environment
  */
 export function engineEnvironment(options: {
   paths: FolderPaths;
@@ -52,7 +52,10 @@ const pick = (from: NodeJS.ProcessEnv, names: readonly string[]): Record<string,
     }),
   );
 
-/** Makes what the environment points to: home, temporary folder, and a CLI configuration that asks nobody for news. */
+/**
+ * Creates the paths that the environment refers to: the home directory, the temporary directory and a CLI configuration
+ * that disables update checks.
+ */
 export async function makeEngineHome(
   paths: FolderPaths,
   order: Pick<RunnerOrder, 'cliConfigFile'>,

@@ -1,4 +1,4 @@
-/** Asks whether the main step may begin: once and for all (T8.2). */
+/** Gets the one-time permit to start the main step (T8.2). */
 import { randomBytes } from 'node:crypto';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
@@ -12,11 +12,11 @@ import { ServerRefused } from '../shared/server-requests.js';
 const NONCE_BYTES = 32;
 
 /**
- * Begins the main step. The nonce is on the disk before the first question: a repeated one has the same answer, and
- * nobody else's has it.
+ * Requests the permit to start the main step. The nonce is written to disk before the first request, so a retry gets
+ * the same answer and no other runner can get the permit.
  *
- * @returns when it began, ISO 8601
- * @throws Refused with the server's reason; `NotStarted` where there is no answer in time
+ * @returns the start time, in ISO 8601
+ * @throws Refused with the server's reason, or `NotStarted` if the server does not answer in time
  */
 export async function begin(
   context: Context,
@@ -25,7 +25,7 @@ export async function begin(
   const { paths, client, runner, times, interruption } = context;
   await writeOnce(paths.nonce, randomBytes(NONCE_BYTES).toString('hex'));
   const nonce = await readText(paths.nonce);
-  if (nonce === undefined) throw new Error(`${paths.nonce} is gone`);
+  if (nonce === undefined) throw new Error(`${paths.nonce} is missing`);
   refuseInterrupted(context);
   try {
     const { record } = await untilAnswered(() => client.begin({ nonce, runner, ...facts }), {
@@ -33,7 +33,7 @@ export async function begin(
       isOver: () => interruption.cause() !== undefined,
     });
     if (record.state !== 'started') {
-      throw new Refused({ reason: 'NotStarted', message: `the operation is ${record.state} already` });
+      throw new Refused({ reason: 'NotStarted', message: `the operation is already ${record.state}` });
     }
     return record.at;
   } catch (error) {
@@ -42,17 +42,17 @@ export async function begin(
     if (error instanceof ServerRefused) throw new Refused({ reason: error.reason, message });
     throw new Refused({
       reason: 'NotStarted',
-      message: `the server did not say that it may begin: ${message}`,
+      message: `the state server did not permit the operation to start: ${message}`,
     });
   }
 }
 
-/** @throws Refused where the operation was interrupted before it began */
+/** @throws Refused if the operation was interrupted before it started */
 export function refuseInterrupted({ interruption }: Pick<Context, 'interruption'>): void {
   const cause = interruption.cause();
   if (cause === undefined) return;
   throw new Refused({
     reason: cause.by === 'outside' ? 'Interrupted' : 'Cancelled',
-    message: cause.reason ?? 'it was interrupted before it began',
+    message: cause.reason ?? 'the operation was interrupted before it started',
   });
 }

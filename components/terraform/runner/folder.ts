@@ -1,4 +1,7 @@
-/** The folder of an operation: all that is known of it on its host, written so that a crash leaves nothing half (T7.2). */
+/**
+ * The operation folder holds everything that the host knows about an operation. Files are written so that a crash
+ * leaves none half-written (T7.2).
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseJson } from '../../../api/core/json.js';
@@ -6,7 +9,6 @@ import type { InterruptCause, OperationResult } from '../../../api/terraform/ope
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import { FOLDER_FILES, type RunnerOrder } from '../../../api/terraform/runner-order.js';
 
-/** Paths in an operation's folder. */
 export type FolderPaths = Record<
   | keyof typeof FOLDER_FILES
   | 'root'
@@ -21,7 +23,7 @@ export type FolderPaths = Record<
   string
 >;
 
-/** The paths; creates nothing. */
+/** Returns the paths in an operation folder without creating anything. */
 export function folderPaths(root: string): FolderPaths {
   const files = Object.fromEntries(
     Object.entries(FOLDER_FILES).map(([name, file]) => [name, join(root, file)]),
@@ -29,9 +31,9 @@ export function folderPaths(root: string): FolderPaths {
   return {
     ...files,
     root,
-    /** The configuration, and what the engine makes beside it. */
+    /** The configuration and the files that the engine creates next to it. */
     work: join(root, 'work'),
-    /** What `work` was made from. */
+    /** Records the inputs that `work` was created from. */
     made: join(root, 'work.json'),
     plan: join(root, 'plan.bin'),
     planJson: join(root, 'plan.json'),
@@ -42,7 +44,7 @@ export function folderPaths(root: string): FolderPaths {
   };
 }
 
-/** What is known of an operation from its folder alone. */
+/** What the folder alone reveals about an operation. */
 export interface FolderContent {
   runner?: RunnerIdentity;
   isSpawning: boolean;
@@ -51,7 +53,7 @@ export interface FolderContent {
   result?: OperationResult;
 }
 
-/** Reads what a runner has left so far. */
+/** Reads what a runner has written so far. */
 export async function readFolder(paths: FolderPaths): Promise<FolderContent> {
   const [runner, spawning, engine, interrupted, result] = await Promise.all(
     [paths.lock, paths.spawning, paths.engine, paths.interrupted, paths.result].map(readText),
@@ -67,14 +69,14 @@ export async function readFolder(paths: FolderPaths): Promise<FolderContent> {
   };
 }
 
-/** @throws Error that names the file, and never what is in it */
+/** @throws Error that names the file but never includes its content */
 export async function readOrder(paths: FolderPaths): Promise<RunnerOrder> {
   const value = parseJson(await readFile(paths.order, 'utf8'));
-  if (value === undefined) throw new Error(`${paths.order} is not JSON`);
+  if (value === undefined) throw new Error(`${paths.order} is not valid JSON`);
   return value as RunnerOrder;
 }
 
-/** The text of a file; undefined where there is none. @throws Error for any other reason */
+/** Reads a text file. Returns undefined if it does not exist. @throws Error on any other failure */
 export async function readText(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');

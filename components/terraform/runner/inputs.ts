@@ -1,4 +1,4 @@
-/** Brings what an operation reads into its folder (T8.1). */
+/** Downloads the inputs of an operation into its folder (T8.1). */
 import { readFile, rename } from 'node:fs/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import { secretTexts } from '../../../api/terraform/variables.js';
@@ -9,9 +9,9 @@ import { untilAnswered } from './retry.js';
 import { ServerRefused } from '../shared/server-requests.js';
 
 /**
- * Fetches an artefact into a file; one that the operation does not have leaves none.
+ * Downloads an artifact to a file. No file is created if the operation has no such artifact.
  *
- * @returns whether there is one
+ * @returns whether the artifact exists
  * @throws Refused `FetchFailed`
  */
 export async function fetchArtefact(context: Context, name: ArtefactName, path: string): Promise<boolean> {
@@ -19,18 +19,18 @@ export async function fetchArtefact(context: Context, name: ArtefactName, path: 
   const digest = order.operation.inputs[name];
   if (digest === undefined) return false;
   const part = `${path}.part`;
-  const found = await fetching(context, `artefact ${name}`, () => client.fetchArtefact(name, part));
+  const found = await fetching(context, `artifact ${name}`, () => client.fetchArtefact(name, part));
   if (found !== digest) {
     throw new Refused({
       reason: 'FetchFailed',
-      message: `artefact ${name} was stored with digest ${found}; the operation was given ${digest}`,
+      message: `artifact ${name} was stored with digest ${found}, but the operation expects ${digest}`,
     });
   }
   await rename(part, path);
   return true;
 }
 
-/** Fetches the newest final state. @returns its digest; undefined where there is none */
+/** Downloads the latest final state. @returns its digest, or undefined if there is no state */
 export async function fetchState(context: Context, path: string): Promise<string | undefined> {
   const part = `${path}.part`;
   const digest = await fetching(context, 'the state', () => context.client.fetchState(part));
@@ -55,7 +55,7 @@ async function fetching<T>(
   }
 }
 
-/** Fetches the variables; from then on what is secret of them is in no log. */
+/** Downloads the variables and registers their secret values for redaction from all logs. */
 export async function fetchVariables(context: Context): Promise<Variable[]> {
   const path = context.paths.variablesJson;
   if (!(await fetchArtefact(context, 'variables', path))) return [];

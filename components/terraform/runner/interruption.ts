@@ -1,19 +1,21 @@
-/** The one interrupt that an operation gets, and a kill after it (T7.7). */
+/** An operation's single interrupt, and the kill that may follow it (T7.7). */
 import type { KillOrder } from '../../../api/terraform/operation.js';
 import type { InterruptCause } from '../../../api/terraform/operation-result.js';
 
-/** Whether an operation is to end early. The first cause counts; what comes later changes nothing. */
+/** Tracks whether an operation must end early. The first cause wins and later ones are ignored. */
 export interface Interruption {
   cause(): InterruptCause | undefined;
-  /** The first that was given. */
+  /** The first kill order that was received. */
   killOrder(): KillOrder | undefined;
   interrupt(cause: Omit<InterruptCause, 'at'>): void;
   kill(order: KillOrder): void;
-  /** Called at each change, and at once where there was one already. @returns takes the listener off */
+  /**
+   * Calls the listener on each change, and immediately if a change has already happened. @returns a function that
+   * removes the listener
+   */
   watch(listener: () => void): () => void;
 }
 
-/** An operation that nobody has interrupted yet. */
 export function createInterruption(now: () => Date = () => new Date()): Interruption {
   const listeners = new Set<() => void>();
   let cause: InterruptCause | undefined;
@@ -45,8 +47,8 @@ export function createInterruption(now: () => Date = () => new Date()): Interrup
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /**
- * From now on signals interrupt the operation instead of ending the process. All but the first are swallowed: a second
- * SIGINT would make the engine give up what it has not saved.
+ * Makes signals interrupt the operation instead of terminating the process. Signals after the first are ignored,
+ * because a second SIGINT would make the engine discard unsaved state.
  */
 export function interruptOnSignals(
   interruption: Interruption,
@@ -54,7 +56,7 @@ export function interruptOnSignals(
 ): void {
   for (const signal of SIGNALS) {
     process.on(signal, () =>
-      interruption.interrupt({ by: 'outside', reason: `the runner was sent ${signal}` }),
+      interruption.interrupt({ by: 'outside', reason: `the runner received ${signal}` }),
     );
   }
 }

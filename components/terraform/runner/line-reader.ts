@@ -1,13 +1,17 @@
-/** Reads a growing file line by line. Every byte gives the same text whenever it is read, so that a reading can begin anew. */
+/**
+ * Reads a growing file line by line. The same bytes always yield the same text, so a read can restart from the
+ * beginning.
+ */
 import { open } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 
-/** Reads on from where it was. */
+/** Each read continues where the previous one stopped. */
 export interface LineReader {
   /**
-   * The next whole lines, with their line breaks: about `maxBytes` of them, at least one; none where no more are there yet.
+   * Returns the next complete lines, including their line breaks: about `maxBytes` in total and at least one line, or
+   * none if no more are available yet.
    *
-   * @param isOver the file grows no more: what has no line break is a line too
+   * @param isOver the file has stopped growing, so trailing text without a line break counts as a line
    */
   next(maxBytes: number, isOver: boolean): Promise<string[]>;
   close(): Promise<void>;
@@ -17,14 +21,14 @@ const CHUNK = 64 * 1024;
 const NEWLINE = 0x0a;
 
 /**
- * A reader from the beginning of a file, which need not be there yet.
+ * Creates a reader that starts at the beginning of a file. The file does not have to exist yet.
  *
- * @param maxLine longest line in bytes; of a longer one that many are given, and how long it was
+ * @param maxLine the maximum line length in bytes. A longer line is truncated, with a note of its full length.
  */
 export function createLineReader(path: string, maxLine: number): LineReader {
   let file: FileHandle | undefined;
   let offset = 0;
-  /** What was read of the line that is not whole yet, at most `maxLine` bytes. */
+  /** The bytes read so far of the incomplete line, at most `maxLine`. */
   let parts: Buffer[] = [];
   let kept = 0;
   let length = 0;
@@ -33,13 +37,13 @@ export function createLineReader(path: string, maxLine: number): LineReader {
     length += piece.length;
     const room = Math.min(piece.length, maxLine - kept);
     if (room <= 0) return;
-    // Copied: the buffer is read into again.
+    // Copy the bytes, because the buffer is reused.
     parts.push(Buffer.from(piece.subarray(0, room)));
     kept += room;
   };
   const finish = (): string => {
     const text = Buffer.concat(parts).toString('utf8');
-    const note = length > kept ? `… (cut: the line has ${length} bytes)` : '';
+    const note = length > kept ? `… (truncated: the line has ${length} bytes)` : '';
     parts = [];
     kept = 0;
     length = 0;

@@ -1,24 +1,27 @@
-/** One stream of the log, on its way to the server: secrets taken out before it leaves the host (T5.5). */
+/** Sends one log stream to the state server. Secrets are redacted before the text leaves the host (T5.5). */
 import { MAX_LOG_LINE_BYTES } from '../../../api/terraform/bounds.js';
 import type { StreamPart } from '../../../api/terraform/operation.js';
 import type { Redactor } from '../../../api/core/redact.js';
 import { createLineReader } from './line-reader.js';
 
-/** Gives out a stream part by part. */
+/** Yields a stream in parts. */
 export interface LogSender {
-  /** What comes next, at most `maxBytes`; undefined where there is nothing new. The same again until it is confirmed. */
+  /**
+   * Returns the next part, at most `maxBytes` long, or undefined if there is nothing new. A part is returned again
+   * until it is confirmed.
+   */
   part(maxBytes: number, isOver: boolean): Promise<StreamPart | undefined>;
-  /** The server has so many bytes. */
+  /** Confirms that the server has this many bytes. */
   confirm(bytes: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A sender of a file that grows. Offsets are of the stream without secrets, whose every byte follows from the file. */
+/** Creates a sender for a growing file. Offsets refer to the redacted stream, which is fully determined by the file. */
 export function createLogSender(path: string, redact: Redactor): LogSender {
   let reader = createLineReader(path, MAX_LOG_LINE_BYTES);
-  /** Not confirmed yet. */
+  /** The bytes that the server has not confirmed yet. */
   let waiting = Buffer.alloc(0);
-  /** Bytes of the stream before that. */
+  /** The stream offset of the first unconfirmed byte. */
   let offset = 0;
 
   async function fill(maxBytes: number, isOver: boolean): Promise<boolean> {
@@ -36,13 +39,13 @@ export function createLogSender(path: string, redact: Redactor): LogSender {
     },
     async confirm(bytes) {
       if (bytes < offset) {
-        // The server has lost what it had: the stream begins anew.
+        // The server has lost data, so restart the stream.
         await reader.close();
         reader = createLineReader(path, MAX_LOG_LINE_BYTES);
         waiting = Buffer.alloc(0);
         offset = 0;
       }
-      // More than was given out is there after another runner of this folder: that much is passed over.
+      // The server can have more than this sender sent if another runner used this folder. Skip those bytes.
       while (bytes > offset + waiting.length) {
         offset += waiting.length;
         waiting = Buffer.alloc(0);
@@ -55,11 +58,11 @@ export function createLogSender(path: string, redact: Redactor): LogSender {
   };
 }
 
-/** The beginning of some UTF-8, cut between characters. */
+/** Truncates UTF-8 bytes at a character boundary. */
 function wholeCharacters(bytes: Buffer, max: number): Buffer {
   if (bytes.length <= max) return bytes;
   let end = max;
-  // Bytes 10xxxxxx go on a character.
+  // Bytes of the form 10xxxxxx are continuation bytes.
   while (end > 0 && (bytes[end]! & 0xc0) === 0x80) end -= 1;
   return bytes.subarray(0, end);
 }

@@ -1,21 +1,21 @@
-/** What has become of a runner: its lock against the processes that there are (T7.4, T7.5). */
+/** Determines the status of a runner by comparing its lock file with the running processes (T7.4, T7.5). */
 import type { DeathProof } from '../../../api/terraform/operation.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
 import { processesOfSession } from './process-session.js';
 import { readFolder, type FolderContent, type FolderPaths } from './folder.js';
 
-/** What is found in a folder of this host. */
+/** The status of the runner of an operation folder on this host. */
 export type RunnerLook =
-  /** No runner has taken it yet. */
+  /** No runner has claimed the folder yet. */
   | { kind: 'free' }
   | { kind: 'running'; runner: RunnerIdentity }
-  /** The runner is dead, and processes that it has started are not. */
+  /** The runner is dead, but processes that it started are still running. */
   | { kind: 'orphaned'; runner: RunnerIdentity; processes: number[]; content: FolderContent }
-  /** Nothing of it is alive. */
+  /** The runner and all its processes are dead. */
   | { kind: 'dead'; runner: RunnerIdentity; proof: DeathProof; content: FolderContent };
 
-/** Looks at an operation's folder. On this host only: processes of another are not seen. */
+/** Inspects an operation folder. Only processes on this host are visible. */
 export async function lookAtRunner(paths: FolderPaths): Promise<RunnerLook> {
   const { runner } = await readFolder(paths);
   if (runner === undefined) return { kind: 'free' };
@@ -25,10 +25,10 @@ export async function lookAtRunner(paths: FolderPaths): Promise<RunnerLook> {
     return { kind: 'dead', runner, proof, content: await readFolder(paths) };
   }
   if ((await processStart(runner.pid)) === runner.startTime) return { kind: 'running', runner };
-  // The system gives the number of a session to no process while the session has one.
+  // The kernel does not reuse a session ID as a PID while the session still has a process.
   const processes =
     (await processStart(runner.pid)) === undefined ? await processesOfSession(runner.pid) : [];
-  // Read last: a runner that is dead writes nothing more.
+  // Read the folder last, because a dead runner writes nothing more.
   const content = await readFolder(paths);
   if (processes.length > 0) return { kind: 'orphaned', runner, processes, content };
   return { kind: 'dead', runner, proof: { kind: 'noProcess', bootId: is }, content };

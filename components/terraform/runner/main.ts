@@ -1,6 +1,7 @@
 /**
- * Runs one operation: `runner FOLDER`, where `FOLDER/op.json` says what is to be done; in a Job's pod variables say which it is. It ends with code 0 when it has
- * nothing more to do, also where another runner has the folder; with 2 where it was called wrongly; else with 1.
+ * Runs one operation: `runner FOLDER`, where `FOLDER/op.json` describes the operation. In a Job's pod, environment
+ * variables identify it instead. The exit code is 0 when there is nothing more to do (including when another runner
+ * owns the folder), 2 on a usage error and 1 otherwise.
  */
 import { resolve } from 'node:path';
 import { createLog } from '../../../runtime/log.js';
@@ -9,7 +10,7 @@ import { run } from './run.js';
 
 const [folder, ...more] = process.argv.slice(2);
 if (folder === undefined || more.length > 0 || folder.startsWith('-')) {
-  process.stderr.write('usage: runner FOLDER\nFOLDER is that of an operation, with op.json in it.\n');
+  process.stderr.write('usage: runner FOLDER\nFOLDER is an operation folder that contains op.json.\n');
   process.exit(folder === '--help' ? 0 : 2);
 }
 const log = createLog({ component: 'runner' });

@@ -1,4 +1,4 @@
-/** Applies a plan, and finds what state it leaves (T8.3, T8.4). */
+/** Applies a plan and determines the resulting state (T8.3, T8.4). */
 import { join } from 'node:path';
 import type { KnownInstances } from '../../../api/terraform/apply-progress.js';
 import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation-result.js';
@@ -10,26 +10,28 @@ import { writeDurably } from '../shared/durable-files.js';
 import { lastWhole, readStateInstances, type StateFile } from './state-file.js';
 import { mirrorState } from './state-mirror.js';
 
-/** The file that an engine keeps its state in. */
 export const STATE_FILE = 'terraform.tfstate';
 
-/** That file in the folder where it works, and the one for what it could not write there. */
+/**
+ * The state file in the working directory, and the fallback file that the engine uses if it cannot write the state
+ * file.
+ */
 export const statePaths = (folder: string): { file: string; erroredFile: string } => ({
   file: join(folder, STATE_FILE),
   erroredFile: join(folder, 'errored.tfstate'),
 });
 
-/** A state as it was before an operation. */
+/** The state before an operation. */
 export interface StateBefore {
   file: Exclude<StateFile, { kind: 'torn' }>;
   known: KnownInstances;
 }
 
-/** What an apply has left. */
+/** The outcome of an apply. */
 export interface MadeApply {
   end: EngineEnd;
   state: FoundState;
-  /** Where its last whole content is. */
+  /** The path of the last complete version of the state. */
   statePath: string;
   serialGrew: boolean;
   inDoubt: InDoubt[];
@@ -38,9 +40,10 @@ export interface MadeApply {
 }
 
 /**
- * Runs the engine's main step. What tells that it may have begun is on the disk before it is started.
+ * Runs the engine's main step. The `spawning` marker, which means that the step may have started, is written to disk
+ * first.
  *
- * @param leader of the session in which it runs; undefined where there is none of its own
+ * @param leader the leader of the engine's session, or undefined if the runner has no session of its own
  */
 export async function makeApply(
   context: Context,
@@ -58,7 +61,7 @@ export async function makeApply(
     before: first,
     store: (path, digest) => client.storeState(path, digest),
     lookMs: times.mirror,
-    onProblem: (problem) => log.warn({ problem }, 'a new content of the state is not stored yet'),
+    onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
   });
   const end = await stepsOf(context, engine)(['apply', '-json', '-input=false', paths.plan], {
     timeoutMs: order.operation.timeoutMs,
@@ -68,7 +71,7 @@ export async function makeApply(
       await writeDurably(paths.engine, JSON.stringify({ pid, startTime: startTime ?? '' }));
     },
   });
-  // What it has left may still write, so it goes first.
+  // End leftover processes first, because they may still write the state.
   const leftProcesses = leader === undefined ? 0 : await endSession(leader, times.endSession);
   const engineEndedAt = new Date().toISOString();
   pulse.step = 'saving_state';

@@ -1,4 +1,4 @@
-/** Makes a plan and brings it to the server (T6.1, T6.2). */
+/** Creates a plan and uploads it to the state server (T6.1, T6.2). */
 import { createReadStream } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,7 +17,6 @@ import { Refused, orRefused } from './refused.js';
 import { untilAnswered } from './retry.js';
 import { LOCK_FILE } from './work-folder.js';
 
-/** A plan as it was made. */
 export interface MadePlan {
   end: EngineEnd;
   facts?: PlanFacts;
@@ -29,9 +28,9 @@ const NO_CHANGES = 0;
 const CHANGES = 2;
 
 /**
- * Makes a plan.
+ * Runs `plan` and stores its artifacts.
  *
- * @param varArgs arguments that name the variables
+ * @param varArgs the arguments that pass the variables
  * @throws Refused `UnknownPlanFormat`, `PlanNotSaved`
  */
 export async function makePlan(
@@ -52,7 +51,7 @@ export async function makePlan(
   );
   const hasEnded = end.kind === 'exited' && (end.code === NO_CHANGES || end.code === CHANGES);
   if (!hasEnded || interruption.cause() !== undefined) {
-    // An interrupted plan leaves a file too, with half of what is to be done.
+    // An interrupted plan also leaves a file, which contains only some of the changes.
     await rm(paths.plan, { force: true });
     return { end };
   }
@@ -86,7 +85,7 @@ async function readPlan({
   return reader.end();
 }
 
-/** Stores what a plan has left, and reads it back. @throws Refused `PlanNotSaved` */
+/** Uploads the plan's artifacts and verifies them by reading them back. @throws Refused `PlanNotSaved` */
 async function storePlan(context: Context, folder: string): Promise<NonNullable<MadePlan['written']>> {
   const { paths } = context;
   const lockFile = join(folder, LOCK_FILE);
@@ -103,14 +102,14 @@ async function storeArtefact(context: Context, name: ArtefactName, path: string)
   const refuse = (message: string): Refused =>
     new Refused({ reason: 'PlanNotSaved', message: `${name}: ${message}` });
   const { size } = await stat(path);
-  if (size > MAX_PLAN_BYTES) throw refuse(`it has ${size} bytes; allowed are ${MAX_PLAN_BYTES}`);
+  if (size > MAX_PLAN_BYTES) throw refuse(`the file has ${size} bytes; the limit is ${MAX_PLAN_BYTES}`);
   const digest = await fileDigest(path);
   const limits = { forMs: times.transfer, isOver: () => interruption.cause() !== undefined };
   try {
     await untilAnswered(() => client.storeArtefact(name, path, digest), limits);
     const stored = await untilAnswered(() => client.artefactDigest(name), limits);
     if (stored === digest) return digest;
-    throw refuse(`digest ${stored} was read back; stored was ${digest}`);
+    throw refuse(`stored digest ${digest} but read back ${stored}`);
   } catch (error) {
     if (error instanceof Refused) throw error;
     throw refuse(errorMessage(error));

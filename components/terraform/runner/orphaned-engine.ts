@@ -3,25 +3,28 @@ import { processStart } from '../../../runtime/process-identity.js';
 import { processesOfSession } from './process-session.js';
 import type { Interruption } from './interruption.js';
 
-/** How often it is looked whether it still works. */
+/** How often to check whether the engine is still running. */
 const LOOK_MS = 200;
 
 /** An engine whose runner is dead. */
 export interface OrphanedEngine {
-  /** Its process; undefined where the runner died before it noted that: then all that it has started counts. */
+  /**
+   * The engine's process. Undefined if the runner died before recording it, in which case every process in the runner's
+   * session counts.
+   */
   engine: { pid: number; startTime: string } | undefined;
-  /** Of its session: the dead runner's pid. */
+  /** The session leader, which is the dead runner's PID. */
   leader: number;
   interruption: Interruption;
-  /** The runner has sent its one SIGINT already, or was about to. */
+  /** The runner has already sent its one SIGINT, or was about to. */
   wasInterrupted: boolean;
-  /** Before it is sent one. @returns false where somebody has done so already */
+  /** Records the interrupt before SIGINT is sent. @returns false if another process has already recorded one */
   noteInterrupt: () => Promise<boolean>;
-  /** From the interrupt to a kill that says no other time, in milliseconds. */
+  /** The delay from the interrupt to the kill if the kill order has none, in milliseconds. */
   killAfterMs: number;
 }
 
-/** Waits for an engine to end; passes on an interrupt once, and a kill (T7.7). */
+/** Waits for an orphaned engine to exit. Forwards an interrupt once, and a kill order (T7.7). */
 export async function orphanedEngine(options: OrphanedEngine): Promise<void> {
   const { engine, leader, interruption, wasInterrupted, noteInterrupt, killAfterMs } = options;
   let interruptedAt: number | undefined;
@@ -50,7 +53,7 @@ function signal(pids: readonly number[], name: NodeJS.Signals): void {
     try {
       process.kill(pid, name);
     } catch {
-      // It has just ended.
+      // The process has just exited.
     }
   }
 }

@@ -1,4 +1,6 @@
-/** What the runner in a Job's pod is told: where the server is, and which operation it has. The rest it asks for (T7.2). */
+/**
+ * The runner in a Job's pod is given only the state server's address and its operation ID. It fetches the rest (T7.2).
+ */
 import { join } from 'node:path';
 import type { OperationView } from '../../../api/terraform/operation.js';
 import { DIGEST_HEADER, OPERATIONS_PATH } from '../../../api/terraform/operation.js';
@@ -15,9 +17,9 @@ import { untilAnswered } from './retry.js';
 import { writeOrder } from './start.js';
 
 /**
- * Makes the folder of a pod's operation, where the environment says which that is.
+ * Creates the operation folder in a pod, if the environment names an operation.
  *
- * @throws ServerRefused; ServerUnavailable where the server was away for too long
+ * @throws ServerRefused; ServerUnavailable if the server was unavailable for too long
  */
 export async function makePodFolder(folder: string, env: NodeJS.ProcessEnv): Promise<void> {
   const id = env[POD_VARIABLES.operation];
@@ -40,7 +42,7 @@ export async function makePodFolder(folder: string, env: NodeJS.ProcessEnv): Pro
       server,
       token,
       hostId: jobName(id),
-      // A pod's environment is what the account of the workspace gave it.
+      // Pass everything through: the pod's environment comes from the workspace's service account.
       passEnvironment: ['*'],
       times,
     };

@@ -3,15 +3,16 @@ import { readFile, readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseProcStat } from '../../../runtime/process-identity.js';
 
-/** How often it is looked whether a process has ended. */
+/** How often to check whether a process has exited. */
 const LOOK_MS = 50;
 
 /**
- * The processes of a session, its leader left out: what the leader has started, and what those have started, orphans
- * too, but for what has opened a session of its own. Without sessions that `ps` tells, as on macOS, those of the group of
- * the leader.
+ * Lists the processes of a session, excluding its leader: all descendants of the leader, including orphans, except
+ * those that started their own session. On systems where `ps` does not report sessions, such as macOS, it lists the
+ * leader's process group instead.
  *
- * @param leader its pid; to process 1 itself, as in a container, all processes that there are belong to its session
+ * @param leader the leader's PID. If the caller is PID 1, as in a container, all processes count as part of its
+ *   session.
  */
 export async function processesOfSession(leader: number): Promise<number[]> {
   if (process.platform !== 'linux') return processesOfGroup(leader);
@@ -41,7 +42,7 @@ const processesOfGroup = (group: number): Promise<number[]> =>
     });
   });
 
-/** Whether a process leads a session, so that what it starts can be told from everything else. */
+/** Whether a process is a session leader, so that its descendants can be distinguished from other processes. */
 export async function isSessionLeader(pid: number): Promise<boolean> {
   if (process.platform !== 'linux') return pid === process.pid && pid === (await groupOf(pid));
   return parseProcStat(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''))?.session === pid;
@@ -55,9 +56,9 @@ const groupOf = (pid: number): Promise<number> =>
   });
 
 /**
- * Ends what a session still has: SIGTERM, and SIGKILL for what is there after `graceMs`.
+ * Terminates the remaining processes of a session with SIGTERM, then with SIGKILL after `graceMs`.
  *
- * @returns how many processes there were
+ * @returns the number of processes found
  */
 export async function endSession(leader: number, graceMs: number): Promise<number> {
   const first = await processesOfSession(leader);
@@ -68,7 +69,7 @@ export async function endSession(leader: number, graceMs: number): Promise<numbe
     await sleep(LOOK_MS);
     left = await processesOfSession(leader);
   }
-  // What is started while others are ended is met by the next round.
+  // A process that starts while others are being killed is caught in the next iteration.
   while (left.length > 0) {
     signalAll(left, 'SIGKILL');
     await sleep(LOOK_MS);
@@ -82,7 +83,7 @@ function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
     try {
       process.kill(pid, signal);
     } catch {
-      // It has just ended.
+      // The process has just exited.
     }
   }
 }

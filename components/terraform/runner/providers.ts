@@ -1,4 +1,4 @@
-/** Which providers an operation gets (T5.1, T8.1). */
+/** Selects the provider versions for an operation (T5.1, T8.1). */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exists } from '../shared/durable-files.js';
@@ -7,14 +7,14 @@ import { initialize } from './engine-setup.js';
 import { fetchArtefact } from './inputs.js';
 import { LOCK_FILE } from './work-folder.js';
 
-/** How both engines say that a configuration wants another version than the lock file has. */
+/** The error that both engines print when the configuration requires a different version than the lock file has. */
 const MISMATCH = /locked provider (\S+) \S+ does not match configured version constraint/;
-/** An entry of a lock file, as engines write it. */
+/** Matches a lock file entry as the engines write it. */
 const ENTRY = /^provider "([^"]+)" \{$[^]*?^\}$/gm;
 
 /**
- * Runs `init`. An apply gets the providers of its plan. A plan gets those of the configuration's lock file; without one
- * those of the last apply, except where the configuration now asks for another version.
+ * Runs `init`. An apply uses the providers of its plan. A plan uses the configuration's lock file. Without one, it uses
+ * the providers of the last apply, except those for which the configuration now requires another version.
  *
  * @throws Refused `InitFailed`
  */

@@ -1,4 +1,7 @@
-/** A sign of life each second, and at once when the engine begins something: brings output and progress to the server, and back what it wants (T7.3). */
+/**
+ * Sends a heartbeat every second, and immediately when the engine starts changing a resource. It carries output and
+ * progress to the state server and returns the server's interrupt and kill orders (T7.3).
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redactor } from '../../../api/core/redact.js';
 import type { EngineProgress } from '../../../api/terraform/apply-progress.js';
@@ -17,7 +20,6 @@ import { createLineReader } from './line-reader.js';
 import { createLogSender } from './log-sender.js';
 import type { ServerClient } from './server-client.js';
 
-/** What a pulse works with. */
 export interface PulseOptions {
   client: Pick<ServerClient, 'sync'>;
   runner: RunnerIdentity;
@@ -25,47 +27,50 @@ export interface PulseOptions {
   progress: EngineProgress;
   redact: Redactor;
   interruption: Interruption;
-  /** Between two beats, in milliseconds. */
+  /** The interval between heartbeats, in milliseconds. */
   everyMs: number;
-  /** Told of a beat that failed, with how many have in a row, and of the first that works again. */
+  /**
+   * Called with the number of consecutive failures when a heartbeat fails, and with 0 on the first success after that.
+   */
   onFailure: (error: unknown, inARow: number) => void;
 }
 
-/** The pulse of an operation. */
 export interface Pulse {
-  /** Said with the next beat. */
+  /** Reported with the next heartbeat. */
   step: OperationStep;
-  /** Takes in all that the engine has said, now that it has ended. */
+  /** Reads the rest of the engine's output. Call it after the engine has exited. */
   readOutput(): Promise<void>;
   /**
-   * Reads the output to its end, and sends what is not sent yet.
+   * Reads the output to its end and sends everything that has not been sent yet.
    *
-   * @throws what the last beat failed with
+   * @throws the error of the last heartbeat
    */
   finish(): Promise<void>;
-  /** Beats no more. */
   stop(): Promise<void>;
 }
 
-/** At the output of the engine, between two beats. */
+/** How many times the engine's output is polled between two heartbeats. */
 const LOOKS = 5;
 
-/** In bytes of UTF-8: a part may end that much before it is full. */
+/** The longest UTF-8 character in bytes. A full part may be up to this much shorter than the limit. */
 const WIDEST_CHARACTER = 4;
 
-/** Begins to beat. A beat that fails changes nothing: whether the operation may go on is asked at `begin`. */
+/**
+ * Starts the heartbeat. A failed heartbeat does not stop the operation, because only `begin` decides whether it may
+ * proceed.
+ */
 export function startPulse(options: PulseOptions): Pulse {
   const { client, runner, paths, progress, redact, interruption, everyMs, onFailure } = options;
   const logs = { out: createLogSender(paths.out, redact), err: createLogSender(paths.err, redact) };
   const lines = createLineReader(paths.out, MAX_LOG_LINE_BYTES);
-  /** Not confirmed, by action and address. */
+  /** The moves that the server has not confirmed yet, keyed by action and address. */
   const waiting = new Map<string, ResourceMove>();
   const told = new Set<string>();
   let isStopped = false;
   let failures = 0;
   let inTurn: Promise<unknown> = Promise.resolve();
 
-  /** Takes in what the engine has said since the last time. */
+  /** Reads the engine's output since the previous read. */
   async function read(isOver: boolean): Promise<void> {
     for (;;) {
       const next = await lines.next(MAX_SYNC_BYTES, isOver);
@@ -105,7 +110,7 @@ export function startPulse(options: PulseOptions): Pulse {
     return { hasLog: Object.keys(log).length > 0, isFull: room < WIDEST_CHARACTER };
   }
 
-  /** One at a time. */
+  /** Serializes reads and heartbeats. */
   function inOrder<T>(work: () => Promise<T>): Promise<T> {
     const next = inTurn.then(work);
     inTurn = next.catch(() => undefined);
@@ -141,13 +146,16 @@ export function startPulse(options: PulseOptions): Pulse {
     }
   })();
 
-  /** Until the next beat. What the engine begins is said sooner: of a host that is lost, nobody else could say it. */
+  /**
+   * Waits for the next heartbeat. Returns early when the engine starts changing a resource, because if the host is
+   * lost, nothing else can report that.
+   */
   async function rest(until: number): Promise<void> {
     while (!isStopped && Date.now() < until) {
       const left = until - Date.now();
       const ms = failures > 0 ? left : Math.min(left, everyMs / LOOKS);
       await sleep(ms, undefined, { signal: stopped.signal }).catch(() => undefined);
-      // What cannot be read now is read by the next beat, which says so.
+      // If this read fails, the next heartbeat retries it and reports the error.
       if (!isStopped && failures === 0) await inOrder(() => read(false)).catch(() => undefined);
       if ([...waiting.values()].some(({ status }) => status === 'applying')) return;
     }

@@ -1,7 +1,10 @@
 import type { Redactor } from '../../../api/core/redact.js';
 import type { OperationResult } from '../../../api/terraform/operation-result.js';
 
-/** A result without secrets in its free texts (T5.5). The rest stays: a secret may be a word such as `create`. */
+/**
+ * Redacts secrets from the free-text fields of a result (T5.5). Other fields are left alone, because a secret may be a
+ * word such as `create`.
+ */
 export function redactedResult(result: OperationResult, redact: Redactor): OperationResult {
   const { end, diagnostics, moves, inDoubt } = result;
   const withId = <T extends { id?: string }>(row: T): T =>

@@ -1,6 +1,6 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 
-/** Ends an operation before its main step has begun: nothing was changed. */
+/** Ends an operation before its main step has started, so nothing was changed. */
 export class Refused extends Error {
   override readonly name = 'Refused';
   readonly reason: string;
@@ -11,7 +11,7 @@ export class Refused extends Error {
   }
 }
 
-/** Passes a value on, and throws a refusal. @throws Refused */
+/** Returns the value, or throws if it is a refusal. @throws Refused */
 export function orRefused<T extends object>(value: T | Refusal): T {
   if ('reason' in value && 'message' in value) throw new Refused(value);
   return value;

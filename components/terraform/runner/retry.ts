@@ -5,11 +5,11 @@ const FIRST_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 5000;
 
 /**
- * Asks again until there is an answer.
+ * Retries a request until the server answers.
  *
- * @param forMs how long; after that the last failure is thrown
- * @param isOver gives up earlier
- * @throws ServerRefused at once; the last failure when the time is over
+ * @param forMs how long to retry
+ * @param isOver stops retrying early when it returns true
+ * @throws ServerRefused immediately, or the last error when the time is up
  */
 export async function untilAnswered<T>(
   ask: () => Promise<T>,

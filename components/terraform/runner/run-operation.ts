@@ -1,12 +1,12 @@
 /**
- * Carries out one operation, from its order to its result. What each crash leaves:
+ * Runs one operation, from its order to its result. The table shows what each crash leaves and what repairs it:
  *
- * | The runner dies                   | In the folder                 | Mended by                                              |
+ * | The runner dies                   | In the folder                 | Repaired by                                            |
  * | --------------------------------- | ----------------------------- | ------------------------------------------------------ |
- * | before `begin`                    | no `spawning`                 | the record is revoked; run elsewhere (T16.2)           |
+ * | before `begin`                    | no `spawning`                 | revoking the record and running elsewhere (T16.2)      |
  * | between `begin` and the engine    | `nonce`, no `spawning`        | `NotStarted`: nothing was done (T8.7)                  |
- * | while the engine works            | `spawning`, no `result.json`  | `salvage`, once the engine is dead too; `RunnerLost`   |
- * | before the state is final         | the same                      | `salvage` makes the last whole content final (T8.6)    |
+ * | while the engine runs             | `spawning`, no `result.json`  | `salvage`, once the engine is dead too; `RunnerLost`   |
+ * | before the state is final         | the same                      | `salvage` makes the last complete state final (T8.6)   |
  * | before the result is stored       | `result.json`                 | `salvage` stores it                                    |
  */
 import { rm } from 'node:fs/promises';
@@ -32,9 +32,9 @@ import { withShortTemp } from './short-temp.js';
 import { readStateInstances } from './state-file.js';
 import { makeWorkFolder, noteSource, takeOverFolder, writeVariables } from './work-folder.js';
 
-/** What is known of an operation so far. */
+/** What is known about an operation so far. */
 interface Found {
-  /** Of the session that the engine runs in; undefined where the runner leads none. */
+  /** The leader of the engine's session. Undefined if the runner is not a session leader. */
   leader?: number;
   engine?: EngineIdentity;
   begunAt?: string;
@@ -46,9 +46,9 @@ interface Found {
 }
 
 /**
- * Carries an operation out, and brings its result to the server.
+ * Runs an operation and delivers its result to the state server.
  *
- * @throws ServerAway where the server was away for too long; all that there is stays in the folder
+ * @throws ServerAway if the server was unavailable for too long. All data stays in the folder.
  */
 export async function runOperation(context: Context): Promise<OperationResult> {
   const { paths, pulse, runner, client, log, times } = context;
@@ -59,20 +59,20 @@ export async function runOperation(context: Context): Promise<OperationResult> {
     end = { kind: 'engine', end: await withShortTemp(paths.temp, (temp) => carryOut(context, found, temp)) };
   } catch (error) {
     end = endOfError(error, found);
-    log.error({ err: error }, 'the operation has ended early');
+    log.error({ err: error }, 'the operation ended early');
   }
   const left = found.leader === undefined ? 0 : await endSession(found.leader, times.endSession);
   await pulse.readOutput();
   const result = resultOf(context, found, end, left + (found.apply?.leftProcesses ?? 0));
   await writeDurably(paths.result, JSON.stringify(result)).catch((error: unknown) =>
-    log.error({ err: error }, 'the result is not in the folder; it is sent all the same'),
+    log.error({ err: error }, 'cannot write the result to the operation folder; sending it anyway'),
   );
   const statePath = found.apply?.statePath ?? paths.state;
   await deliver(context, { state: result.state, statePath, say: () => client.result(result) });
   return result;
 }
 
-/** What an error means: before the main step nothing was done, and after its start nobody knows. */
+/** Classifies an error. Before the main step nothing was changed; after it has started, the effect is unknown. */
 function endOfError(error: unknown, { isSpawning }: Found): OperationEnd {
   if (error instanceof Refused) return { kind: 'refused', reason: error.reason, message: error.message };
   if (isSpawning) return { kind: 'runnerLost', spawning: true };
@@ -121,22 +121,22 @@ async function carryOut(context: Context, found: Found, temp: string): Promise<E
   return found.plan.end;
 }
 
-/** Puts the newest final state where the engine looks for it. @throws Refused `FetchFailed` */
+/** Downloads the latest final state to where the engine expects it. @throws Refused `FetchFailed` */
 async function bringState(context: Context, folder: string): Promise<StateBefore> {
   const path = join(folder, STATE_FILE);
   await rm(path, { force: true });
   const digest = await fetchState(context, path);
   const { file, known } = await readStateInstances(path);
   if (file.kind === 'torn') {
-    throw new Refused({ reason: 'FetchFailed', message: `the stored state is not whole: ${file.problem}` });
+    throw new Refused({ reason: 'FetchFailed', message: `the stored state is incomplete: ${file.problem}` });
   }
   if (file.kind === 'whole' && file.digest !== digest) {
-    throw new Refused({ reason: 'FetchFailed', message: 'the state has changed while it was read' });
+    throw new Refused({ reason: 'FetchFailed', message: 'the state changed while it was being read' });
   }
   return { file, known };
 }
 
-/** @throws Refused `StaleState` where the state is not the one that the plan was made from */
+/** @throws Refused `StaleState` if the plan was created from a different state */
 function refuseStale({ order }: Context, found: { lineage: string; serial: number }): void {
   const { lineage, serial } = order.operation;
   if (found.lineage === lineage && found.serial === serial) return;
@@ -144,11 +144,11 @@ function refuseStale({ order }: Context, found: { lineage: string; serial: numbe
     each.lineage === '' ? 'no state' : `lineage ${each.lineage}, serial ${each.serial}`;
   throw new Refused({
     reason: 'StaleState',
-    message: `the plan was made from ${name({ lineage, serial })}; now there is ${name(found)}`,
+    message: `the plan was created from ${name({ lineage, serial })}, but the workspace now has ${name(found)}`,
   });
 }
 
-/** Brings the plan file. @throws Refused `FetchFailed` */
+/** Downloads the plan file. @throws Refused `FetchFailed` */
 async function restorePlan(context: Context): Promise<void> {
   context.pulse.step = 'restoring_plan';
   if (await fetchArtefact(context, 'planFile', context.paths.plan)) return;

@@ -12,7 +12,6 @@ import { startPulse } from './pulse.js';
 import { runOperation } from './run-operation.js';
 import { createServerClient } from './server-client.js';
 
-/** What a runner is started with. */
 export interface RunOptions {
   folder: string;
   log: Logger;
@@ -21,16 +20,17 @@ export interface RunOptions {
 }
 
 /**
- * Takes the folder of an operation and carries it out (T7.3). A folder that has a runner, dead or alive, is left alone.
+ * Claims an operation folder and runs the operation (T7.3). A folder that already has a runner, dead or alive, is left
+ * alone.
  *
- * @returns the exit code of the process
+ * @returns the process exit code
  */
 export async function run({ folder, log, env, process }: RunOptions): Promise<0 | 1> {
   const paths = folderPaths(folder);
   const order = await readOrder(paths);
   const runner = await identityOf(order.hostId, process.pid);
   if (!(await writeOnce(paths.lock, JSON.stringify(runner)))) {
-    log.info('another runner has this operation');
+    log.info('another runner owns this operation');
     return 0;
   }
   const interruption = createInterruption();
@@ -48,8 +48,8 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
     redact: (text) => secrets.redact(text),
     everyMs: times.sync,
     onFailure: (error, inARow) => {
-      if (inARow === 1) log.warn({ err: error }, 'the server does not answer; it is tried again each second');
-      if (inARow === 0) log.info('the server answers again');
+      if (inARow === 1) log.warn({ err: error }, 'the state server is not responding; retrying every second');
+      if (inARow === 0) log.info('the state server is responding again');
     },
   });
   try {
@@ -69,7 +69,7 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
     return 0;
   } catch (error) {
     if (!(error instanceof ServerAway)) throw error;
-    log.error({ err: error }, 'the server was away for too long; what there is stays in the folder');
+    log.error({ err: error }, 'the state server was unavailable for too long; the undelivered data stays in the operation folder');
     return 1;
   } finally {
     await pulse.stop();
