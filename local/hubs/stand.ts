@@ -1,4 +1,4 @@
-/** Hubs beside the embedded control plane, which becomes their global hub. */
+/** Runs hubs alongside the local control plane, which acts as their global hub. */
 import { join } from 'node:path';
 import { GROUP } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -20,7 +20,7 @@ import { ensureProgram, flags } from './programs.js';
 import type { SimulatorConfig } from './simulator/run.js';
 import { HUB_TYPES, setConditions, type Thing } from './simulator/world.js';
 
-/** The global hub, up and with its Temporal. */
+/** The running global hub, including its Temporal server. */
 export interface GlobalHub extends ControlPlaneOptions {
   ports: Record<PortName, number>;
   admin: KubeClient;
@@ -31,30 +31,30 @@ export interface GlobalHub extends ControlPlaneOptions {
   signal: AbortSignal | undefined;
 }
 
-/** The managed clusters of placements have their folders in the same place. */
+/** These names are taken by the managed clusters for placements, whose folders are in the same directory. */
 const RESERVED = ['east', 'west'];
 
 /**
- * The hubs that a data dir is to have: those that run, and those that are asked for.
+ * Returns the hubs that a data directory should have: the running ones plus the requested ones.
  *
- * @throws Error for names that cannot be used, and beside a cluster of the user's own
+ * @throws Error if a name is invalid, or if the environment uses the user's own cluster
  */
 export function chooseHubs(state: State, asked: HubsOptions | undefined): HubsOptions | undefined {
   const running = Object.keys(state.processes).length > 0 ? state.hubs : undefined;
   if (asked === undefined) return running;
   if (state.mode.cluster !== 'embedded')
-    throw new Error('hubs can be brought up only beside the embedded control plane');
+    throw new Error('hubs can be started only with the local control plane');
   const wrong = asked.names.find(
     (name) => !/^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name) || RESERVED.includes(name),
   );
   if (wrong !== undefined)
     throw new Error(
-      `"${wrong}" cannot name a hub: use up to 40 lower-case letters, digits and "-", and neither ${RESERVED.join(' nor ')}`,
+      `"${wrong}" is not a valid hub name: use up to 40 lowercase letters, digits and "-", and neither ${RESERVED.join(' nor ')}`,
     );
   return { ...asked, names: [...new Set([...(running?.names ?? []), ...asked.names])] };
 }
 
-/** Starts what does not run of hubs, agents and simulator, and has the global hub trust the agents. */
+/** Starts any hubs, agents and simulator that are not running, and makes the global hub trust the agents. */
 export async function startHubs(global: GlobalHub, options: HubsOptions): Promise<void> {
   const { admin, paths, ports } = global;
   const portOwners = new Map(Object.values(ports).map((port) => [port, 'the global hub']));

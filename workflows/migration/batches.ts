@@ -1,14 +1,14 @@
-/** What happens to the clusters of one batch. Each batch has a deadline of its own, from its start. */
+/** The work done on the clusters of one batch. Each batch has its own deadline, measured from its start. */
 import type { Statement } from '../../api/migration/voucher.js';
 import type { Arrivals } from './contract-steps.js';
 import type { Warning } from './contract.js';
 import { errorsOf, startDeadline, timedOut, type Deadline } from './deadline.js';
 import { failing, without, type Batch, type BatchResult, type Ports } from './ports.js';
 
-/** A deletion that is not done within this time after it was ordered needs a new proof (M4.3). */
+/** A deletion that does not complete within this time of being requested needs a new proof (M4.3). */
 const REMOVE_WITHIN_MS = 20_000;
 
-/** Carries out a batch. @param onProgress told how many clusters are done, while others are not */
+/** @param onProgress called with the number of finished clusters while others remain */
 export function carryOutBatch(
   ports: Ports,
   batch: Batch,
@@ -28,7 +28,7 @@ export function carryOutBatch(
   }
 }
 
-/** Done: the target has its copy. */
+/** A cluster is done once the target has its copy. */
 async function deploy(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
   const deadline = startDeadline(ports, ports.times.stageMs, { cancellable: true });
   const done: string[] = [];
@@ -49,7 +49,7 @@ async function deploy(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
   return { done, failures: {}, warnings };
 }
 
-/** Done: proven on the target. */
+/** A cluster is done once it is proven on the target. */
 async function register(
   ports: Ports,
   { clusters }: Batch,
@@ -65,7 +65,7 @@ async function register(
     if (answer.done.length > 0 && proven.size < clusters.length) onProgress(proven.size);
   };
   const withoutCopy: BatchResult['failures'] = {};
-  /** @returns the clusters that the target cannot take, and that must not be flipped */
+  /** @returns the clusters that the target cannot accept, which must not be flipped */
   const look = async (): Promise<string[]> => {
     const answer = await target.awaitProven({ clusters: without(clusters, proven), waitMs: 0 })({
       withinMs: times.lastAttemptMs,
@@ -76,18 +76,19 @@ async function register(
     return Object.keys(withoutCopy);
   };
 
-  // A cluster that was flipped late would have no time to arrive (M3.5). Early ones are secured while others are waited for.
+  // A cluster that is flipped late would have no time to arrive (M3.5). Early arrivals are secured while the others are
+  // still pending.
   const flips = await startDeadline(ports, times.switchMs / 2, { cancellable: true }).each(
     clusters,
     source.flipPrepared,
     ({ open }) => (Object.keys(open).length > 0 ? look() : undefined),
   );
-  // Even where an outage has delayed the flips, klusterlets get their half.
+  // Klusterlets get their half of the time even if an outage delayed the flips.
   const deadline = startDeadline(ports, Math.max(end - ports.now(), times.switchMs / 2), {
     cancellable: true,
   });
   const waited = await deadline.each(without(flips.done, proven), target.awaitProven, note);
-  // A cancel has cut the wait short, or a flip has happened whose answer was lost.
+  // Poll once more, in case a cancellation ended the wait early or the response to a successful flip was lost.
   if (proven.size < clusters.length) await look();
   const failures = Object.entries({ ...withoutCopy, ...flips.failures, ...waited.failures }).filter(
     ([name]) => !proven.has(name),
@@ -95,7 +96,7 @@ async function register(
   return { done: [...proven], arrived: [...arrived], failures: Object.fromEntries(failures) };
 }
 
-/** Done: the source accepts the cluster again. Only then does its copy refuse (M4.5). */
+/** A cluster is done once the source accepts it again. Only then does the target reject it (M4.5). */
 async function withdraw(ports: Ports, { clusters, skipsTarget }: Batch): Promise<BatchResult> {
   const { source, target, times } = ports;
   const accepted: Statement<'accepted'>[] = [];
@@ -126,8 +127,9 @@ async function withdraw(ports: Ports, { clusters, skipsTarget }: Batch): Promise
 }
 
 /**
- * Done: back on the source, and the copy is gone. Both hubs are asked in turn, since a klusterlet that was under way may end on
- * either. Back and secured exclude each other: each means that the klusterlet has forgotten the other hub.
+ * A cluster is done once it is back on the source and its copy is gone. Both hubs are polled in turn, because a
+ * klusterlet that was switching may end up on either. Back and secured are mutually exclusive: each means that the
+ * klusterlet no longer has the other hub's credential.
  */
 async function bringBack(ports: Ports, { clusters, skipsTarget }: Batch): Promise<BatchResult> {
   const { source, target, times } = ports;
@@ -143,7 +145,7 @@ async function bringBack(ports: Ports, { clusters, skipsTarget }: Batch): Promis
     return secured;
   });
   if (skipsTarget === true) return returned;
-  // Wherever these turn up, a hub takes them.
+  // Accept these clusters on the target again, so that either hub accepts them when they reconnect.
   await deadline.each(Object.keys(returned.failures), target.acceptCopies);
   const removed = await startDeadline(ports, times.stageMs).each(returned.done, (selection) =>
     target.removeCopies({ ...selection, back }),
@@ -156,7 +158,7 @@ async function bringBack(ports: Ports, { clusters, skipsTarget }: Batch): Promis
   };
 }
 
-/** Done: gone from the source. */
+/** A cluster is done once it is gone from the source. */
 async function clean(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
   const deadline = startDeadline(ports, ports.times.stageMs);
   const secured = await deadline.each(clusters, ports.target.awaitSecured);
@@ -169,7 +171,7 @@ async function clean(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
   };
 }
 
-/** Each deletion follows its own look at the target, and is never repeated without a new one (M4.3). */
+/** Each deletion follows its own probe of the target, and is never retried without a new probe (M4.3). */
 async function removeProven(ports: Ports, deadline: Deadline, clusters: string[]): Promise<BatchResult> {
   const done: string[] = [];
   const failures: BatchResult['failures'] = {};

@@ -4,7 +4,7 @@ import { summarize } from './ledger.js';
 import { inBatches, type Run } from './run.js';
 import { remedy, removeShared } from './shared-objects.js';
 
-/** Removes the clusters that have arrived from the source, and then all that the migration has created (M5.5). */
+/** Removes the migrated clusters from the source, and then everything that the migration created (M5.5). */
 export async function clean(run: Run): Promise<void> {
   const { ports, ledger, dependants } = run;
   const clusters = ledger.having('CleanupPending');
@@ -25,7 +25,7 @@ export async function clean(run: Run): Promise<void> {
   else failCleaning(run, failure);
 }
 
-/** Ends Cleaning with the words that Global Hub's tools look for (M1.5). */
+/** Fails Cleaning with the message prefix that Global Hub's tools match on (M1.5). */
 export function failCleaning(run: Pick<Run, 'input' | 'ledger'>, { reason, message }: Failure): void {
   run.ledger.fail({ reason, message: `[Warning - Cleanup Issues] ${message}; ${remedy(run, 'clean')}` });
 }

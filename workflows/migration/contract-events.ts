@@ -1,27 +1,27 @@
-/** What run and gateway agree on, where agents are reached by CloudEvents (M9.1). */
+/** The contract between a run and the gateway, for agents that use CloudEvents (M9.1). */
 import type { AgentStage, Findings, Order, Role } from '../../api/migration/messages.js';
 import type { MigrationSpec } from '../../api/migration/schema.js';
 import type { Statement } from '../../api/migration/voucher.js';
 
-/** Most rounds of one epoch. Each has a migration id of its own (M9.7). */
+/** Maximum number of rounds in one epoch. Each round has its own migration ID (M9.7). */
 export const MAX_ROUNDS = 6;
 
-/** Input of `sendEvent`. It holds no secret: the gateway reads the token itself. */
+/** Input of `sendEvent`. It contains no secrets, because the gateway reads the token itself. */
 export interface Dispatch extends Pick<
   Order,
   'role' | 'stage' | 'clusters' | 'placement' | 'rollbackStage' | 'time' | 'expires'
 > {
   spec: MigrationSpec;
-  /** From 0. */
+  /** Zero-based. */
   round: number;
-  /** Says in which namespace of the target the ServiceAccount is. */
+  /** Supplies the namespace of the ServiceAccount on the target. */
   credential?: Statement<'credential'>;
 }
 
-/** The signal by which the gateway hands a report to its run. */
+/** The signal that the gateway uses to deliver a report to its run. */
 export const HUB_REPORT = 'hubReport';
 
-/** Argument of {@link HUB_REPORT}. A resync has neither stage nor round. */
+/** Argument of {@link HUB_REPORT}. A resync report has no stage or round. */
 export interface HubReport extends Findings {
   eventId: string;
   role: Role;

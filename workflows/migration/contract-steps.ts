@@ -1,55 +1,55 @@
-/** The steps of a migration, one activity each (M11.3). Every step reads before it writes, and may be repeated. */
+/** The steps of a migration, one activity each (M11.3). Every step reads before it writes and is safe to repeat. */
 import type { MigrationSpec } from '../../api/migration/schema.js';
 import type { ValidationReason } from '../../api/migration/stages.js';
 import type { Statement, Voucher } from '../../api/migration/voucher.js';
 import type { Warning } from './contract.js';
 
-/** Version of these steps. An agent with another major version is refused (M8.2). */
+/** Version of the step protocol. An agent with a different major version is rejected (M8.2). */
 export const PROTOCOL = '1.1';
 
-/** A reason not to begin. */
+/** A reason why a migration must not start. */
 export interface Objection {
   reason: ValidationReason;
   cluster?: string;
   message: string;
 }
 
-/** Clusters to work on, and how long the step may wait for them before it answers. */
+/** The clusters to work on, and how long the step may wait for them before it returns. */
 export interface Selection {
   clusters: string[];
   waitMs: number;
 }
 
-/** How far a step has come with each cluster. */
+/** A step's progress for each cluster. */
 export interface Tally {
   done: string[];
-  /** What the others wait for; the first hundred of them. */
+  /** What each unfinished cluster is waiting for, limited to the first 100. */
   open: Record<string, string>;
-  /** Why no further attempt helps these. */
+  /** The reason for each cluster that has failed permanently. */
   failed: Record<string, string>;
 }
 
-/** A tally of the target, with the clusters that it has seen arrive. */
+/** A tally from the target, including the clusters that it has seen arrive. */
 export type Arrivals = Tally & { arrived: string[] };
 
-/** What a hub has of a migration. */
+/** The state of a migration on one hub. */
 export interface Survey {
-  /** Clusters that carry its mark. */
+  /** Clusters that carry the migration's mark. */
   marked: string[];
-  /** Those of the clusters asked for that exist. */
+  /** The requested clusters that exist on the hub. */
   present: string[];
 }
 
-/** What an agent says of itself. */
+/** An agent's protocol version and identity. */
 export interface Hello {
   protocol: string;
   publicKey: string;
 }
 
-/** Steps on the global hub, done by the worker. */
+/** Steps on the global hub, run by the worker. */
 export interface GlobalSteps {
   checkHubs(input: object): Objection[];
-  /** @param input.claims uid of the claiming migration, by cluster */
+  /** @param input.claims the UID of the claiming migration, by cluster name */
   lookUpHolders(input: { claims: Record<string, string> }): {
     objections: Objection[];
     abandoned: Statement<'abandoned'>;
@@ -58,7 +58,7 @@ export interface GlobalSteps {
   revokeCredential(input: object): void;
 }
 
-/** Steps on the hub that clusters leave. */
+/** Steps on the source hub. */
 export interface SourceSteps {
   hello(input: object): Hello;
   validateSource(input: { spec: MigrationSpec }): {
@@ -75,7 +75,7 @@ export interface SourceSteps {
   /** Packs as many of the clusters as fit into one parcel. */
   collect(input: { clusters: string[] }): { packed: string[]; parcel: Statement<'parcel'> };
   flipPrepared(input: Selection): Tally;
-  /** `flipped`: those that had been sent away. Protocol 1.0 does not have it. */
+  /** `flipped` lists the clusters that had been sent to the target. It is absent in protocol 1.0. */
   restoreSource(input: Selection): Tally & { accepted: Statement<'accepted'>; flipped?: string[] };
   awaitBack(input: Selection): Tally & { back: Statement<'back'> };
   removeSource(input: { proof: Statement<'proven'> }): Tally;
@@ -85,7 +85,7 @@ export interface SourceSteps {
   surveySource(input: { clusters: string[] }): Survey & { accepting: string[] };
 }
 
-/** Steps on the hub that clusters join. */
+/** Steps on the target hub. */
 export interface TargetSteps {
   hello(input: object): Hello;
   validateTarget(input: { selected: Statement<'selected'> }): Objection[];
@@ -103,30 +103,29 @@ export interface TargetSteps {
   surveyTarget(input: { clusters: string[] }): Survey & { arrived: string[] };
 }
 
-/** The steps of each party. */
 export interface Parties {
   global: GlobalSteps;
   source: SourceSteps;
   target: TargetSteps;
 }
 
-/** What every task carries beside the input of its step. */
+/** The fields that every task carries in addition to its step's input. `voucher` is the signed token. */
 export interface Task {
   voucher: Voucher;
 }
 
-/** The code of a party's steps. */
+/** The implementations of one party's steps. */
 export type Handlers<Steps, Context> = {
   [Name in keyof Steps]: Steps[Name] extends (input: infer Input) => infer Output
     ? (context: Context, input: Input) => Promise<Output>
     : never;
 };
 
-/** Steps that wait for others, on the queue for waits. */
+/** Whether a step is long-running and therefore uses the `waits` task queue. */
 export const isWait = (step: string): boolean =>
   step.startsWith('await') || step === 'flipPrepared' || step === 'probe';
 
-/** Steps that change nothing: all that a preflight may ask for. */
+/** Steps that change nothing. A preflight check may run only these. */
 export const READING_STEPS: readonly string[] = [
   'hello',
   'checkHubs',

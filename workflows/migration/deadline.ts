@@ -1,6 +1,6 @@
 /**
- * How steps are repeated. Nothing times out because the clock has passed a deadline: only an attempt that began after the
- * deadline decides. So an outage of our own, however long, is followed by a fair try (M4.6).
+ * Retries steps until a deadline. Passing the deadline does not itself cause a timeout: only an attempt that started
+ * after the deadline decides. So an outage of Drover, however long, is always followed by one more full attempt (M4.6).
  */
 import type { Failure } from '../../api/migration/stages.js';
 import type { Selection, Tally } from './contract-steps.js';
@@ -14,15 +14,15 @@ import {
   type Ports,
 } from './ports.js';
 
-/** Steps under one deadline. */
+/** Runs steps under one deadline. */
 export interface Deadline {
   hasPassed(): boolean;
-  /** Calls a step until it answers. */
+  /** Calls a step until it returns. */
   ask<T>(call: Call<T>): Promise<Answer<T>>;
   /**
-   * Calls a step for the clusters that are still open, until none is.
+   * Calls a step for the unfinished clusters until none remain.
    *
-   * @param onAnswer may name open clusters that need no further call; they are then neither done nor failed
+   * @param onAnswer may return unfinished clusters that need no further calls. They count as neither done nor failed.
    */
   each<T extends Tally>(
     clusters: readonly string[],
@@ -31,18 +31,14 @@ export interface Deadline {
   ): Promise<BatchResult>;
 }
 
-/** A wait answers this often at least, so that the workflow can look at the other hub. */
+/** A waiting step returns at about this interval, so that the workflow can check the other hub. */
 const MIN_ROUND_MS = 5000;
-/** Longer stages have longer rounds, which bounds the history. */
+/** Longer stages use longer rounds, which bounds the size of the history. */
 const MAX_ROUNDS = 100;
-/** So do steps for more clusters, since each round records their names. */
+/** Steps for more clusters also use longer rounds, because each round records their names. */
 const NAMES_A_ROUND = 100;
 
-/**
- * Starts a deadline.
- *
- * @param options.cancellable whether a cancel ends its steps
- */
+/** @param options.cancellable whether canceling the migration stops these steps */
 export function startDeadline(
   ports: Pick<Ports, 'now' | 'times' | 'isCancelled'>,
   ms: number,
@@ -96,12 +92,11 @@ export function startDeadline(
   };
 }
 
-/** The failure of a cluster that was still waiting when the last attempt ended. */
-export const timedOut = (message = 'it was not done in time'): Failure => ({
+/** The failure of a cluster that was still waiting when the final attempt ended. */
+export const timedOut = (message = 'it did not finish in time'): Failure => ({
   reason: 'Timeout',
   message,
 });
 
-/** The failures of the clusters that no further attempt helps. */
 export const errorsOf = ({ failed }: Tally): Record<string, Failure> =>
   Object.fromEntries(Object.entries(failed).map(([name, message]) => [name, { reason: 'Error', message }]));

@@ -1,4 +1,6 @@
-/** Asking an agent by CloudEvents: what is sent when, and which report decides (M9.4 to M9.6). */
+/**
+ * Request and reply with an agent over CloudEvents: when orders are sent, and which report is decisive (M9.4 to M9.6).
+ */
 import type { Role } from '../../api/migration/messages.js';
 import type { Failure } from '../../api/migration/stages.js';
 import type { Dispatch, HubReport } from './contract-events.js';
@@ -7,37 +9,37 @@ import type { Run } from './run.js';
 
 /** What a run needs to reach agents by CloudEvents. */
 export interface EventPorts {
-  /** Answers once the broker, or the agent, has taken the event. */
+  /** Returns once the broker or the agent has accepted the event. */
   send(dispatch: Dispatch): Call<unknown>;
-  /** All reports so far, each once, in the order of their arrival. */
+  /** All reports so far, deduplicated, in order of arrival. */
   reports: readonly HubReport[];
-  /** Waits until a report or a cancel makes the test true, or the time is up. */
+  /** Waits until a report or a cancellation makes the test true, or until the timeout. */
   until(test: () => boolean, ms: number): Promise<unknown>;
 }
 
-/** A run that talks to its agents so. */
+/** A run that reaches its agents through CloudEvents. */
 export interface EventRun extends Run {
   events: EventPorts;
-  /** The round that each hub was last told of. */
+  /** The latest round sent to each hub. */
   rounds: Record<Role, number>;
-  /** Time of the last event; agents skip what is not newer. */
+  /** Timestamp of the last event. Agents skip any event that is not newer. */
   sentAt: number;
   credential?: Dispatch['credential'];
 }
 
 /** One hub's part of one stage. */
 export type Question = Pick<Dispatch, 'role' | 'stage' | 'clusters' | 'placement' | 'rollbackStage'> & {
-  /** So many reports on the stage are answers to an earlier question. */
+  /** The number of existing reports for the stage that answer an earlier request. */
   earlier?: number;
 };
 
-/** The time of a stage: when it ends, and how long it is in all. */
+/** A stage's end time and total duration. */
 export interface Span {
   end: number;
   ms: number;
 }
 
-/** The report that has decided, if one came, and why it is no success. */
+/** The decisive report, if one arrived, and the failure if it was not a success. */
 export interface Reply {
   report?: HubReport;
   failure?: Failure;
@@ -45,13 +47,12 @@ export interface Reply {
 
 const MAX_SENDS = 3;
 const AFTER_ERROR_MS = 5000;
-/** A send that takes longer is made anew, so that the event does not carry a deadline that has passed meanwhile. */
+/** A send that takes longer is restarted, so that the event does not carry a deadline that has already passed. */
 const SEND_MS = 20_000;
 
-/** A stage's time, from now. */
 export const spanOf = ({ ports }: Run, ms: number): Span => ({ end: ports.now() + ms, ms });
 
-/** What a hub has said about a stage in its present round. */
+/** Returns a hub's reports for a stage in its current round. */
 export const reportsOn = (
   { events, rounds }: EventRun,
   { role, stage }: Pick<Question, 'role' | 'stage'>,
@@ -60,22 +61,23 @@ export const reportsOn = (
     (report) => report.role === role && report.stage === stage && report.round === rounds[role],
   );
 
-/** How often a hub's agent has started anew. */
+/** Returns how many times a hub's agent has restarted. */
 export const resyncsOf = ({ events }: EventRun, role: Role): number =>
   events.reports.filter((report) => report.role === role && report.resync === true).length;
 
-/** Name of the hub in a role. */
 export const hubOf = ({ input: { spec } }: Run, role: Role): string =>
   role === 'source' ? spec.from : spec.to;
 
-/** What a report says is wrong. */
 export const errorOf = (report: HubReport | undefined): string | undefined =>
   report?.errMessage ?? Object.values(report?.clusterErrors ?? {})[0];
 
 const isStopped = ({ ports, ledger }: Run): boolean =>
   ports.isCancelled() && !['Rollbacking', 'Cleaning'].includes(ledger.progress().phase);
 
-/** The reports that answer a question. A source that has resolved a Placement before repeats its success without the clusters. */
+/**
+ * Returns the reports that answer a request. A source that has already resolved a Placement repeats its success report
+ * without the clusters, so those reports are skipped.
+ */
 const answersTo = (run: EventRun, question: Question): HubReport[] =>
   reportsOn(run, question)
     .slice(question.earlier)
@@ -86,7 +88,7 @@ const answersTo = (run: EventRun, question: Question): HubReport[] =>
           (question.placement === undefined || Boolean(report.managedClusters?.length))),
     );
 
-/** Asks until a report decides, or until the attempt after the deadline has had its time. */
+/** Sends an order until a report is decisive, or until the attempt after the deadline has timed out. */
 export async function ask(run: EventRun, question: Question, span: Span): Promise<Reply> {
   const { ports, events } = run;
   const { role, stage } = question;
@@ -119,7 +121,10 @@ export async function ask(run: EventRun, question: Question, span: Span): Promis
   }
 }
 
-/** Global Hub's source answers a repeated order with success while it still works on the first. Its real result follows (M9.6). */
+/**
+ * Global Hub's source agent answers a repeated order with success while it is still working on the first. Its real
+ * result follows (M9.6).
+ */
 async function settle(run: EventRun, question: Question): Promise<void> {
   const answers = answersTo(run, question);
   if (answers.length === 0 || errorOf(answers.at(-1)) !== undefined) return;
@@ -129,7 +134,10 @@ async function settle(run: EventRun, question: Question): Promise<void> {
   );
 }
 
-/** Sends until the event is taken. While gateway or broker are away, no time counts against the migration (M4.6). */
+/**
+ * Retries until the event is accepted. Time during which the gateway or broker is unavailable does not count against
+ * the migration (M4.6).
+ */
 async function send(
   run: EventRun,
   question: Question,
@@ -154,7 +162,7 @@ async function send(
     if (answer.failure.reason === 'Error') return { isLast, refusal: answer.failure.message };
     if (failures === 0)
       run.ledger.hold(`cannot send to ${hubOf(run, question.role)}: ${answer.failure.message}`);
-    // Ever more rarely, so that an outage of days does not fill the history.
+    // Back off, so that an outage of several days does not fill the history.
     await events.until(() => isStopped(run), failures * 1000);
   }
   return { isLast: false };

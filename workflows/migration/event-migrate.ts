@@ -1,4 +1,4 @@
-/** The order of stages with agents that take CloudEvents, and how such a migration ends (M9.8). */
+/** The sequence of stages for agents that use CloudEvents, and how such a migration ends (M9.8). */
 import type { EndPhase, Failure, Stage } from '../../api/migration/stages.js';
 import { failCleaning } from './cleaning.js';
 import { startDeadline } from './deadline.js';
@@ -22,7 +22,11 @@ const FORWARD = [
   { stage: 'Registering', work: registerByEvents, done: 'registered' },
 ] as const;
 
-/** Carries out one epoch. @returns the phase in which it ends */
+/**
+ * Runs one epoch.
+ *
+ * @returns the phase in which it ends
+ */
 export async function migrateByEvents(plain: Run, events: EventPorts): Promise<EndPhase> {
   const run: EventRun = { ...plain, events, rounds: { source: 0, target: 0 }, sentAt: 0 };
   const { ledger, input } = run;
@@ -38,11 +42,11 @@ export async function migrateByEvents(plain: Run, events: EventPorts): Promise<E
   return failedIn === undefined ? 'Completed' : 'Failed';
 }
 
-/** @returns the stage that has failed, if one has */
+/** @returns the stage that failed, if any */
 async function moveForward(run: EventRun): Promise<Stage | undefined> {
   const { ledger, input } = run;
   for (const { stage, work, done } of FORWARD) {
-    ledger.show(stage, `waiting for the reports of ${input.spec.from} and ${input.spec.to}`);
+    ledger.show(stage, `waiting for reports from ${input.spec.from} and ${input.spec.to}`);
     const failure = await work(run, ledger.having('Pending'));
     if (failure === undefined) {
       ledger.pass(`${Object.keys(ledger.clusters).length} clusters ${done}`);
@@ -60,7 +64,7 @@ async function moveForward(run: EventRun): Promise<Stage | undefined> {
 async function resume(run: EventRun, failedIn: Stage): Promise<void> {
   const isRollback = run.input.voucher.value.operation === 'Rollback';
   run.ledger.show(isRollback ? 'Rollbacking' : 'Cleaning', 'waiting for both agents');
-  // Agents turn to a new migration id only in Validating. What they find there does not matter.
+  // Agents switch to a new migration ID only in Validating. The validation result is irrelevant here.
   await Promise.all(
     (['source', 'target'] as const).map((role) =>
       ask(run, { role, stage: 'Validating', clusters: [] }, spanOf(run, 0)),
@@ -83,7 +87,7 @@ async function rollBack(run: EventRun, rollbackStage: Stage): Promise<void> {
   const { ledger, ports, input } = run;
   const open = ledger.having('Pending', 'RollbackPending');
   ledger.set(open, 'RollbackPending');
-  ledger.show('Rollbacking', `bringing clusters back to ${input.spec.from}`);
+  ledger.show('Rollbacking', `rolling clusters back to ${input.spec.from}`);
   if (open.length === 0) return ledger.pass('0 clusters rolled back');
   const fail = (failure: Failure): void => {
     ledger.blame(failing(ledger.having('RollbackPending'), failure));
@@ -91,7 +95,7 @@ async function rollBack(run: EventRun, rollbackStage: Stage): Promise<void> {
   };
   const silence = rollbackStage === 'Registering' ? await silenceOfSource(run) : undefined;
   if (silence !== undefined) return fail(silence);
-  // The target answers only for the clusters that it is asked about. Cleaning revokes for the others.
+  // The target reports only on the clusters in the order. Cleaning revokes the credential for the others.
   const isStillNeeded = ledger.having('CleanupPending').length > 0;
   const question: Question = { role: 'target', stage: 'Rollbacking', clusters: open, rollbackStage };
   const target = await ask(run, question, spanOf(run, ports.times.switchMs / 2));
@@ -100,13 +104,13 @@ async function rollBack(run: EventRun, rollbackStage: Stage): Promise<void> {
     ledger.set(without(open, sorted.failedClusters ?? []), 'CleanupPending');
 
   const clusters = ledger.having('RollbackPending');
-  // While the target has not finished, a cluster there may still need the credential.
+  // Until the target has finished, a cluster there may still need the credential.
   const unrevoked = target.failure ?? (isStillNeeded ? undefined : await revoke(run));
   const source =
     clusters.length === 0
       ? undefined
       : await ask(run, { ...question, role: 'source', clusters }, spanOf(run, ports.times.switchMs));
-  // Where the target has not turned a cluster away, that is why it is not back.
+  // Report the target's failure first: if the target did not reject a cluster, that is why it has not returned.
   const failure = target.failure ?? source?.failure ?? unrevoked;
   if (failure === undefined) {
     ledger.set(clusters, 'RolledBack');
@@ -115,7 +119,7 @@ async function rollBack(run: EventRun, rollbackStage: Stage): Promise<void> {
   fail(failure);
 }
 
-/** Without the source, the target is the only hub that flipped clusters have (M10.2). */
+/** If the source is unavailable, the target is the only hub that flipped clusters can use (M10.2). */
 async function silenceOfSource(run: EventRun): Promise<Failure | undefined> {
   const question: Question = { role: 'source', stage: 'Validating', clusters: [] };
   const { failure } = await ask(
@@ -130,7 +134,7 @@ async function clean(run: EventRun): Promise<void> {
   const { ledger, ports } = run;
   const clusters = ledger.having('CleanupPending');
   ledger.show('Cleaning', `cleaning ${clusters.length} clusters`);
-  // An agent may take an empty list for all clusters.
+  // An agent may interpret an empty list as all clusters.
   if (clusters.length === 0) return ledger.pass('0 clusters cleaned');
   const questions = (['target', 'source'] as const).map((role): Question => ({
     role,

@@ -1,4 +1,4 @@
-/** The stages up to Registering, with agents that take CloudEvents. Each returns why it has failed, if it has. */
+/** The stages up to Registering, for agents that use CloudEvents. Each returns its failure, if any. */
 import type { Failure } from '../../api/migration/stages.js';
 import { MAX_ROUNDS } from './contract-events.js';
 import { startDeadline } from './deadline.js';
@@ -19,7 +19,7 @@ import { CANCELLED } from './ports.js';
 import { askGlobal } from './run.js';
 import { checkHubs, judge } from './validating.js';
 
-/** Checks the hubs, and has both agents check the clusters. */
+/** Checks the hubs, and then has both agents check the clusters. */
 export async function validateByEvents(run: EventRun): Promise<Failure | undefined> {
   const { ports, ledger, input } = run;
   const span = spanOf(run, ports.times.stageMs);
@@ -45,7 +45,7 @@ export async function validateByEvents(run: EventRun): Promise<Failure | undefin
   return verdict(target, 'ClusterConflict');
 }
 
-/** Asks one after the other, until one fails. */
+/** Sends the requests one at a time, and stops at the first failure. */
 export async function askInTurn(
   run: EventRun,
   questions: readonly Question[],
@@ -58,11 +58,11 @@ export async function askInTurn(
   return undefined;
 }
 
-/** The target is opened before the source tells klusterlets about it. */
+/** The target grants access before the source points klusterlets at it. */
 const initializing = (clusters: string[]): Question[] =>
   (['target', 'source'] as const).map((role) => ({ role, stage: 'Initializing', clusters }));
 
-/** Issues the credential, and has both hubs prepare. */
+/** Issues the credential and prepares both hubs. */
 export async function initializeByEvents(run: EventRun, clusters: string[]): Promise<Failure | undefined> {
   const { ports, ledger } = run;
   await ledger.record();
@@ -77,7 +77,10 @@ export async function initializeByEvents(run: EventRun, clusters: string[]): Pro
   return askInTurn(run, initializing(clusters), span);
 }
 
-/** The source sends the objects and the target confirms them. If they are lost, only a new id makes the source send again (M9.7). */
+/**
+ * The source sends the objects and the target confirms them. If they are lost, only a new migration ID makes the source
+ * resend them (M9.7).
+ */
 export async function deployByEvents(run: EventRun, clusters: string[]): Promise<Failure | undefined> {
   const { ports, events, rounds } = run;
   const span = spanOf(run, ports.times.stageMs);
@@ -111,7 +114,7 @@ async function beginRound(run: EventRun, clusters: string[], span: Span): Promis
   for (const role of ['source', 'target'] as const) {
     if (run.ports.isCancelled()) return CANCELLED;
     run.rounds[role] += 1;
-    // The target would take the copies of the round before for a conflict.
+    // The target gets no clusters to validate, because it would treat the previous round's copies as conflicts.
     const { failure } = await ask(
       run,
       { role, stage: 'Validating', clusters: role === 'source' ? clusters : [] },
@@ -122,7 +125,7 @@ async function beginRound(run: EventRun, clusters: string[], span: Span): Promis
   return askInTurn(run, initializing(clusters), span);
 }
 
-/** The source lets the clusters go. Only the target's success proves that they have arrived (M9.8). */
+/** The source releases the clusters. Only a success report from the target proves that they have arrived (M9.8). */
 export async function registerByEvents(run: EventRun, clusters: string[]): Promise<Failure | undefined> {
   const questions = (['source', 'target'] as const).map((role): Question => ({
     role,

@@ -5,8 +5,8 @@ const isText = (value: unknown): boolean => typeof value === 'string';
 const areTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
 
 /**
- * Whether a run can work with the argument of a signal (M11.6). A wrong type would throw at every replay, and stop the run for
- * good. Fields that are only compared need no check.
+ * Validates a signal's argument (M11.6). A wrong type would throw on every replay and block the run permanently. Fields
+ * that are only compared need no check.
  */
 export function isHubReport(value: unknown): value is HubReport {
   if (!isObject(value)) return false;

@@ -3,34 +3,34 @@ import type { ClusterResults, EndPhase, Failure, Phase, Result, Stage } from '..
 import type { MigrationUpdate, Warning } from './contract.js';
 import type { RunPorts } from './ports.js';
 
-/** What a run knows of its stages and clusters. Status and ConfigMap are projections of it. */
+/** A run's record of its stages and clusters. The status and the result ConfigMap are derived from it. */
 export interface Ledger {
   readonly clusters: ClusterResults;
-  /** Begins a stage, or says how far it is. */
+  /** Starts a stage or updates its progress message. */
   show(stage: Stage, message: string): void;
-  /** Says what holds the present stage up. */
+  /** Reports what is blocking the current stage. */
   hold(message: string): void;
-  /** Ends the present stage well. */
+  /** Ends the current stage successfully. */
   pass(message: string): void;
-  /** Ends it badly. */
+  /** Ends the current stage with a failure. */
   fail(failure: Failure): void;
-  /** Gives clusters a result. One that has not moved keeps the reason for that. */
+  /** Sets the result of clusters. A cluster keeps its failure reason unless the result is Migrated. */
   set(clusters: readonly string[], result: Result): void;
-  /** Notes why clusters have failed in the present stage. */
+  /** Records why clusters failed in the current stage. */
   blame(failures: Record<string, Failure>): void;
   warn(warnings: readonly Warning[]): void;
   having(...results: Result[]): string[];
-  /** Returns when status and ConfigMap show all this. */
+  /** Resolves once the status and the ConfigMap reflect the ledger. */
   record(): Promise<void>;
   progress(): Pick<MigrationUpdate, 'phase' | 'stages'>;
-  /** The last update. */
+  /** Returns the final update. */
   end(phase: EndPhase): MigrationUpdate;
 }
 
 const MAX_MESSAGE = 200;
 const MAX_EVENTS_A_STAGE = 20;
 
-/** A ledger that begins with the results of earlier epochs. */
+/** Creates a ledger that starts with the results of earlier epochs. */
 export function createLedger(
   ports: Pick<RunPorts, 'mirror' | 'record'>,
   earlier: ClusterResults = {},
@@ -94,7 +94,7 @@ export function createLedger(
   };
 }
 
-/** One failure for those of several clusters, or steps. Undefined where there are none. */
+/** Combines the failures of several clusters or steps into one. Returns undefined if there are none. */
 export function summarize(headline: string, failures: Record<string, Failure>): Failure | undefined {
   const entries = Object.entries(failures);
   if (entries.length === 0) return undefined;

@@ -1,4 +1,4 @@
-/** The order of stages (M1.5), in the first epoch and in those that people ask for later (M6.4). */
+/** The sequence of stages (M1.5), in the first epoch and in later epochs that users request (M6.4). */
 import type { EndPhase, Failure } from '../../api/migration/stages.js';
 import { clean, failCleaning } from './cleaning.js';
 import { startDeadline } from './deadline.js';
@@ -9,7 +9,11 @@ import type { Run } from './run.js';
 import { remedy } from './shared-objects.js';
 import { validate } from './validating.js';
 
-/** Carries out one epoch with native agents. @returns the phase in which it ends */
+/**
+ * Runs one epoch with native agents.
+ *
+ * @returns the phase in which it ends
+ */
 export async function migrate(run: Run): Promise<EndPhase> {
   const { ledger, input } = run;
   if (input.earlier !== undefined) {
@@ -20,7 +24,7 @@ export async function migrate(run: Run): Promise<EndPhase> {
   const clusters = ledger.having('Pending');
   const hasSucceeded =
     (await initialize(run, clusters)) && (await deploy(run, clusters)) && (await register(run, clusters));
-  // Not awaited: clusters must get back even while no bridge writes status.
+  // Not awaited, because clusters must be rolled back even while no bridge is writing status.
   void ledger.record();
   if (ledger.having('Pending').length > 0) await rollBack(run);
   if (ledger.having('CleanupPending').length > 0) await clean(run);
@@ -30,7 +34,7 @@ export async function migrate(run: Run): Promise<EndPhase> {
 async function resume(run: Run): Promise<void> {
   const { ledger, input } = run;
   const isRollback = input.voucher.value.operation === 'Rollback';
-  ledger.show(isRollback ? 'Rollbacking' : 'Cleaning', 'asking both hubs what is left');
+  ledger.show(isRollback ? 'Rollbacking' : 'Cleaning', 'checking both hubs for remaining work');
   const failure = await survey(run);
   if (failure !== undefined) {
     if (isRollback) ledger.fail({ ...failure, message: `${failure.message}; ${remedy(run, 'rollback')}` });
@@ -41,7 +45,7 @@ async function resume(run: Run): Promise<void> {
   await clean(run);
 }
 
-/** Rebuilds what the run knows from the marks on both hubs; the earlier results only add names. */
+/** Rebuilds the run's state from the marks on both hubs. The earlier results contribute only cluster names. */
 async function survey({ ports, ledger, created, dependants }: Run): Promise<Failure | undefined> {
   const clusters = ledger.having('Pending', 'RollbackPending', 'CleanupPending');
   const deadline = startDeadline(ports, ports.times.stageMs);
@@ -57,7 +61,7 @@ async function survey({ ports, ledger, created, dependants }: Run): Promise<Fail
     ledger.set(without(clusters, source.value.present, target.value.present), 'Deleted');
     const known = ledger.having('CleanupPending');
     ledger.set(without(marked, known), 'RollbackPending');
-    // One that both hubs accept may be on either: the rollback finds out which.
+    // A cluster that both hubs accept may be on either. The rollback determines which.
     ledger.set(without(target.value.arrived, source.value.accepting), 'CleanupPending');
   } else {
     ledger.set(without(source.value.marked, ledger.having('CleanupPending')), 'RollbackPending');

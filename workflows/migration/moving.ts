@@ -1,4 +1,4 @@
-/** The three stages that move clusters. Each returns whether it has succeeded for all of them. */
+/** The three stages that move clusters. Each returns whether it succeeded for all of them. */
 import type { Failure } from '../../api/migration/stages.js';
 import { startDeadline } from './deadline.js';
 import { summarize } from './ledger.js';
@@ -8,11 +8,11 @@ import { withYoung } from './young-statement.js';
 
 const MIN_CREDENTIAL_MS = 24 * 3_600_000;
 
-/** Opens the target for the klusterlets, and has the source tell them about it. */
+/** Grants the klusterlets access to the target, and has the source point them at it. */
 export async function initialize(run: Run, clusters: string[]): Promise<boolean> {
   const { ports, ledger, created, input } = run;
-  ledger.show('Initializing', `issuing a credential for ${input.spec.to} and handing it to the clusters`);
-  // Whoever has to tidy up after this run finds the names there.
+  ledger.show('Initializing', `issuing a credential for ${input.spec.to} and delivering it to the clusters`);
+  // Record the cluster names first, so that any later cleanup of this run can find them.
   await ledger.record();
   const deadline = startDeadline(ports, ports.times.stageMs, { cancellable: true });
   const fail = (failure: Failure): false => {
@@ -34,12 +34,12 @@ export async function initialize(run: Run, clusters: string[]): Promise<boolean>
   return conclude(run, annotated, `${annotated.done.length} of ${clusters.length} clusters initialized`);
 }
 
-/** Longer than all deadlines together, even if the batches ran one after the other (M1.6). */
+/** Exceeds the sum of all deadlines, even if the batches run sequentially (M1.6). */
 export function credentialLife({ ports: { times } }: Run, clusters: number): number {
   return Math.max(MIN_CREDENTIAL_MS, Math.ceil(clusters / BATCH_SIZE) * 5 * (times.stageMs + times.switchMs));
 }
 
-/** Gives the target a copy of each cluster. */
+/** Creates a copy of each cluster on the target. */
 export async function deploy(run: Run, clusters: string[]): Promise<boolean> {
   const count = (done: number): string => `${done} of ${clusters.length} clusters deployed`;
   run.ledger.show('Deploying', count(0));
@@ -51,7 +51,7 @@ export async function deploy(run: Run, clusters: string[]): Promise<boolean> {
   return conclude(run, result, count(result.done.length));
 }
 
-/** Sends the klusterlets over. */
+/** Switches the klusterlets to the target. */
 export async function register(run: Run, clusters: string[]): Promise<boolean> {
   const count = (done: number): string => `${done} of ${clusters.length} clusters registered`;
   run.ledger.show('Registering', count(0));

@@ -1,35 +1,34 @@
 /**
- * All that the decisions of a migration need from outside. `temporal-ports.ts` provides it in a workflow; tests provide it in
- * memory, with a clock of their own, and run the same decisions under thousands of schedules.
+ * The external dependencies of the migration logic. `temporal-ports.ts` implements them in a workflow. Tests implement
+ * them in memory with their own clock, and run the same logic under thousands of schedules.
  */
 import type { Failure } from '../../api/migration/stages.js';
 import type { Parties } from './contract-steps.js';
 import type { MigrationTimes, MigrationUpdate, Warning } from './contract.js';
 
-/** What a step gave, or why it gave nothing. */
+/** A step's return value, or the reason why it failed. */
 export type Answer<T> = { ok: true; value: T } | { ok: false; failure: Failure };
 
-/** The limits of one call of a step. */
 export interface Bounds {
-  /** For all its attempts together. */
+  /** The timeout for all attempts combined. */
   withinMs: number;
-  /** One attempt only. */
+  /** Disables retries. */
   once?: boolean;
-  /** A cancel stops it. */
+  /** Whether canceling the migration stops the call. */
   cancellable?: boolean;
 }
 
-/** A step with its input, ready to be called. */
+/** A step bound to its input. */
 export type Call<T> = (bounds: Bounds) => Promise<Answer<T>>;
 
-/** The steps of a party, as a workflow calls them. */
+/** One party's steps, as a workflow calls them. */
 export type Calls<Steps> = {
   [Name in keyof Steps]: Steps[Name] extends (input: infer Input) => infer Output
     ? (input: Input) => Call<Output>
     : never;
 };
 
-/** What a run and its batches both need. */
+/** Dependencies shared by a run and its batches. */
 export interface Ports {
   global: Calls<Parties['global']>;
   source: Calls<Parties['source']>;
@@ -43,14 +42,14 @@ export interface Ports {
 /** The work of one child workflow. */
 export interface Batch {
   kind: 'deploy' | 'register' | 'withdraw' | 'rollback' | 'clean';
-  /** From 1. */
+  /** One-based. */
   number: number;
   clusters: string[];
-  /** In a rollback: the target has no copies, or does not answer. */
+  /** In a rollback: the target has no copies or is not responding. */
   skipsTarget?: boolean;
 }
 
-/** What a batch has achieved. Each of its clusters is done, has a failure, or has turned out to be on the target. */
+/** The outcome of a batch. Each cluster is done, has failed, or was found to be on the target. */
 export interface BatchResult {
   done: string[];
   failures: Record<string, Failure>;
@@ -59,17 +58,17 @@ export interface BatchResult {
   warnings?: Warning[];
 }
 
-/** What only a run needs. */
+/** Dependencies that only a run needs. */
 export interface RunPorts extends Ports {
-  /** @param onProgress told how many of its clusters are done so far */
+  /** @param onProgress called with the number of clusters finished so far */
   runBatch(batch: Batch, onProgress?: (done: number) => void): Promise<BatchResult>;
-  /** Sends an update towards status without waiting. */
+  /** Sends a status update without waiting for it. */
   mirror(update: MigrationUpdate): void;
-  /** Returns when the update is written. */
+  /** Resolves once the update has been written. */
   record(update: MigrationUpdate): Promise<void>;
 }
 
-/** The steps of all parties over one function that calls any of them. */
+/** Builds every party's steps from one generic function that can call any of them. */
 export function callsOver(
   call: (party: keyof Parties, step: string, input: object, bounds: Bounds) => Promise<Answer<unknown>>,
 ): Pick<Ports, keyof Parties> {
@@ -80,14 +79,13 @@ export function callsOver(
   return { global: of('global'), source: of('source'), target: of('target') };
 }
 
-/** The failure of what a cancel has stopped. */
-export const CANCELLED: Failure = { reason: 'Cancelled', message: 'the migration was cancelled' };
+export const CANCELLED: Failure = { reason: 'Cancelled', message: 'the migration was canceled' };
 
-/** The same failure for several clusters. */
+/** Assigns the same failure to several clusters. */
 export const failing = (clusters: readonly string[], failure: Failure): Record<string, Failure> =>
   Object.fromEntries(clusters.map((name) => [name, failure]));
 
-/** The names that are in none of the other lists. */
+/** Returns the names that are in none of the other lists. */
 export function without(names: readonly string[], ...others: Iterable<string>[]): string[] {
   const excluded = new Set(others.flatMap((list) => [...list]));
   return names.filter((name) => !excluded.has(name));

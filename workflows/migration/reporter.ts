@@ -6,17 +6,17 @@ import type { MirrorEnvelope } from '../core/contract.js';
 import type { MigrationUpdate } from './contract.js';
 import type { RunPorts } from './ports.js';
 
-/** Sends the updates of a run to the bridge, one at a time and in order. */
+/** Sends a run's updates to the bridge, one at a time and in order. */
 export interface Reporter extends Pick<RunPorts, 'mirror' | 'record'> {
   finish(update: MigrationUpdate): Promise<void>;
 }
 
 type Verb = keyof Reporter;
 
-/** A new count within a phase waits this long for a newer one. */
+/** A progress update within a phase waits this long, in case a newer one replaces it. */
 const PROGRESS_DELAY_MS = 2000;
 
-/** Makes the reporter of a run. Every phase is sent; of several counts within a phase, only the latest. */
+/** Every phase change is sent. Of several progress updates within a phase, only the latest is sent. */
 export function createReporter({ cluster, namespace, name, uid, epoch }: MigrationRun): Reporter {
   const waiting: { verb: Verb; update: MigrationUpdate }[] = [];
   let sent = Promise.resolve();
@@ -46,8 +46,8 @@ export function createReporter({ cluster, namespace, name, uid, epoch }: Migrati
       });
     } catch (error) {
       if (!(error instanceof ActivityFailure)) throw error;
-      // Clusters must not be left half moved because of status.
-      log.warn('the bridge has refused an update', { phase: update.phase });
+      // A failed status update must not leave clusters partly migrated.
+      log.warn('the bridge rejected an update', { phase: update.phase });
     }
   }
 

@@ -1,4 +1,6 @@
-/** Brings back the clusters that have not arrived, in an order that leaves each a hub at every moment (M5.1). */
+/**
+ * Rolls back the clusters that have not arrived, in an order that leaves each with a usable hub at all times (M5.1).
+ */
 import type { Failure } from '../../api/migration/stages.js';
 import { startDeadline } from './deadline.js';
 import { summarize } from './ledger.js';
@@ -6,16 +8,16 @@ import { failing, without, type BatchResult } from './ports.js';
 import { askGlobal, inBatches, type Run } from './run.js';
 import { remedy, removeShared } from './shared-objects.js';
 
-/** Runs the stage to its end; a cancel does not stop it. */
+/** Runs the stage to completion, even if the migration is canceled. */
 export async function rollBack(run: Run): Promise<void> {
   const { ledger, input } = run;
   const clusters = ledger.having('Pending', 'RollbackPending');
   ledger.set(clusters, 'RollbackPending');
-  ledger.show('Rollbacking', `bringing ${clusters.length} clusters back to ${input.spec.from}`);
+  ledger.show('Rollbacking', `rolling ${clusters.length} clusters back to ${input.spec.from}`);
   const { failures, leftovers } = await undo(run, clusters);
   const late = clusters.length - without(clusters, ledger.having('CleanupPending')).length;
   const back = without(clusters, ledger.having('RollbackPending', 'CleanupPending')).length;
-  const count = `${back} of ${clusters.length - late} clusters rolled back${late > 0 ? `, ${late} arrived after all` : ''}`;
+  const count = `${back} of ${clusters.length - late} clusters rolled back${late > 0 ? `, ${late} reached the target late` : ''}`;
   ledger.blame(failures);
   const failure = summarize(count, { ...failures, ...leftovers });
   if (failure === undefined) ledger.pass(count);
@@ -28,7 +30,7 @@ async function undo(
 ): Promise<Record<'failures' | 'leftovers', Record<string, Failure>>> {
   const { ports, ledger, created, dependants } = run;
   const { source, target, times } = ports;
-  // Without the source no cluster can return, so nothing is taken from any.
+  // No cluster can return while the source is unavailable, so leave every cluster's access to the target in place.
   const greeted = await startDeadline(ports, times.switchMs).ask(source.hello({}));
   if (!greeted.ok)
     return { failures: failing(clusters, greeted.failure), leftovers: { 'the source': greeted.failure } };
@@ -58,13 +60,13 @@ async function undo(
 
   const deadline = startDeadline(ports, times.stageMs);
   const leftovers = await removeShared(run, deadline, { silence });
-  // A cluster whose copy is still there keeps its claim, by which a later rollback finds it.
+  // A cluster whose copy still exists keeps its claim, so that a later rollback can find it.
   const copiesLeft = silence !== undefined && created.has('copies') ? failing(returned.done, silence) : {};
   const released = await deadline.each(without(returned.done, Object.keys(copiesLeft)), source.releaseClaims);
   ledger.set(released.done, 'RolledBack');
   const failures = Object.entries({
     ...returned.failures,
-    // Where the target has not turned a cluster away, that is why it is not back.
+    // If the target did not reject a cluster, that is why it has not returned, so these failures take precedence.
     ...withdrawn.failures,
     ...copiesLeft,
     ...released.failures,
@@ -83,7 +85,10 @@ function keep({ ledger, dependants }: Run, { secured = [] }: Pick<BatchResult, '
   for (const name of secured) dependants.delete(name);
 }
 
-/** A klusterlet with a valid token may keep trying the target. If this fails, the end of the stage tries again and reports. */
+/**
+ * Revokes the token early, because a klusterlet with a valid token may keep trying the target. If this fails, the end
+ * of the stage retries it and reports the error.
+ */
 async function revokeEarly(run: Run): Promise<void> {
   const oneAttempt = startDeadline(run.ports, 0);
   const revoked = await askGlobal(run, oneAttempt, run.ports.global.revokeCredential({}));

@@ -7,7 +7,10 @@ import { parseKubeconfig } from '../../kubeconfig.js';
 import { openOwnCluster } from '../../open-cluster.js';
 import { HUB_TYPES, type SimulatedHub, type Things } from './world.js';
 
-/** A hub on a real API server, and the caches that have to run for it. Tokens are real, and so is their check. */
+/**
+ * Opens a simulated hub on a real API server, and returns the caches that the caller must run. Tokens are issued and
+ * verified by the API server.
+ */
 export async function openRealHub(
   name: string,
   kubeconfig: string,
@@ -58,14 +61,14 @@ export async function openRealHub(
         });
       } catch (error) {
         if (!(error instanceof KubeError) || ![401, 403, 404].includes(error.code)) throw error;
-        // A server that has just started refuses everybody until it has read its roles.
+        // An API server that has just started rejects every request until it has loaded its RBAC rules.
         await kube.text({ method: 'GET', path: '/readyz' }, 100);
         if (error.code !== 404) return undefined;
       }
       const { sub } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
         sub: string;
       };
-      // The server remembers a good token for some seconds after its account has gone.
+      // The API server caches a valid token for a few seconds after its ServiceAccount is deleted.
       const [, , namespace, account = ''] = sub.split(':');
       return (await kube.get({ apiVersion: 'v1', kind: 'ServiceAccount', namespace, name: account })) && sub;
     },

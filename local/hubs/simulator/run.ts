@@ -9,21 +9,20 @@ import { KNOB_MAP, type Knobs } from './knobs.js';
 import { openRealHub } from './real-hub.js';
 import { MANAGED_ACCOUNT, type Thing } from './world.js';
 
-/** What the simulator is started with. */
 export interface SimulatorConfig {
   port: number;
-  /** Kubeconfig files. */
+  /** Kubeconfig paths of the global hub and of each hub. */
   global: string;
   hubs: Record<string, string>;
 }
 
-/** What it answers on its port: the truth, as the clusters know it. */
+/** The simulator's HTTP response: the ground truth, as the clusters see it. */
 export interface Oracle {
-  /** The hub that each klusterlet is connected to; null: none. */
+  /** The hub that each klusterlet is connected to, or null if there is none. */
   clusters: Record<string, string | null>;
-  /** The first thing that went wrong, by cluster. */
+  /** The first invariant violation of each cluster. */
   violations: Record<string, string>;
-  /** The knobs in effect, as in their ConfigMap. */
+  /** The delay settings in effect, as stored in their ConfigMap. */
   knobs: Record<string, string>;
 }
 
@@ -34,10 +33,10 @@ const CLOCK = {
     return () => clearTimeout(timer);
   },
 };
-/** A change of one of these may concern every cluster of its hub. */
+/** A change to one of these kinds may affect every cluster on its hub. */
 const SHARED_KINDS = ['KlusterletConfig', 'ClusterManager', 'Secret'];
 
-/** Starts the simulation on real API servers. It goes on as long as the process. */
+/** Starts the simulator against real API servers. It runs until the process exits. */
 export async function startSimulator(config: SimulatorConfig, log: (line: string) => void): Promise<void> {
   const global = await openOwnCluster(config.global);
   const hubs = await Promise.all(Object.entries(config.hubs).map(([name, file]) => openRealHub(name, file)));
@@ -46,7 +45,7 @@ export async function startSimulator(config: SimulatorConfig, log: (line: string
   const knobs = (): Oracle['knobs'] => maps.get(KNOB_MAP.namespace, KNOB_MAP.name)?.data ?? {};
   const violations: Oracle['violations'] = {};
 
-  // A key is a cluster, or `hub/name` of a ManagedServiceAccount.
+  // A key is either a cluster name or the `hub/name` of a ManagedServiceAccount.
   const agenda = createAgenda(async (key) => {
     const [first, account] = key.split('/');
     const hub = hubs.find(({ name }) => name === first);

@@ -1,4 +1,5 @@
-// An independent oracle: this folder shares no code, and no constant, with the migration that it judges.
+// The simulator is an independent test oracle, so this folder shares no code or constants with the migration code that
+// it checks.
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeMeta } from '../../../kube/object.js';
 import type { Knobs } from './knobs.js';
@@ -16,11 +17,10 @@ export const HUB_TYPES = {
   namespace: { apiVersion: 'v1', kind: 'Namespace' },
 } as const;
 
-/** Further kinds that it writes. */
+/** Other kinds that the simulator writes. */
 export const ADDON_CONFIG = { apiVersion: `agent.${OCM}/v1`, kind: 'KlusterletAddonConfig' };
 export const MANAGED_ACCOUNT = { apiVersion: `authentication.${OCM}/v1beta1`, kind: 'ManagedServiceAccount' };
 
-/** Any object. */
 export interface Thing<Spec = object> {
   metadata: KubeMeta;
   spec: Spec;
@@ -29,7 +29,7 @@ export interface Thing<Spec = object> {
   [field: string]: unknown;
 }
 
-/** The objects of each watched kind. */
+/** The object type of each watched kind. */
 export interface Things {
   cluster: Thing<{ hubAcceptsClient?: boolean; leaseDurationSeconds?: number }>;
   work: Thing<{ workload?: { manifests: { data?: Record<string, string> }[] }; manifestConfigs?: object[] }>;
@@ -50,58 +50,52 @@ export interface Things {
   namespace: Thing;
 }
 
-/** What the simulator needs of an API server. */
 export type Api = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
 
-/** One hub. */
 export interface SimulatedHub {
   name: string;
   url: string;
   api: Api;
-  /** From a cache, as controllers read: it may be late. */
+  /** Reads from a cache, as controllers do, so the result may be stale. */
   cached<K extends keyof Things>(type: K, name: string, namespace?: string): Things[K] | undefined;
   issueToken(account: { namespace: string; name: string }): Promise<{ token: string; ca: string }>;
-  /** Whose token this is, if the hub honours it and lets it register this cluster. */
+  /** Returns the token's user if the hub accepts the token and lets it register this cluster. */
   authenticate(token: string, cluster: string): Promise<string | undefined>;
 }
 
-/** All that is simulated. */
+/** The complete simulated environment. */
 export interface World {
   global: Api;
   hubs: readonly SimulatedHub[];
-  /** Of a cluster or a hub. */
+  /** Returns the delay settings of a cluster or hub. */
   knobs(name: string): Knobs;
   now(): number;
-  /** Asks for another look at a cluster. */
   later(cluster: string, ms: number): void;
-  /** Something has happened to a cluster that must never happen. */
+  /** Reports that an invariant was violated for a cluster. */
   violation(cluster: string, what: string): void;
 }
 
 /** Name of a cluster's Lease in its namespace. */
 export const LEASE = 'managed-cluster-lease';
 
-/** Whether a hub lets a klusterlet in. */
 export const accepts = (cluster: Things['cluster'] | undefined): boolean =>
   cluster?.spec.hubAcceptsClient === true && cluster.metadata.deletionTimestamp === undefined;
 
-/** Whether automatic import is switched off for a cluster. */
 export const isImportDisabled = ({ metadata }: Thing): boolean =>
   `import.${OCM}/disable-auto-import` in (metadata.annotations ?? {});
 
-/** Time between two renewals of a cluster's Lease. */
+/** The interval between renewals of a cluster's Lease. */
 export const leaseMs = ({ spec }: Things['cluster']): number => (spec.leaseDurationSeconds ?? 60) * 1000;
 
-/** A moment as a Lease holds it. */
+/** Formats a time as a Kubernetes MicroTime, as used in Leases. */
 export const microTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
 
-/** Whether automatic approval is switched on. */
 export const approvesAutomatically = (manager: Things['manager'] | undefined): boolean =>
   manager?.spec.registrationConfiguration?.featureGates?.some(
     ({ feature, mode }) => feature === 'ManagedClusterAutoApproval' && mode === 'Enable',
   ) === true;
 
-/** Writes conditions, as status by type, where they differ. */
+/** Writes the conditions that differ from the desired status for their type. */
 export async function setConditions(
   { api }: Pick<SimulatedHub, 'api'>,
   thing: Thing,
