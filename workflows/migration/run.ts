@@ -12,22 +12,26 @@ import {
   type RunPorts,
 } from './ports.js';
 
-/** Clusters of one child workflow, and children at once (M11.1). */
+/** The number of clusters per child workflow, and the maximum number of concurrent children (M11.1). */
 export const BATCH_SIZE = 25;
 const MAX_BATCHES = 12;
 
-/** What the stages of one epoch share. */
+/** State shared by the stages of one epoch. */
 export interface Run {
   ports: RunPorts;
   input: MigrationInput;
   ledger: Ledger;
-  /** What may exist and has to be removed. Each entry is made before the step that creates the thing (M5.1). */
+  /**
+   * Resources that may exist and must be removed. Each entry is added before the step that creates the resource (M5.1).
+   */
   created: Set<'credential' | 'access' | 'copies'>;
-  /** Clusters for which the migration's credential may be the only way to a hub. It stays while there are any (M5.4). */
+  /**
+   * Clusters for which the migration's credential may be the only way to reach a hub. The credential is kept while
+   * there are any (M5.4).
+   */
   dependants: Set<string>;
 }
 
-/** A run that has done nothing yet. */
 export const openRun = (ports: RunPorts, input: MigrationInput): Run => ({
   ports,
   input,
@@ -36,7 +40,10 @@ export const openRun = (ports: RunPorts, input: MigrationInput): Run => ({
   dependants: new Set(),
 });
 
-/** Asks the global hub. Its silence is our own and decides nothing: once status can be written again, it is asked anew (M10.1). */
+/**
+ * Calls a step on the global hub. A timeout there is an outage of Drover itself and is not decisive, so the step is
+ * called again once status can be written (M10.1).
+ */
 export async function askGlobal<T>(
   { ledger }: Pick<Run, 'ledger'>,
   deadline: Deadline,
@@ -48,7 +55,11 @@ export async function askGlobal<T>(
   return deadline.ask(call);
 }
 
-/** Divides work into batches and joins their results. @param onProgress told how many clusters are done, while others are not */
+/**
+ * Splits work into batches and merges their results.
+ *
+ * @param onProgress called with the number of finished clusters while others remain
+ */
 export async function inBatches(
   { ports }: Run,
   work: Omit<Batch, 'number'>,
@@ -64,14 +75,14 @@ export async function inBatches(
   await inLanes(batches, MAX_BATCHES, async (batch) => {
     if (isForward(batch) && ports.isCancelled())
       return void Object.assign(all.failures, failing(batch.clusters, CANCELLED));
-    // Deploying is all or nothing: further copies would only have to be removed.
+    // Deploying is all or nothing, so any further copies would only have to be removed.
     if (batch.kind === 'deploy' && Object.keys(all.failures).length > 0) return;
     const count = (done: number): void => {
       counts[batch.number - 1] = done;
       const total = counts.reduce((sum, one) => sum + one, 0);
       if (total < work.clusters.length) onProgress?.(total);
     };
-    // Of many batches, their ends are progress enough; every signal would add to the history.
+    // With many batches, batch completions are enough progress. Every signal would add to the history.
     const result = await ports.runBatch(batch, batches.length <= MAX_BATCHES ? count : undefined);
     count(result.done.length);
     Object.assign(all.failures, result.failures);
@@ -81,5 +92,7 @@ export async function inBatches(
   return all;
 }
 
-/** Whether a batch moves clusters towards the target. A cancel stops these, and lets the others finish (M6.1). */
+/**
+ * Whether a batch moves clusters toward the target. Cancellation stops these batches and lets the others finish (M6.1).
+ */
 export const isForward = ({ kind }: Batch): boolean => kind === 'deploy' || kind === 'register';

@@ -1,4 +1,4 @@
-/** Steps as activities, with the options of M11.4. */
+/** Runs steps as activities, with the options in M11.4. */
 import {
   ActivityCancellationType,
   ActivityFailure,
@@ -22,13 +22,15 @@ import type { EventPorts } from './event-exchange.js';
 import { isHubReport } from './hub-report.js';
 import { callsOver, CANCELLED, type Answer, type Bounds, type Ports } from './ports.js';
 
-/** The ports of a workflow. */
 export interface TemporalPorts extends Ports {
-  /** Runs work so that a cancel reaches it. Everything else in the workflow is shielded. */
+  /** Runs work in a cancellable scope. Everything else in the workflow is shielded from cancellation. */
   cancellable<T>(work: () => Promise<T>): Promise<T>;
 }
 
-/** Makes the ports, and listens for a cancel. Call it in the root scope, and use them in one that cannot be cancelled. */
+/**
+ * Creates the ports and listens for cancellation. Call it in the root scope, and use the ports in a non-cancellable
+ * scope.
+ */
 export function openPorts({ voucher, times }: Pick<MigrationInput, 'voucher' | 'times'>): TemporalPorts {
   const { cluster, from, to } = voucher.value;
   const scopes = new Set<CancellationScope>();
@@ -63,7 +65,7 @@ export function openPorts({ voucher, times }: Pick<MigrationInput, 'voucher' | '
   };
 }
 
-/** Makes what reaches agents through the gateway, and listens for their reports. */
+/** Creates the ports that reach agents through the gateway, and listens for their reports. */
 export function openEventPorts({ voucher }: MigrationInput): EventPorts {
   const reports: HubReport[] = [];
   setHandler(defineSignal<[unknown]>(HUB_REPORT), (report) => {
@@ -107,11 +109,11 @@ async function callStep(
   }
 }
 
-/** A timeout quotes the last error, where there was one. */
+/** For a timeout, the message includes the last error, if there was one. */
 function failureOf({ cause }: ActivityFailure, { who, step }: { who: string; step: string }): Failure {
   const last = cause instanceof TimeoutFailure ? cause.cause : cause;
   if (!(last instanceof ApplicationFailure))
-    return { reason: 'Timeout', message: `${who} has not answered (${step})` };
+    return { reason: 'Timeout', message: `${who} did not respond (${step})` };
   return {
     reason: last.nonRetryable === true ? 'Error' : 'Timeout',
     message: `${who} (${step}): ${last.message}`,

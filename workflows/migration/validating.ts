@@ -7,13 +7,17 @@ import type { Answer, Call } from './ports.js';
 import { askGlobal, type Run } from './run.js';
 import { withYoung } from './young-statement.js';
 
-/** What the source needs to see before it claims. */
+/** The statements that the source requires before it claims clusters. */
 interface Clearance {
   selected: Statement<'selected'>;
   abandoned: Statement<'abandoned'>;
 }
 
-/** Checks hubs, agents and clusters, and claims the clusters unless this is a preflight. @returns whether all said yes */
+/**
+ * Checks the hubs, agents and clusters, and claims the clusters unless this is a preflight check.
+ *
+ * @returns whether every check passed
+ */
 export async function validate(run: Run): Promise<boolean> {
   const { ports, ledger, input } = run;
   const { from, to, operation } = input.voucher.value;
@@ -34,25 +38,28 @@ export async function validate(run: Run): Promise<boolean> {
   return true;
 }
 
-/** Like {@link validate}. Agents that take CloudEvents are not asked: they would drop the migration that they work on. */
+/**
+ * Like {@link validate}, but skips agents that use CloudEvents, because they would drop the migration that they are
+ * working on.
+ */
 export async function preflight(run: Run): Promise<boolean> {
   const { ports, ledger, input } = run;
   if (input.voucher.value.events === undefined) return validate(run);
   ledger.show('Validating', 'checking the hubs');
   const message =
-    'these hubs use CloudEvents: a rollback leaves clusters without a hub for a while, and the token travels in an event; see docs/hub-migration/cloudevents.md';
+    'these hubs use CloudEvents: a rollback briefly leaves clusters without a hub, and the token is sent in an event; see "Hub migration over CloudEvents" in the Drover manual';
   ledger.warn([{ reason: 'FewerGuarantees', message }]);
   const failure = await checkHubs(run, startDeadline(ports, ports.times.stageMs));
-  if (failure === undefined) ledger.pass('both hubs are fit; agents and clusters were not checked');
+  if (failure === undefined) ledger.pass('both hubs are valid; agents and clusters were not checked');
   else ledger.fail(asValidationFailure(failure));
   return failure === undefined;
 }
 
-/** Validating has no reason `Error`: a hub that refuses a check for good is not fit for a migration. */
+/** Validating has no `Error` reason: a hub that permanently fails a check counts as invalid. */
 export const asValidationFailure = (failure: Failure): Failure =>
   failure.reason === 'Error' ? { ...failure, reason: 'HubClusterInvalid' } : failure;
 
-/** What the global hub has against source or target. */
+/** Runs the global hub's checks of the source and the target. */
 export async function checkHubs(run: Run, deadline: Deadline): Promise<Failure | undefined> {
   const answer = await askGlobal(run, deadline, run.ports.global.checkHubs({}));
   return answer.ok ? judge(run.ledger, answer.value) : answer.failure;
@@ -73,11 +80,11 @@ async function checkAgents({ ports, ledger, input }: Run, deadline: Deadline): P
     const { protocol, publicKey } = answer.value;
     if (parseInt(protocol) !== parseInt(PROTOCOL))
       messages.push(
-        `the agent of ${hub} speaks protocol ${protocol}, and this release speaks ${PROTOCOL}; upgrade the older one`,
+        `the agent of ${hub} uses protocol ${protocol}, but this release uses ${PROTOCOL}; upgrade the older one`,
       );
     if (publicKey !== trusted)
       messages.push(
-        `the agent of ${hub} has another key than the trusted one; if you have replaced it, run "drover migration agents trust ${hub}"`,
+        `the key of the agent of ${hub} is not the trusted key; if you replaced it, run "drover migration agents trust ${hub}"`,
       );
   }
   return judge(
@@ -97,7 +104,7 @@ async function checkClusters(run: Run, deadline: Deadline): Promise<Answer<Clear
   if (!target.ok) return target;
   const holders = await askGlobal(run, deadline, ports.global.lookUpHolders({ claims }));
   if (!holders.ok) return holders;
-  // Another migration's claim comes first: it explains what else is wrong with the cluster.
+  // Another migration's claim is listed first, because it explains any other problems with the cluster.
   const failure = judge(ledger, [...holders.value.objections, ...objections, ...target.value]);
   return failure === undefined
     ? { ok: true, value: { selected, abandoned: holders.value.abandoned } }
@@ -130,12 +137,15 @@ async function claim(
     return undefined;
   }
   ledger.blame(failures);
-  // One try is enough: the next migration takes over a claim that stays (M2.5).
+  // One attempt is enough, because the next migration takes over any claim that remains (M2.5).
   await startDeadline(ports, 0).each(clusters, ports.source.releaseClaims);
   return failure.reason === 'Error' ? { ...failure, reason: 'ClusterValidateFailed' } : failure;
 }
 
-/** The verdict on all objections: the gravest reason, their number and the first five (M3.1). */
+/**
+ * Combines all objections into one failure, with the most severe reason, their count and the first five messages
+ * (M3.1).
+ */
 export function judge(ledger: Ledger, objections: readonly Objection[]): Failure | undefined {
   const ranked = VALIDATION_REASONS.flatMap((reason) =>
     objections.filter((objection) => objection.reason === reason),

@@ -1,4 +1,4 @@
-/** The workflows of a migration (M11.1). They connect its decisions to Temporal, and decide nothing themselves. */
+/** The migration workflows (M11.1). They connect the migration logic to Temporal and make no decisions themselves. */
 import {
   CancellationScope,
   ChildWorkflowCancellationType,
@@ -30,12 +30,12 @@ interface BatchInput extends Pick<MigrationInput, 'voucher' | 'times'> {
   signalsProgress: boolean;
 }
 
-/** From a batch to its run. It changes messages only (M11.6). */
+/** Sent from a batch to its run. It affects only status messages (M11.6). */
 const batchProgress = defineSignal<[{ batch: string; done: number } | null | undefined]>('batchProgress');
 
 const nameOf = ({ kind, number }: Batch): string => `${kind}/${number}`;
 
-/** One epoch of a migration. */
+/** Runs one epoch of a migration. */
 export function clusterMigration(input: MigrationInput): Promise<{ phase: EndPhase }> {
   const ports = openPorts(input);
   const reporter = createReporter(input.voucher.value);
@@ -51,7 +51,7 @@ export function clusterMigration(input: MigrationInput): Promise<{ phase: EndPha
   });
 }
 
-/** Validating without claims, and without an object to report to. */
+/** Runs Validating without claiming clusters, and without an object to report to. */
 export function migrationPreflight(input: MigrationInput): Promise<MigrationUpdate> {
   const ports = openPorts(input);
   const run = openRun(
@@ -68,13 +68,13 @@ export function migrationPreflight(input: MigrationInput): Promise<MigrationUpda
   );
 }
 
-/** One stage for up to 25 clusters. */
+/** Runs one stage for up to 25 clusters. */
 export function migrationBatch(input: BatchInput): Promise<BatchResult> {
   const { batch, voucher, signalsProgress } = input;
   const ports = openPorts(input);
   const onProgress = (done: number): void => {
     if (!signalsProgress) return;
-    // A run that was terminated needs no count.
+    // Ignore errors, because a terminated run does not need progress updates.
     getExternalWorkflowHandle(voucher.value.workflowId)
       .signal(batchProgress, { batch: nameOf(batch), done })
       .catch(() => undefined);
@@ -103,7 +103,7 @@ function childBatches(ports: TemporalPorts, { voucher, times }: MigrationInput):
       return await (isForward(batch) ? ports.cancellable(execute) : execute());
     } catch (error) {
       if (!(error instanceof TemporalFailure)) throw error;
-      const message = `batch ${name} has ended without a result: ${innermost(error)}`;
+      const message = `batch ${name} ended without a result: ${innermost(error)}`;
       return {
         done: [],
         failures: failing(batch.clusters, isCancellation(error) ? CANCELLED : { reason: 'Error', message }),

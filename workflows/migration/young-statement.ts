@@ -1,10 +1,10 @@
 import type { Statement, Statements } from '../../api/migration/voucher.js';
 import type { Call, Ports } from './ports.js';
 
-/** Agents take a statement of the global hub only while it is young. After this long it is made anew. */
+/** Agents accept a statement from the global hub only while it is recent, so it is renewed after this long. */
 const YOUNG_MS = 5 * 60_000;
 
-/** A step that shows a statement: the one that there is, or a new one. */
+/** Calls a step with a statement, and renews the statement first if it is too old. */
 export function withYoung<K extends keyof Statements, T>(
   ports: Pick<Ports, 'now'>,
   { statement, renew }: { statement: Statement<K>; renew: Call<Statement<K>> },
