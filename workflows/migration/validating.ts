@@ -47,7 +47,7 @@ export async function preflight(run: Run): Promise<boolean> {
   if (input.voucher.value.events === undefined) return validate(run);
   ledger.show('Validating', 'checking the hubs');
   const message =
-    'these hubs use CloudEvents: a rollback briefly leaves clusters without a hub, and the token is sent in an event; see "Hub migration over CloudEvents" in the Drover manual';
+    'these hubs use CloudEvents: a rollback temporarily leaves clusters without a hub, and the token is sent in an event; see "Hub migration over CloudEvents" in the Drover manual';
   ledger.warn([{ reason: 'FewerGuarantees', message }]);
   const failure = await checkHubs(run, startDeadline(ports, ports.times.stageMs));
   if (failure === undefined) ledger.pass('both hubs are valid; agents and clusters were not checked');
