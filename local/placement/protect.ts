@@ -1,4 +1,4 @@
-/** What a VRG does with the claims that it selects: protect, restore, give up. */
+/** How a simulated VRG protects, restores and releases the claims that it selects. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
@@ -11,23 +11,22 @@ import { deleteAll, getObject, listKeys, putObject, StoreError, type StoreProfil
 const PREFIX = 'volumereplicationgroups.ramendr.openshift.io';
 /** Finalizer on a claim that a VRG protects. */
 export const CLAIM_FINALIZER = `${PREFIX}/pvc-vr-protection`;
-/** On a claim: it and its volume are in the stores already, and are not written there again. */
+/** On a claim: it and its volume have been uploaded to the stores and are not uploaded again. */
 const ARCHIVED = `${PREFIX}/vr-archived`;
-/** On a volume: it was kept from being deleted with its claim. */
+/** On a volume: its reclaim policy was changed so that it is not deleted with its claim. */
 const RETAINED = `${PREFIX}/pv-retained`;
 const RESTORED = `${PREFIX}/ramen-restore`;
-/** A profile that stands for none. */
+/** The profile name that means "no store". */
 const NO_STORE = 'NoS3';
 
 /** A claim that a VRG selects, with its volume. */
 export interface Selected {
   claim: Claim;
   volume: Volume | undefined;
-  /** Of its content. */
+  /** ID of the storage image that holds the volume's data. */
   image: string | undefined;
 }
 
-/** Keys of a VRG in a store. */
 const keysOf = ({ metadata }: Vrg) => {
   const root = `${metadata.namespace}/${metadata.name}/`;
   return {
@@ -38,7 +37,6 @@ const keysOf = ({ metadata }: Vrg) => {
   };
 };
 
-/** The claims that a VRG selects. */
 export async function selectedBy({ own }: Surroundings, vrg: Vrg): Promise<Selected[]> {
   const { protectedNamespaces = [], pvcSelector } = vrg.spec;
   const namespaces =
@@ -56,7 +54,7 @@ export async function selectedBy({ own }: Surroundings, vrg: Vrg): Promise<Selec
   );
 }
 
-/** The profiles that a VRG names. An unknown one is like one that does not answer. */
+/** Resolves a VRG's S3 profiles. An unknown profile is treated as unreachable. */
 function storesOf(
   { config, knobs }: Surroundings,
   vrg: Vrg,
@@ -67,10 +65,10 @@ function storesOf(
 }
 
 /**
- * Holds a claim and its volume and, unless in a test, writes both to every store (Ramen: `preparePVCForVRProtection`,
- * `uploadPVandPVCtoS3Stores`).
+ * Adds the finalizer to a claim and retains its volume. Except in a test failover, also uploads both to every store
+ * (Ramen: `preparePVCForVRProtection`, `uploadPVandPVCtoS3Stores`).
  *
- * @returns why that did not work
+ * @returns the error message, or undefined on success
  */
 export async function protect(
   at: Surroundings,
@@ -107,7 +105,7 @@ export async function protect(
   return undefined;
 }
 
-/** Whether a volume stays when its claim goes. */
+/** Sets whether a volume is retained when its claim is deleted. */
 async function retain({ own }: Surroundings, volume: Volume, isHeld: boolean): Promise<void> {
   const wanted = isHeld ? 'Retain' : 'Delete';
   if (volume.spec.persistentVolumeReclaimPolicy === wanted) return;
@@ -121,15 +119,21 @@ async function retain({ own }: Surroundings, volume: Volume, isHeld: boolean): P
   );
 }
 
-/** Lets a claim go, and with it its volume: what becomes of the content depends on whether the image is primary here. */
+/**
+ * Releases a claim and its volume for deletion. Whether the data is deleted depends on whether the image is primary
+ * here.
+ */
 export async function release(at: Surroundings, { spec }: Vrg, { claim, volume }: Selected): Promise<void> {
-  // On shared storage the volume of a secondary is the primary's, and stays retained.
+  // On shared storage, a secondary's volume is the primary's volume, so it stays retained.
   const isPeers = spec.sync !== undefined && spec.replicationState !== 'primary';
   if (volume !== undefined && !isPeers) await retain(at, volume, false);
   await dropFinalizer(at.own, claim, CLAIM_FINALIZER, KINDS.claim);
 }
 
-/** A claim was deleted while its VRG is primary and no final sync is asked for: its protection ends, and with it its content. */
+/**
+ * Handles a claim that was deleted while its VRG is primary and no final sync is requested. Its protection ends and its
+ * data is lost.
+ */
 export async function unprotect(at: Surroundings, vrg: Vrg, selected: Selected): Promise<void> {
   const { claim, volume, image } = selected;
   const keys = keysOf(vrg);
@@ -145,10 +149,9 @@ export async function unprotect(at: Surroundings, vrg: Vrg, selected: Selected):
   await release(at, vrg, selected);
 }
 
-/** What came of restoring. */
 export type Restored = { kind: 'restored'; count: number } | { kind: 'failed'; message: string };
 
-/** Makes the volumes and claims that the first store which answers knows. A store that is empty has answered. */
+/** Restores the volumes and claims from the first store that responds, even if that store is empty. */
 export async function restore(at: Surroundings, vrg: Vrg): Promise<Restored> {
   const { s3Profiles = [] } = vrg.spec;
   if (s3Profiles.length === 0 || s3Profiles.includes(NO_STORE)) return { kind: 'restored', count: 0 };
@@ -181,14 +184,14 @@ const download = async <T>(profile: StoreProfile, prefix: string): Promise<T[]> 
   return found;
 };
 
-/** A shared volume that was retained when the application left can be claimed again. */
+/** Makes a shared volume claimable again after it was retained when the application moved away. */
 async function unbindReleased({ own }: Surroundings, name: string): Promise<void> {
   const key = { ...KINDS.volume, name };
   if ((await own.get<Volume>(key))?.status?.phase === 'Released')
     await own.patch(key, { spec: { claimRef: { uid: null, resourceVersion: null } } }, { kind: 'merge' });
 }
 
-/** What is there already is taken for what was to be restored. */
+/** An existing object counts as restored. */
 async function create({ own }: Surroundings, object: KubeObject): Promise<void> {
   try {
     await own.create(object, { fieldManager: 'vrg-agent' });
@@ -232,7 +235,7 @@ const bareClaim = ({ metadata, spec }: Claim): KubeObject => ({
 
 const pack = (object: KubeObject): Buffer => gzipSync(JSON.stringify(object));
 
-/** Writes a VRG to every store that it names; a store that does not answer is passed over. */
+/** Uploads a VRG to each of its stores, skipping unreachable ones. Returns the first error message. */
 export async function archiveVrg(at: Surroundings, vrg: Vrg): Promise<string | undefined> {
   const failures = await Promise.all(
     storesOf(at, vrg).map(async ({ name, profile }) => {
@@ -246,12 +249,15 @@ export async function archiveVrg(at: Surroundings, vrg: Vrg): Promise<string | u
   return failures.find((failure) => failure !== undefined);
 }
 
-/** A VRG that says primary is deleted: the stores that it names forget all of it, whoever wrote it. */
+/**
+ * When a primary VRG is deleted, removes everything under its prefix from its stores, regardless of which cluster wrote
+ * it.
+ */
 export async function emptyStores(at: Surroundings, vrg: Vrg): Promise<void> {
   for (const { name, profile } of storesOf(at, vrg)) {
     if (profile === undefined) continue;
     await deleteAll(profile, keysOf(vrg).root).catch((error: unknown) =>
-      at.log(`s3 profile ${name} keeps ${keysOf(vrg).root}: ${errorMessage(error)}`),
+      at.log(`s3 profile ${name}: cannot delete ${keysOf(vrg).root}: ${errorMessage(error)}`),
     );
   }
 }

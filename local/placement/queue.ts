@@ -1,19 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 
-/** Keys that are to be looked at: each at most once at a time, several side by side. */
+/** A work queue of keys. Different keys are processed concurrently, but the same key never is. */
 export interface KeyQueue {
   add(key: string): void;
-  /** Resolves once the signal has aborted and no look is under way. */
+  /** Resolves once the signal has aborted and no key is being processed. */
   run(signal: AbortSignal): Promise<void>;
 }
 
 const FAILED_MS = 500;
 
 /**
- * A queue as controllers have it.
+ * Creates a controller-style work queue.
  *
- * @param options.handle looks at one key; returns milliseconds after which to look again by itself
+ * @param options.handle reconciles one key and returns the requeue delay in milliseconds, if any
  */
 export function createQueue(options: {
   name: string;

@@ -4,27 +4,26 @@ import { join } from 'node:path';
 import { dataPaths, type DataPaths } from '../paths.js';
 import { readState, writeJson, type ProcessRecord, type State } from '../state.js';
 
-/** The managed clusters of a stand. */
+/** The simulated managed clusters of the test environment. */
 export const SITES = ['east', 'west'] as const;
 
-/** Data dir of a managed cluster, inside that of its hub. */
+/** The data directory of a managed cluster, inside its hub's. */
 export const siteDir = (hub: DataPaths, name: string): string => join(hub.root, 'clusters', name);
 
-/** Whether a data dir has managed clusters that run, or have died without being taken down. */
+/** Whether a data directory has managed clusters that are running, or that died without being shut down. */
 export async function hasStand(hub: DataPaths): Promise<boolean> {
   const records = await standRecords(hub);
   return records.length > 0;
 }
 
-/** How to reach a managed cluster. */
 export interface SiteAddress {
   name: string;
   kubeconfig: string;
-  /** Where its knobs are read and turned. */
+  /** URL at which the cluster's simulator settings are read and changed. */
   knobs: string;
 }
 
-/** The managed clusters of a data dir that run. */
+/** Lists the running managed clusters of a data directory. */
 export async function siteAddresses(hub: DataPaths): Promise<SiteAddress[]> {
   const found = await Promise.all(
     SITES.map(async (name): Promise<SiteAddress[]> => {
@@ -37,13 +36,13 @@ export async function siteAddresses(hub: DataPaths): Promise<SiteAddress[]> {
   return found.flat();
 }
 
-/** All processes of the managed clusters of a data dir. */
+/** Lists the processes of all managed clusters of a data directory. */
 export async function standRecords(hub: DataPaths): Promise<ProcessRecord[]> {
   const states = await Promise.all(SITES.map((name) => readState(dataPaths(siteDir(hub, name)).state)));
   return states.flatMap((state) => Object.values(state?.processes ?? {}));
 }
 
-/** Stops what runs of the managed clusters of a data dir, by `stop`; what an ephemeral one has written goes. */
+/** Stops the managed clusters of a data directory by calling `stop`, and deletes their data if they are ephemeral. */
 export async function stopStand(
   hub: DataPaths,
   stop: (processes: State['processes'], site: string) => Promise<unknown>,

@@ -1,7 +1,7 @@
 /**
- * Independent oracles: of Drover's own code they use the Kubernetes client alone. How agents of Open Cluster Management and
- * Ramen behave in a managed cluster, and what then becomes of data, is written here from their sources and from nothing of
- * ours, so that a wrong idea of ours is not met by the same idea here.
+ * The simulated agents are independent test oracles: the only Drover code they use is the Kubernetes client. The
+ * behavior of the Open Cluster Management and Ramen agents on a managed cluster, and its effect on data, is modeled on
+ * those projects' sources alone, so that a misconception in Drover is not repeated here.
  */
 import { openOwnCluster } from '../open-cluster.js';
 import type { Agent, Surroundings } from './agent.js';
@@ -18,7 +18,7 @@ import { Storage } from './volumes.js';
 import { createVrgAgent } from './vrg.js';
 import { createWorkAgent } from './work.js';
 
-/** The part on the hub, until the signal aborts. */
+/** Runs the simulator's hub process until the signal aborts. */
 export async function runHub(
   configFile: string,
   signal: AbortSignal,
@@ -30,7 +30,7 @@ export async function runHub(
   await agent.run(signal);
 }
 
-/** All agents of a managed cluster, until the signal aborts. */
+/** Runs all agents of a managed cluster until the signal aborts. */
 export async function runAgents(
   configFile: string,
   signal: AbortSignal,
@@ -77,7 +77,7 @@ export async function runAgents(
   await Promise.all(agents.map((agent) => agent.run(signal)));
 }
 
-/** The way to the hub, which a knob cuts. */
+/** The link to the hub, which the `partition` setting cuts. */
 const linkOf = (knobs: KnobBoard): Link => ({
   get cut() {
     return knobs.now.partition;

@@ -1,6 +1,6 @@
 import { createHash, createHmac } from 'node:crypto';
 
-/** A store of objects, as agents know it. */
+/** Connection details of an S3 store, as the agents see them. */
 export interface StoreProfile {
   endpoint: string;
   bucket: string;
@@ -9,7 +9,6 @@ export interface StoreProfile {
   secretKey: string;
 }
 
-/** An answer of a store. */
 export interface StoreAnswer {
   status: number;
   body: Buffer;
@@ -17,15 +16,15 @@ export interface StoreAnswer {
 
 const sha256 = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex');
 const hmac = (key: string | Buffer, data: string): Buffer => createHmac('sha256', key).update(data).digest();
-/** As Signature Version 4 wants it: all but the unreserved characters. */
+/** Percent-encodes everything except unreserved characters, as Signature Version 4 requires. */
 const encode = (text: string): string =>
   encodeURIComponent(text).replace(/[!'()*]/g, (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`);
 
 /**
- * Sends one request, path style, signed by Signature Version 4. Written here once more, so that the agents share nothing with
- * what reads the same store on the hub.
+ * Sends one path-style request signed with Signature Version 4. This is a separate implementation, so that the agents
+ * share no code with the hub's S3 client.
  *
- * @param key of the object; empty for the bucket itself
+ * @param key the object's key; empty for the bucket itself
  */
 export async function askStore(
   profile: StoreProfile,
@@ -68,37 +67,35 @@ export async function askStore(
   return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
 }
 
-/** A store that answered something else than was hoped for. */
+/** An unexpected response from an S3 store. */
 export class StoreError extends Error {
   override readonly name = 'StoreError';
 }
 
 const refuse = (what: string, { status, body }: StoreAnswer): never => {
   const code = /<Code>([^<]*)<\/Code>/.exec(body.toString('utf8'))?.[1];
-  throw new StoreError(`${what}: the store answered ${status}${code === undefined ? '' : ` ${code}`}`);
+  throw new StoreError(`${what}: the store returned ${status}${code === undefined ? '' : ` ${code}`}`);
 };
 
-/** Writes an object. */
 export async function putObject(profile: StoreProfile, key: string, body: Buffer): Promise<void> {
   const answer = await askStore(profile, { method: 'PUT', key, body });
   if (answer.status !== 200) refuse(`writing ${key}`, answer);
 }
 
-/** Reads an object; undefined where there is none. */
+/** Returns undefined if the object does not exist. */
 export async function getObject(profile: StoreProfile, key: string): Promise<Buffer | undefined> {
   const answer = await askStore(profile, { method: 'GET', key });
   if (answer.status === 404 && answer.body.includes('NoSuchKey')) return undefined;
   return answer.status === 200 ? answer.body : refuse(`reading ${key}`, answer);
 }
 
-/** Keys that begin with a prefix. Enough for a test: a page holds a thousand. */
+/** Lists the keys with a prefix. Reads only the first page of 1000 keys, which is enough for tests. */
 export async function listKeys(profile: StoreProfile, prefix: string): Promise<string[]> {
   const answer = await askStore(profile, { method: 'GET', query: { 'list-type': '2', prefix } });
   if (answer.status !== 200) refuse(`listing ${prefix}`, answer);
   return [...answer.body.toString('utf8').matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key]) => key ?? '');
 }
 
-/** Deletes all objects whose keys begin with a prefix. */
 export async function deleteAll(profile: StoreProfile, prefix: string): Promise<void> {
   for (const key of await listKeys(profile, prefix)) {
     const answer = await askStore(profile, { method: 'DELETE', key });

@@ -1,4 +1,4 @@
-/** Objects that protect a sample application on the simulated clusters: for tests and benchmarks. */
+/** Objects that protect a sample application on the simulated clusters, for tests and benchmarks. */
 import type { KubeObject, TypedObject } from '../../kube/object.js';
 import { profileOf } from './hub-objects.js';
 import { KINDS } from './kinds.js';
@@ -55,7 +55,7 @@ export const sampleProtection = (
   },
 ];
 
-/** The application of Placement `app`: a claim, and a Deployment that uses it. */
+/** The application of Placement `app`: a claim and a Deployment that uses it. */
 export const applicationOf = (namespace: string, storageClassName = 'regional'): KubeObject => ({
   ...KINDS.configMap,
   metadata: { name: 'app', namespace, labels: { 'simulator.drover.dev/placement': 'app' } },

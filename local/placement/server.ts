@@ -1,16 +1,15 @@
-/** What a process of agents serves: its knobs, for tests, and its storage, for the peer. */
+/** The HTTP server of a simulator process. It serves the settings to tests and the storage to the peer. */
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { errorMessage } from '../../api/core/errors.js';
 import type { KnobBoard } from './knobs.js';
 import type { Storage } from './volumes.js';
 
-/** An answer. */
 interface Reply {
   status: number;
   body?: unknown;
 }
 
-/** Serves on loopback. */
+/** Listens on the loopback interface. */
 export async function serve(port: number, knobs: KnobBoard, storage?: Storage): Promise<Server> {
   const server = createServer((request, response) => {
     void handle(request, knobs, storage)

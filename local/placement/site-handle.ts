@@ -1,4 +1,4 @@
-/** A handle on a simulated cluster that runs: for tests, the demo and benchmarks. */
+/** A handle to a running simulated cluster, for tests, the demo and benchmarks. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
@@ -12,27 +12,30 @@ import { siteDir, type SITES } from './records.js';
 import type { StoreProfile } from './s3.js';
 
 export type SiteName = (typeof SITES)[number];
-/** What can be killed of a managed cluster. */
+/** The processes of a managed cluster that can be killed. */
 export type SitePart = Extract<ProcessName, 'etcd' | 'apiserver' | 's3' | 'agents'>;
 
-/** A managed cluster of the stand. */
 export interface SiteHandle {
   name: SiteName;
-  /** As its administrator. */
+  /** A client with administrator permissions. */
   kube: KubeClient;
   store: StoreProfile;
   knobs(changes: Partial<Knobs>): Promise<void>;
-  /** Kills parts, with no chance to say goodbye; all of them by default. */
+  /** Kills the given processes without a graceful shutdown. The default is all of them. */
   kill(...parts: SitePart[]): Promise<void>;
-  /** All images that were ever written or held here. */
+  /** Lists every image that was ever written or stored on this cluster. */
   images(): Promise<string[]>;
-  /** What its volumes hold, by image, as the disk has it: also while the cluster is dead. */
+  /** Reads an image's content from disk, which also works while the cluster is down. */
   lines(image: string): Promise<string[]>;
-  /** Every line that was ever written to an image here. */
+  /** Every line that was ever written to an image on this cluster. */
   written(image: string): Promise<string[]>;
 }
 
-/** Opens a managed cluster of a data dir. @throws Error where it was never brought up */
+/**
+ * Opens a managed cluster of a data directory.
+ *
+ * @throws Error if the cluster was never started
+ */
 export async function openSite(dataDir: string, name: SiteName): Promise<SiteHandle> {
   const paths = dataPaths(siteDir(dataPaths(dataDir), name));
   const state = async () => {
@@ -56,7 +59,7 @@ export async function openSite(dataDir: string, name: SiteName): Promise<SiteHan
     async knobs(changes) {
       const url = `http://127.0.0.1:${(await state()).ports.agents}/knobs`;
       const answer = await fetch(url, { method: 'PUT', body: JSON.stringify(changes) });
-      if (!answer.ok) throw new Error(`knobs of ${name}: ${await answer.text()}`);
+      if (!answer.ok) throw new Error(`cannot update the settings of ${name}: ${await answer.text()}`);
     },
     async kill(...parts) {
       const { processes } = await state();
@@ -64,7 +67,7 @@ export async function openSite(dataDir: string, name: SiteName): Promise<SiteHan
       for (const part of parts.length > 0 ? parts : all) {
         const record = processes[part];
         if (record === undefined || !(await isAlive(record)))
-          throw new Error(`${part} of ${name} does not run`);
+          throw new Error(`${part} of ${name} is not running`);
         await stopProcess(record, 0);
       }
     },
@@ -78,7 +81,7 @@ export async function openSite(dataDir: string, name: SiteName): Promise<SiteHan
   };
 }
 
-/** Lines that were written somewhere and are not in what is there now. */
+/** Returns the lines that were written but are missing from the current content. */
 export const lost = (written: string[], now: string[]): string[] => {
   const present = new Set(now);
   return written.filter((line) => !present.has(line));

@@ -21,7 +21,7 @@ const PORTS = ['etcd', 'etcdPeer', 'apiserver', 's3', 'agents'] as const;
 type SitePort = (typeof PORTS)[number];
 const BUCKET = 'ramen';
 
-/** A managed cluster that is laid out: its ports are chosen, nothing is started. */
+/** A managed cluster whose ports are allocated, but which has not been started. */
 export interface Site {
   name: string;
   paths: DataPaths;
@@ -30,7 +30,7 @@ export interface Site {
   runner: Runner;
 }
 
-/** Chooses ports and keys, or takes those of before. */
+/** Allocates ports and credentials, or reuses the previous ones. */
 export async function layOutSite(
   name: string,
   options: {
@@ -61,7 +61,7 @@ export async function layOutSite(
   return { name, paths, ports, store: await storeOf(name, paths, ports.s3), runner };
 }
 
-/** How to reach the store of a site. Its keys are made once. */
+/** Returns the connection details of a cluster's store. The credentials are generated once. */
 async function storeOf(name: string, paths: DataPaths, port: number): Promise<StoreProfile> {
   const file = join(paths.data, 'store-keys.json');
   if (!existsSync(file)) {
@@ -72,7 +72,6 @@ async function storeOf(name: string, paths: DataPaths, port: number): Promise<St
   return { endpoint: `http://127.0.0.1:${port}`, bucket: BUCKET, region: 'us-east-1', ...keys };
 }
 
-/** What a site is started with beside itself. */
 export interface SiteStart {
   programs: ControlPlaneOptions['programs'] & { rclone: { path: string } };
   ephemeral: boolean;
@@ -81,11 +80,14 @@ export interface SiteStart {
   stores: Record<string, StoreProfile>;
   knobs: AgentsConfig['knobs'];
   leaseMs: number;
-  /** Where both clusters write at once. */
+  /** Directory of the volumes that both clusters share. */
   shared: string;
 }
 
-/** Starts what does not run of a managed cluster: its control plane without controllers, its store, its agents. */
+/**
+ * Starts the processes of a managed cluster that are not running: its control plane (without controllers), its S3 store
+ * and its agents.
+ */
 export async function startSite(site: Site, start: SiteStart): Promise<void> {
   const { paths, ports, runner } = site;
   const plane = await layOutControlPlane({
@@ -108,7 +110,10 @@ async function startPlane(plane: ControlPlane, runner: Runner): Promise<void> {
     await applyDefinitions(plane.admin, await readObjects(join(packageRoot(), folder)));
 }
 
-/** A store: a bucket is a folder. Keys are in its environment, where other users of the machine do not read them. */
+/**
+ * An S3 store in which each bucket is a directory. The credentials are passed in the environment, where other users of
+ * the machine cannot read them.
+ */
 async function storeSpec({ paths, ports, store }: Site, rclone: string): Promise<ProcessSpec> {
   const root = join(paths.data, 's3');
   await mkdir(join(root, BUCKET), { recursive: true });
@@ -125,8 +130,9 @@ async function storeSpec({ paths, ports, store }: Site, rclone: string): Promise
         '--config',
         join(paths.data, 'rclone.conf'),
       ],
-      // What somebody puts into the folder is seen soon; folders that become empty stay. Never `0`: a folder's cache is swept
-      // every two times that long, which then takes half a processor for as long as the store runs.
+      // Files added directly to the directory are picked up quickly, and empty directories are kept. Never use a cache
+      // time of `0`: the cache is swept at twice that interval, which would use half a CPU for as long as the store
+      // runs.
       ...['--dir-cache-time', '200ms', '--poll-interval', '0', '--no-cleanup'],
     ],
     env: { RCLONE_AUTH_KEY: `"${store.accessKey},${store.secretKey}"`, RCLONE_CONFIG: undefined },
@@ -164,5 +170,5 @@ async function agentsSpec(site: Site, start: SiteStart): Promise<ProcessSpec> {
   };
 }
 
-/** The program of all simulated agents. */
+/** Path of the script that runs all simulated agents. */
 export const simulator = (): string => join(packageRoot(), 'dist', 'programs', 'placement.js');

@@ -13,21 +13,23 @@ import { hubObjects, profileOf } from './hub-objects.js';
 import { SITES } from './records.js';
 import { layOutSite, simulator, startSite, type SiteStart } from './site.js';
 
-/** How a stand differs from what it is by itself. */
+/** Overrides for the placement test environment. */
 export interface PlacementOptions {
-  /** What the agents of every cluster begin with. */
+  /** Initial simulator settings of every cluster's agents. */
   knobs?: AgentsConfig['knobs'];
-  /** Between two renewals of a cluster's lease, in milliseconds (default 10 s); after five of them it is not available. */
+  /**
+   * Interval between renewals of a cluster's Lease (default 10 s). A cluster is unavailable after five missed renewals.
+   */
   leaseMs?: number;
 }
 
 const LEASE_MS = 10_000;
 
 /**
- * Brings up two managed clusters beside a hub that is up, each a control plane, a store and simulated agents, and puts into
- * the hub what they need. What runs is left alone.
+ * Starts two managed clusters next to a hub, each with a control plane, an S3 store and simulated agents, and creates
+ * the objects they need on the hub. Processes that are already running are left alone.
  *
- * @returns what was started of the two, such as `east: etcd`
+ * @returns the processes that were started on the two clusters, such as `east: etcd`
  */
 export async function startStand(options: {
   admin: KubeClient;
@@ -38,13 +40,13 @@ export async function startStand(options: {
   progress: Progress;
   signal: AbortSignal | undefined;
   placement: PlacementOptions;
-  /** Resolves when the hub's API server serves. */
+  /** Resolves when the hub's API server is ready. */
   hubReady: Promise<unknown>;
 }): Promise<string[]> {
   const { admin, runner, paths, programs, progress, signal, placement } = options;
   const { ephemeral } = runner.state.mode;
   const { leaseMs = LEASE_MS, knobs = {} } = placement;
-  // Ports that are chosen are not taken yet: most programs of the hub start last.
+  // The hub's ports are allocated but may not be bound yet, because most of its processes start last.
   const layout = { hub: paths, ephemeral, progress, signal };
   const reserved = Object.values(runner.state.ports);
   const east = await layOutSite('east', { ...layout, reserved });

@@ -11,7 +11,6 @@ const DEFAULT_INTERVAL_S = 30;
 const TYPE = 'Processing';
 type Answer = Pick<Condition, 'status' | 'reason' | 'message'> & { result?: KubeObject };
 
-/** Makes the agent. */
 export function createViewAgent(at: Surroundings): Agent {
   const { cluster, hub, link, knobs, log } = at;
   const views = createCache<View>({
@@ -48,7 +47,7 @@ async function answer({ hub, own, knobs }: Surroundings, view: View): Promise<vo
   const conditions = setCondition(view.status?.conditions ?? [], { type: TYPE, ...said });
   const status = spoil(knobs.now.viewMalformed, {
     conditions,
-    // On failure the old result stays.
+    // On failure, the previous result is kept.
     ...(result !== undefined && { result }),
   });
   if (
@@ -57,7 +56,7 @@ async function answer({ hub, own, knobs }: Surroundings, view: View): Promise<vo
   )
     return;
   const { name, namespace = '', resourceVersion } = view.metadata;
-  // Replaced, as an update of the status does: a merge would mix an old result into a new one.
+  // Replace the status, as the real agent's update does. A merge would mix the old result into the new one.
   await hub
     .replace(
       {
@@ -109,7 +108,7 @@ async function look(own: Surroundings['own'], view: View): Promise<Answer> {
   }
 }
 
-/** Answers as nobody should give them. */
+/** Makes a view's status malformed, for fault injection. */
 function spoil(
   how: Surroundings['knobs']['now']['viewMalformed'],
   status: { conditions: Condition[]; result?: KubeObject },

@@ -1,6 +1,6 @@
 /**
- * The storage of one managed cluster. A volume is a log of numbered lines that its application writes. What has come to the
- * copy at the peer is what somebody gets who promotes that copy: no more.
+ * The simulated storage of one managed cluster. A volume is a log of numbered lines that its application writes.
+ * Promoting the peer's replica yields only the lines that have been replicated to it.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -9,25 +9,25 @@ import { join } from 'node:path';
 import { errorMessage } from '../../api/core/errors.js';
 import type { KnobBoard } from './knobs.js';
 
-/** What is known of an image beside its content. */
+/** The metadata of an image. Stored in `state.json`. */
 export interface ImageState {
   id: string;
   role: 'primary' | 'secondary';
-  /** Whether the peer is to have a copy, and how often it gets what is new: milliseconds before `timeScale`. */
+  /** The replication interval in milliseconds, before `timeScale` is applied. Null if the image is not replicated. */
   mirrorEvery: number | null;
-  /** When what the peer has was taken. */
+  /** When the data that the peer has was captured. */
   lastSync: string | null;
   lastSyncBytes: number;
-  /** Secondary: the peer has all that is in this copy, or this copy has all that the peer had. */
+  /** For a secondary: the peer has everything in this copy, or this copy has everything that the peer had. */
   inSync: boolean;
-  /** Secondary: it discards its own content and copies that of the peer. Time when it began. */
+  /** For a secondary: when it started to discard its own content and copy the peer's. */
   resyncSince: number | null;
   resyncAsked: boolean;
-  /** Why the last exchange with the peer came to nothing. */
+  /** Why the last exchange with the peer failed. */
   problem: string | null;
 }
 
-/** What a peer says of its copy. */
+/** The state that a peer reports for its copy. */
 export interface PeerState {
   role: 'primary' | 'secondary';
   length: number;
@@ -39,32 +39,31 @@ const isShared = (id: string): boolean => id.startsWith('metro.');
 const TICK_MS = 50;
 const PEER_TIMEOUT_MS = 2000;
 
-/** What a storage is made of. */
 export interface StorageOptions {
   cluster: string;
   folder: string;
-  /** What both clusters write (Metro). */
+  /** Directory of the images that both clusters share (Metro). */
   shared: string;
   peer: string;
   knobs: KnobBoard;
   log: (line: string) => void;
-  /** Called with an image when something changed that agents look at. */
+  /** Called with an image's ID after a change that the agents need to see. */
   onChange: (id: string) => void;
 }
 
-/** Images on disk: they outlive the process. */
+/** Stores images on disk, so that they outlive the process. */
 export class Storage {
   readonly #options: StorageOptions;
   readonly #images = new Map<string, ImageState>();
   readonly #lastTry = new Map<string, number>();
-  /** One thing at a time is done with an image. */
+  /** Serializes the operations on each image. */
   readonly #locks = new Map<string, Promise<unknown>>();
 
   private constructor(options: StorageOptions) {
     this.#options = options;
   }
 
-  /** Opens what is in the folder. */
+  /** Loads the images in the directory. */
   static async open(options: StorageOptions): Promise<Storage> {
     const storage = new Storage(options);
     await mkdir(join(options.folder, 'journal'), { recursive: true });
@@ -85,7 +84,7 @@ export class Storage {
     return existsSync(this.#logOf(id)) ? readFile(this.#logOf(id)) : Buffer.alloc(0);
   }
 
-  /** A new, empty volume. */
+  /** Creates an empty volume. */
   create(id: string): Promise<void> {
     return this.#locked(id, async () => {
       if (this.get(id) !== undefined) return;
@@ -95,8 +94,8 @@ export class Storage {
   }
 
   /**
-   * Writes the next line, if the volume may be written here. Every line that was written is in the journal for ever: that is
-   * what the application's users were told is saved.
+   * Appends the next line if the volume is writable on this cluster. Every line is also kept permanently in the
+   * journal, which represents the writes that were acknowledged to the application's users.
    */
   append(id: string): Promise<boolean> {
     return this.#locked(id, async () => {
@@ -115,26 +114,30 @@ export class Storage {
     });
   }
 
-  /** Writable here. By force also where the peer's copy is primary: then there are two. */
+  /**
+   * Makes the image writable here. With `force`, does so even if the peer's copy is primary, which leaves two
+   * primaries.
+   */
   promote(id: string, force: boolean): Promise<string | undefined> {
     return this.#locked(id, async () => {
-      if (isShared(id)) return this.get(id) === undefined ? `there is no image ${id} here` : undefined;
+      if (isShared(id)) return this.get(id) === undefined ? `image ${id} does not exist on this cluster` : undefined;
       const image = this.#images.get(id);
-      if (image === undefined) return `there is no image ${id} here`;
+      if (image === undefined) return `image ${id} does not exist on this cluster`;
       if (image.role === 'primary') return undefined;
       if (!force && (await this.#askPeer(id).catch(() => undefined))?.role === 'primary')
         return `the copy of ${id} at the peer is primary`;
-      // A copy that was still being made is promoted as it is.
+      // A copy that is still resyncing is promoted as it is.
       const promoted = { role: 'primary', inSync: false, resyncSince: null, resyncAsked: false } as const;
-      // Ramen forgets the time of a secondary's last sync (vrg_volrep.go): it says nothing of what is written from now on.
+      // Ramen clears a secondary's last sync time (vrg_volrep.go), because it does not cover what is written from now
+      // on.
       await this.#save({ ...image, ...promoted, lastSync: null });
       return undefined;
     });
   }
 
   /**
-   * Not writable any more. What the peer lacks is sent there; with `resync` the content that the peer lacks is discarded
-   * instead, and what the peer has is copied.
+   * Makes the image read-only and sends the peer the data that it lacks. With `resync`, discards that data instead and
+   * copies the peer's content.
    */
   demote(id: string, resync: boolean): Promise<void> {
     return this.#change(id, (image) => {
@@ -144,21 +147,20 @@ export class Storage {
     });
   }
 
-  /** The peer gets a copy from now on. */
+  /** Starts replicating the image to the peer. */
   mirror(id: string, everyMs: number): Promise<void> {
     return this.#change(id, (image) => ({ ...image, mirrorEvery: everyMs }));
   }
 
-  /** Replication ends, and with it the copy at the peer. */
+  /** Stops replication and deletes the peer's copy. */
   async stopMirror(id: string): Promise<void> {
     await this.#change(id, (image) => ({ ...image, mirrorEvery: null, lastSync: null }));
     if (isShared(id)) return;
     await this.#peer(`/storage/${id}`, { method: 'DELETE' }).catch((error: unknown) =>
-      this.#options.log(`the copy of ${id} at the peer stays: ${errorMessage(error)}`),
+      this.#options.log(`cannot delete the peer's copy of ${id}: ${errorMessage(error)}`),
     );
   }
 
-  /** Deletes an image for good. */
   remove(id: string): Promise<void> {
     return this.#locked(id, async () => {
       this.#images.delete(id);
@@ -170,14 +172,14 @@ export class Storage {
     });
   }
 
-  /** Fences a cluster off what both write, or lets it write again. */
+  /** Fences a cluster off from the shared storage, or unfences it. */
   async fence(cluster: string, isFenced: boolean): Promise<void> {
     const mark = join(this.#options.shared, `fenced-${cluster}`);
     if (isFenced) await writeFile(mark, '');
     else await rm(mark, { force: true });
   }
 
-  /** What is asked of this storage by the peer. @returns undefined where there is no such image */
+  /** Returns an image's state to the peer, or undefined if the image does not exist. */
   async answerPeer(id: string): Promise<PeerState | undefined> {
     const image = this.#images.get(id);
     if (image === undefined) return undefined;
@@ -185,7 +187,7 @@ export class Storage {
     return { role: image.role, length: content.length, digest: digestOf(content) };
   }
 
-  /** Takes in what the peer sends. @returns false when it does not continue what is here */
+  /** Appends data from the peer. Returns false if the data does not continue the local content. */
   receive(id: string, from: number, data: Buffer): Promise<boolean> {
     return this.#locked(id, async () => {
       const image = this.#images.get(id) ?? { ...fresh(id), role: 'secondary' as const };
@@ -199,7 +201,7 @@ export class Storage {
     });
   }
 
-  /** The peer ends replication: its copy here goes, unless it is written here. */
+  /** Deletes the local copy after the peer has stopped replication, unless this copy is primary. */
   async forget(id: string): Promise<void> {
     if (this.#images.get(id)?.role === 'secondary') await this.remove(id);
   }
@@ -207,12 +209,12 @@ export class Storage {
   /** Replicates, drains and resyncs until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await Promise.all([...this.#images.keys()].map((id) => this.#locked(id, () => this.#look(id))));
+      await Promise.all([...this.#images.keys()].map((id) => this.#locked(id, () => this.#sync(id))));
       await new Promise((resolve) => setTimeout(resolve, TICK_MS));
     }
   }
 
-  async #look(id: string): Promise<void> {
+  async #sync(id: string): Promise<void> {
     const image = this.#images.get(id);
     if (image === undefined) return;
     const every =
@@ -238,16 +240,16 @@ export class Storage {
     const taken = new Date().toISOString().replace(/\.\d+Z/, 'Z');
     const content = await this.content(id);
     const peer = await this.#askPeer(id);
-    if (peer?.role === 'primary') throw new Error('the copy at the peer is primary: split');
+    if (peer?.role === 'primary') throw new Error('the copy at the peer is primary: split brain');
     const from = peer?.length ?? 0;
     if (from > content.length || (peer !== undefined && digestOf(content.subarray(0, from)) !== peer.digest))
-      throw new Error('the copy at the peer is of another history: it must resync');
+      throw new Error('the copy at the peer has diverged and must resync');
     const data = content.subarray(from);
     const sent = await this.#peer(`/storage/${id}?from=${from}`, {
       method: 'POST',
       body: new Uint8Array(data),
     });
-    if (!sent.ok) throw new Error(`the peer answered ${sent.status}`);
+    if (!sent.ok) throw new Error(`the peer returned ${sent.status}`);
     await this.#save({
       ...image,
       lastSync: taken,
@@ -257,7 +259,7 @@ export class Storage {
     });
   }
 
-  /** Copies what the peer has; on the way there is less here than before and than there. */
+  /** Copies the peer's content. During the resync, the local copy is incomplete. */
   async #pull(image: ImageState): Promise<void> {
     const answer = await this.#peer(`/storage/${image.id}/content`, {});
     if (!answer.ok) throw new Error(`the peer has no image ${image.id}`);
@@ -277,7 +279,7 @@ export class Storage {
   async #askPeer(id: string): Promise<PeerState | undefined> {
     const answer = await this.#peer(`/storage/${id}`, {});
     if (answer.status === 404) return undefined;
-    if (!answer.ok) throw new Error(`the peer answered ${answer.status}`);
+    if (!answer.ok) throw new Error(`the peer returned ${answer.status}`);
     return (await answer.json()) as PeerState;
   }
 
@@ -302,7 +304,7 @@ export class Storage {
     });
   }
 
-  /** Writes the content first: whoever finds the state finds the content that belongs to it. */
+  /** Writes the content first, so that a reader of the state always finds the matching content. */
   async #save(image: ImageState, content?: Buffer): Promise<void> {
     const folder = join(this.#options.folder, image.id);
     const before = this.#images.get(image.id);
@@ -341,7 +343,7 @@ const fresh = (id: string): Omit<ImageState, 'role'> => ({
   problem: null,
 });
 
-/** What both clusters write has one copy, which is always in sync. */
+/** A shared image has a single copy, which is always in sync. */
 const sharedImage = (id: string): ImageState => ({
   ...fresh(id),
   role: 'primary',
@@ -352,7 +354,7 @@ const sharedImage = (id: string): ImageState => ({
 /** Longer than any line. */
 const TAIL_BYTES = 128;
 
-/** Number of the last line of a log; 0 of an empty one. */
+/** Returns the number of the last line of a log, or 0 if the log is empty. */
 async function lastNumber(file: string): Promise<number> {
   const log = await open(file, 'r').catch(() => undefined);
   if (log === undefined) return 0;

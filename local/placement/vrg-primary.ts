@@ -6,20 +6,20 @@ import { saidBefore, type Finding, type Looking } from './look.js';
 
 const UNIT_MS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 const BUSY_MS = 100;
-/** Claims of this storage class want a maintenance mode at a failover. */
+/** Claims of this storage class require a maintenance mode during a failover. */
 const MODE_CLASS = 'regional-mode';
 
-/** Milliseconds of `5m`. */
+/** Converts an interval such as `5m` to milliseconds. */
 const intervalOf = (text = '5m'): number =>
   Number.parseInt(text, 10) * (UNIT_MS[text.at(-1) ?? 'm'] ?? 60_000);
 
-/** A look at a VRG that is to be primary. */
+/** Reconciles a VRG whose desired state is primary. */
 export async function lookAsPrimary(looking: Looking, vrg: Vrg): Promise<Finding> {
   const { at, delays } = looking;
   const { uid, generation } = vrg.metadata;
   const before = vrg.status ?? {};
   const flags = flagsOf(looking, vrg);
-  // What was restored once is not restored again, as long as it stays primary.
+  // Restore only once for as long as the VRG stays primary.
   if (!saidBefore(vrg, 'ClusterDataReady', 'Restored')) {
     const left = delays.left(`restore/${uid}/${generation}`, at.knobs.now.restoreDelay);
     const restored = left > 0 ? undefined : await restore(at, vrg);
@@ -121,7 +121,7 @@ const kept = ({ protectedPVCs, lastGroupSyncTime }: NonNullable<Vrg['status']>) 
   ...(lastGroupSyncTime !== undefined && { lastGroupSyncTime }),
 });
 
-/** For replicated volumes both are at once; only as secondary they become false again. */
+/** For replicated volumes, both flags complete immediately. They are reset only when the VRG becomes secondary. */
 function flagsOf(
   { at, delays }: Looking,
   vrg: Vrg,
@@ -147,7 +147,7 @@ const allFlagsDone = (
   (spec.prepareForFinalSync !== true || flags.prepareForFinalSyncComplete) &&
   (spec.runFinalSync !== true || flags.finalSyncComplete);
 
-/** Promotes and protects a claim; one that is deleted is held or given up. */
+/** Promotes and protects a claim. A terminating claim is held for a final sync, or else unprotected. */
 async function lookAtClaim(
   { at, delays }: Looking,
   vrg: Vrg,
@@ -174,7 +174,7 @@ async function lookAtClaim(
   return failure === undefined ? {} : { failure };
 }
 
-/** What a VRG says of a claim. */
+/** Builds a claim's entry in the VRG's status. */
 export function protectedPvc(
   { storage, cluster }: Surroundings,
   vrg: Vrg,

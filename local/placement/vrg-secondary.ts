@@ -6,14 +6,13 @@ import { protectedPvc } from './vrg-primary.js';
 const BUSY_MS = 100;
 const TEST = 'drplacementcontrol.ramendr.openshift.io/test-failover-dryrun';
 
-/** How far a claim has come. */
 interface Progress {
   isReady: boolean;
   isProtected: boolean;
   message: string;
 }
 
-/** A look at a VRG that is to be secondary. */
+/** Reconciles a VRG whose desired state is secondary. */
 export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Finding> {
   const { at } = looking;
   const { action } = vrg.spec;
@@ -96,7 +95,7 @@ async function lookAtClaim({ at, usage, delays }: Looking, vrg: Vrg, selected: S
   if (left > 0) return waits(`PVC ${namespace}/${name} is being demoted`);
   await at.storage.demote(image, resyncs);
   const { inSync, problem } = at.storage.get(image) ?? { inSync: true, problem: null };
-  // A copy that still resyncs counts as ready after a failover.
+  // After a failover, a copy that is still resyncing counts as ready.
   if (
     (isFailover || inSync) &&
     deletionTimestamp !== undefined &&

@@ -1,4 +1,7 @@
-/** The VRG agent: what Ramen's operator does in a managed cluster (internal/controller/vrg_volrep.go, vrg_vrgobject.go). */
+/**
+ * The VRG agent, which simulates Ramen's operator on a managed cluster (internal/controller/vrg_volrep.go,
+ * vrg_vrgobject.go).
+ */
 import { Delays, type Agent, type Surroundings } from './agent.js';
 import { createCache, partsOf } from './cache.js';
 import { canonical } from './canonical.js';
@@ -12,16 +15,16 @@ import { lookAsSecondary } from './vrg-secondary.js';
 
 const FINALIZER = 'volumereplicationgroups.ramendr.openshift.io/vrg-protection';
 
-/** Makes the agent; `nudge` has it look at the VRGs that may have an image, or at all. */
+/** Creates the agent. `enqueueVrgs` enqueues the VRGs that may own an image, or all VRGs if no image is given. */
 export function createVrgAgent(at: Surroundings, usage: Usage): Agent & { nudge: (image?: string) => void } {
   const { own, knobs, log } = at;
   const looking: Looking = { at, usage, delays: new Delays() };
-  /** What was written to the stores last, by VRG. */
+  /** The version that was last uploaded to the stores, by VRG. */
   const archived = new Map<string, string>();
   const queue = createQueue({ name: 'vrg', log, handle: (key) => look(looking, archived, key) });
   const vrgs = createCache<Vrg>({ ...KINDS.vrg, kube: own, log, onKey: (key) => queue.add(key) });
   const nudge = (image?: string): void => {
-    // The name of an image has the namespace of its claim in it.
+    // An image's name contains the namespace of its claim.
     const mayHave = (namespace = ''): boolean => image?.includes(`${namespace}.`) !== false;
     for (const { metadata, spec } of vrgs.list())
       if ([metadata.namespace, ...(spec.protectedNamespaces ?? [])].some(mayHave))
@@ -30,7 +33,7 @@ export function createVrgAgent(at: Surroundings, usage: Usage): Agent & { nudge:
   return {
     nudge,
     run: (signal) => {
-      // What a knob holds up goes on when the knob is turned.
+      // Resume work that a setting was blocking as soon as the settings change.
       signal.addEventListener('abort', knobs.onChange(nudge), { once: true });
       return Promise.all([vrgs.run(signal), queue.run(signal)]);
     },
@@ -73,7 +76,8 @@ async function look(
   let present = vrg;
   if (canonical(next) !== canonical(before)) {
     const withTime = { ...next, lastUpdateTime: new Date().toISOString().replace(/\.\d+Z/, 'Z') };
-    // Replaced whatever the finalizers have become meanwhile, but never over a newer spec.
+    // Reread the VRG, so that the update survives a change of finalizers but never overwrites the status of a newer
+    // spec.
     const now = await own.get<Vrg>({ ...KINDS.vrg, ...partsOf(key) });
     if (now === undefined || now.metadata.generation !== generation) return 1;
     present = await own.replace<Vrg>({ ...now, status: withTime }, { subresource: 'status' });
@@ -82,7 +86,7 @@ async function look(
   return again;
 }
 
-/** A primary that is no test writes itself to its stores when it has changed. */
+/** Uploads a primary VRG to its stores if it has changed. Not called for a test failover. */
 async function archive(at: Surroundings, archived: Map<string, string>, vrg: Vrg): Promise<void> {
   const { uid = '', generation } = vrg.metadata;
   const version = `${generation}/${canonical(vrg.status)}`;
@@ -90,7 +94,7 @@ async function archive(at: Surroundings, archived: Map<string, string>, vrg: Vrg
   if ((await archiveVrg(at, { ...vrg, ...KINDS.vrg })) === undefined) archived.set(uid, version);
 }
 
-/** A VRG is deleted: protection ends. Whoever says primary takes what is in the stores with it. */
+/** Ends protection for a deleted VRG. A primary also deletes its data from the stores. */
 async function finish(at: Surroundings, vrg: Vrg): Promise<undefined> {
   if (!(vrg.metadata.finalizers ?? []).includes(FINALIZER)) return undefined;
   if (vrg.spec.replicationState === 'primary') await emptyStores(at, vrg);
