@@ -10,17 +10,16 @@ import { createQueue } from './queue.js';
 const FINALIZER = 'cluster.open-cluster-management.io/manifest-work-cleanup';
 const LOOK_MS = 100;
 
-/** What was applied for a ManifestWork, kept in the cluster. */
+/** The record, kept on the managed cluster, of what a ManifestWork applied. */
 interface AppliedWork extends KubeObject {
   spec: { manifestWorkName: string };
   status?: { appliedResources?: ObjectKey[]; evictionStartTime?: string };
 }
 
-/** Makes the agent. */
 export function createWorkAgent(at: Surroundings): Agent {
   const { cluster, hub, own, link, log } = at;
   const delays = new Delays();
-  /** Of each work: what of it was applied last, and when it is applied again whatever it says. */
+  /** By ManifestWork: the version that was last applied, and when to apply it again even if it is unchanged. */
   const applied = new Map<string, { version: string; until: number }>();
   const works = createCache<ManifestWork>({
     ...KINDS.work,
@@ -58,13 +57,13 @@ export function createWorkAgent(at: Surroundings): Agent {
     ...KINDS.appliedWork,
     kube: own,
     log,
-    // What has no ManifestWork on the hub any more is found here.
+    // This is how applied resources that no longer have a ManifestWork on the hub are found.
     onKey: (key) => queue.add(`${cluster}/${partsOf(key).name}`),
   });
   return { run: (signal) => Promise.all([works.run(signal), orphans.run(signal), queue.run(signal)]) };
 }
 
-/** Applies all manifests and says what became of them. @returns whether all were applied */
+/** Applies all manifests and reports the outcome in the status. Returns whether all were applied. */
 async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
   const { hub, own, cluster } = at;
   const { name, generation = 0, finalizers = [] } = work.metadata;
@@ -117,10 +116,10 @@ async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
     })),
   };
   const status = { conditions, resourceStatus };
-  // As OCM's agent: a repair that finds all as it was writes nothing.
+  // As in OCM's agent, a resync that finds no change writes nothing.
   if (canonical(status) !== canonical(work.status))
     await hub.patch(key, { status }, { kind: 'merge', subresource: 'status' });
-  // Only to notice a cluster that is gone in between.
+  // Only serves to detect that the cluster went down in the meantime.
   await own.raw({ method: 'GET', path: '/readyz/ping' }).catch(() => undefined);
   return isWhole;
 }
@@ -128,7 +127,7 @@ async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
 const groupOf = (apiVersion = ''): string =>
   apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
 
-/** @returns why it was not applied */
+/** @returns the error message, or undefined on success */
 async function applyOne(
   { own, knobs }: Surroundings,
   manifest: KubeObject | null,
@@ -166,7 +165,7 @@ const keyIn = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
   ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
 });
 
-/** Records what is going to be applied, before it is. */
+/** Records the resources before they are applied. */
 async function track({ own }: Surroundings, name: string, manifests: (KubeObject | null)[]): Promise<void> {
   const resources = manifests.flatMap((manifest) =>
     manifest?.apiVersion === undefined || manifest.kind === undefined ? [] : [keyIn(manifest as TypedObject)],
@@ -183,7 +182,7 @@ async function track({ own }: Surroundings, name: string, manifests: (KubeObject
     await own.patch(key, { status }, { kind: 'merge', subresource: 'status' });
 }
 
-/** Deletes what was applied, waits until it is gone, and lets the ManifestWork go. */
+/** Deletes the applied resources, waits until they are gone and removes the ManifestWork's finalizer. */
 async function remove(at: Surroundings, work: ManifestWork): Promise<number | undefined> {
   const { hub, own, cluster } = at;
   const { name, finalizers = [], resourceVersion } = work.metadata;
@@ -200,7 +199,7 @@ async function remove(at: Surroundings, work: ManifestWork): Promise<number | un
   return undefined;
 }
 
-/** @returns how many objects are still there */
+/** @returns the number of objects that still exist */
 async function deleteApplied({ own }: Surroundings, name: string): Promise<number> {
   const tracked = await own.get<AppliedWork>({ ...KINDS.appliedWork, name });
   const left = await Promise.all(
@@ -214,7 +213,7 @@ async function deleteApplied({ own }: Surroundings, name: string): Promise<numbe
   return left.reduce<number>((sum, one) => sum + one, 0);
 }
 
-/** What was applied and has no ManifestWork any more is deleted, but not soon. */
+/** Deletes applied resources that no longer have a ManifestWork, after a grace period. */
 async function evict(
   at: Surroundings,
   name: string,
@@ -232,7 +231,7 @@ async function evict(
   }
   const left = Date.parse(since) + knobs.now.evictAfter - Date.now();
   if (left > 0) return left;
-  log(`evicting what ${name} had applied`);
+  log(`evicting the resources that ${name} applied`);
   if ((await deleteApplied(at, name)) > 0) return LOOK_MS;
   await own.delete(key);
   return undefined;
