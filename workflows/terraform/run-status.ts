@@ -10,40 +10,39 @@ import type { TfRunUpdate } from './contract-updates.js';
 import { endAt, enter, FIRST } from './phases.js';
 import type { Place, RunEnd, Stage } from './phases.js';
 
-/** Query `progress`: the run as it sees itself. */
+/** The `progress` query, which returns the run's own view of its status. */
 const progressQuery = defineQuery<TfRunUpdate>(PROGRESS_QUERY);
 
 type Progress = NonNullable<TfRunUpdate['progress']>;
 type Section = Exclude<keyof TfRunUpdate, 'progress' | 'events'>;
-/** Something that is told once, by its key. */
+/** A Kubernetes Event that is emitted once per key. */
 export type RunNote = NonNullable<TfRunUpdate['events']>[number];
 
-/** Events that wait to be told; older ones give way. */
+/** The maximum number of pending Events. The oldest are dropped first. */
 const MAX_NOTES = 50;
 
-/** What a run shows of itself, on its way into status. */
+/** A run's status inside the workflow, which is mirrored into the object. */
 export interface RunStatus {
   place: () => Place;
-  /** Enters a stage; one that lies behind changes nothing. */
+  /** Enters a stage. An earlier stage is ignored. */
   enter: (stage: Stage) => void;
-  /** Says what it waits for: nothing goes on until somebody or something else acts. */
+  /** Sets or clears the reason why the run is blocked on a user or another system. */
   waits: (waiting: Waiting | undefined) => void;
-  /** Reason of what it waits for. */
   waitsFor: () => string | undefined;
-  /** Adds to what is said of the run as a whole. */
+  /** Merges fields into the run's overall progress. */
   progress: (part: Partial<Progress>) => void;
   get: <S extends Section>(section: S) => TfRunUpdate[S];
   set: <S extends Section>(section: S, value: NonNullable<TfRunUpdate[S]>) => void;
   note: (note: RunNote) => void;
-  /** Does something while nothing is being told. */
+  /** Runs `work` while no status update is in flight. */
   alone: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Writes the end, with everything that status may not have yet. The last word of a run. */
+  /** Writes the final status, including every section that may not have been mirrored yet. */
   finish: (end: RunEnd) => Promise<void>;
-  /** Shows who was told of the end, where that is news. */
+  /** Mirrors the final notification deliveries, if they have changed. */
   tellLast: () => Promise<void>;
 }
 
-/** Opens the status of a run. Call it before the first await, in a scope that is not cancelled. */
+/** Starts mirroring a run's status. Call it before the first await, in a non-cancelable scope. */
 export function openStatus(input: TfRunInput): RunStatus {
   const { object } = input;
   const bridge = bridgeActivities<
@@ -55,7 +54,7 @@ export function openStatus(input: TfRunInput): RunStatus {
   let notes: RunNote[] = [];
   let sequence = 0;
   const envelope = (update: TfRunUpdate): MirrorEnvelope<TfRunUpdate> => {
-    // By the clock, so that a run which was reset speaks with numbers that its status has not seen.
+    // Based on the clock, so that a run that was reset uses sequence numbers that its status has not seen.
     sequence = Math.max(sequence + 1, Date.now());
     return { kind: 'TerraformRun', object, epoch: 1, speaker: 'run', sequence, update };
   };
@@ -157,11 +156,11 @@ export function openStatus(input: TfRunInput): RunStatus {
   };
 }
 
-/** Of a phase, as the reason of an Event. */
+/** Returns the Event reason for a phase. */
 const reasonOf = ({ phase }: Place): string =>
   phase === 'pending' ? 'Pending' : phase === 'apply_pending' ? 'ApplyPending' : 'Running';
 
-/** What the Web UI shows of a run. Costs no history. */
+/** The run's details in the Temporal Web UI. They add nothing to the history. */
 const describe = ({ phase, stage, waiting, message }: Progress): string =>
   [
     `**${phase}**, ${stage}`,

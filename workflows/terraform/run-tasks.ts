@@ -20,7 +20,7 @@ import type { RunContext } from './run-context.js';
 import { awaitTasks, isFinal } from './task-stage.js';
 import type { tfTaskStage } from './task-stage.js';
 
-/** Asks the tasks of a stage, and lets the run go on only where all that are mandatory were passed (T10.6). */
+/** Calls the tasks of a stage. The run continues only if all mandatory tasks pass (T10.6). */
 export async function askTasks(run: RunContext, stage: TaskStage): Promise<RunEnd | undefined> {
   const tasks = tasksOf(run, stage);
   if (tasks.length === 0) return undefined;
@@ -38,7 +38,7 @@ function tasksOf(run: RunContext, stage: TaskStage): PinnedTask[] {
 
 const keyOf = ({ stage, name }: Pick<TaskResult, 'stage' | 'name'>): string => `${stage}/${name}`;
 
-/** Takes results over. What somebody has overridden stays so. */
+/** Records task results. An overridden result stays overridden. */
 function showTasks({ state, status }: RunContext, results: readonly TaskResult[]): void {
   for (const result of results) {
     const known = state.tasks.get(keyOf(result));
@@ -48,7 +48,7 @@ function showTasks({ state, status }: RunContext, results: readonly TaskResult[]
   status.set('tasks', [...state.tasks.values()]);
 }
 
-/** Shows what is said of tasks that go on. It counts for nothing: anybody may send a signal. */
+/** Displays the reported progress of unfinished tasks. It never drives a decision, because anyone can send a signal. */
 export function hintTasks({ state, status }: RunContext, said: readonly TaskResult[]): void {
   const own = [...state.tasks.values()];
   const isKnown = (hint: TaskResult): boolean => own.some((one) => keyOf(one) === keyOf(hint));
@@ -71,7 +71,7 @@ async function resultsOf(run: RunContext, stage: TaskStage, tasks: PinnedTask[])
       maxRunMs,
     })),
   };
-  // What comes after an apply is asked whatever happens.
+  // Post-apply tasks are called even if the run is canceled.
   const scope = stage === 'post_apply' ? CancellationScope.current() : forward;
   try {
     const child = await scope.run(() =>
@@ -90,14 +90,14 @@ async function resultsOf(run: RunContext, stage: TaskStage, tasks: PinnedTask[])
   }
   if (run.isCancelled())
     return serverActivities(input, 'cancel tasks').tfCancelTasks({ run: input.object.uid, stage });
-  // After a reset the tasks were asked already, and their answers are with the server.
+  // After a reset, the tasks have already been called, and the server has their results.
   return awaitTasks(task, { looks: () => run.state.looks, tell: (results) => hintTasks(run, results) });
 }
 
 const isPassed = ({ status }: TaskResult): boolean =>
   status === 'passed' || status === 'skipped' || status === 'overridden';
 
-/** Mandatory tasks of a stage that were not passed; one without any result is none that was. */
+/** Returns the mandatory tasks of a stage that did not pass, including those without a result. */
 function notPassed({ state }: RunContext, stage: TaskStage, tasks: readonly PinnedTask[]): PinnedTask[] {
   return tasks.filter(({ name, enforcementLevel }) => {
     const result = state.tasks.get(keyOf({ stage, name }));
@@ -118,11 +118,11 @@ async function awaitOverrides(
   if (!failed.every(({ overridable }) => overridable)) return end();
   status.waits({
     reason: 'RunTaskFailed',
-    message: `${describe(run, stage, failed)}; somebody may override it until ${new Date(Date.now() + times.override).toISOString()}`,
+    message: `${describe(run, stage, failed)}; a user may override this until ${new Date(Date.now() + times.override).toISOString()}`,
   });
   state.overridable = failed.map(({ name }) => name);
   await condition(() => open().length === 0 || run.isCancelled(), times.override, {
-    summary: 'waits for an override',
+    summary: 'waiting for an override',
   });
   state.overridable = [];
   status.waits(undefined);
@@ -132,13 +132,16 @@ async function awaitOverrides(
 
 function describe({ state }: RunContext, stage: TaskStage, tasks: readonly PinnedTask[]): string {
   const words = tasks.map(({ name }) => {
-    const { status = 'without a result', message } = state.tasks.get(keyOf({ stage, name })) ?? {};
+    const { status = 'no result', message } = state.tasks.get(keyOf({ stage, name })) ?? {};
     return `"${name}" (${status}${message === undefined ? '' : `: ${message}`})`;
   });
-  return `${words.length === 1 ? 'the mandatory task' : 'the mandatory tasks'} ${words.join(', ')} of ${stage} ${words.length === 1 ? 'was' : 'were'} not passed`;
+  return `${words.length === 1 ? 'the mandatory task' : 'the mandatory tasks'} ${words.join(', ')} of ${stage} did not pass`;
 }
 
-/** Tasks whose result somebody may override now: mandatory ones hold the run up, advisory ones record who saw it. */
+/**
+ * Returns the tasks that can be overridden now. For a mandatory task, an override unblocks the run. For an advisory
+ * task, it records who acknowledged the result.
+ */
 export function overridableTasks({ state }: RunContext): string[] {
   const hints = new Set(
     (state.pin?.tasks ?? []).flatMap(({ name, enforcementLevel }) =>
@@ -151,7 +154,11 @@ export function overridableTasks({ state }: RunContext): string[] {
   return [...new Set([...state.overridable, ...advisory.map(({ name }) => name)])];
 }
 
-/** Lets the run go on in spite of a result. @returns whether there was one to override */
+/**
+ * Overrides a task's result so that the run can continue.
+ *
+ * @returns whether there was a result to override
+ */
 export function overrideTask(
   run: RunContext,
   { task, user, at }: { task: string; user: string; at: string },

@@ -32,8 +32,8 @@ import { leaveQueue, takeTurn } from './turn.js';
 import type { RunEnd } from './phases.js';
 
 /**
- * One run of a workspace: waits for its turn, plans, has the plan decided on, applies it, and gives back what it had. How it
- * went is its result: it fails as a Temporal workflow only where nobody vouches for it.
+ * Executes one run of a workspace: waits for its turn, plans, waits for approval, applies, and releases its turn. The
+ * run's outcome is the workflow's result. The Temporal workflow itself fails only if it cannot be authenticated.
  */
 export async function tfRun(input: TfRunInput): Promise<TfRunResult> {
   const root = CancellationScope.current();
@@ -52,12 +52,12 @@ export async function tfRun(input: TfRunInput): Promise<TfRunResult> {
   });
 }
 
-/** Who was told of the end is shown too; runs of earlier builds end before that is known. */
+/** Patch: status also shows the final deliveries. Runs from earlier builds end before those are known. */
 const SHOWS_LAST = 'shows-last-deliveries';
 
 type Step = (run: RunContext) => Promise<RunEnd | undefined> | RunEnd | undefined;
 
-/** The work of a run up to its apply: each step ends it, or lets it go on. */
+/** The steps before the apply. Each either ends the run or lets it continue. */
 const STEPS: readonly Step[] = [
   takeTurn,
   fetchInputs,
@@ -69,7 +69,7 @@ const STEPS: readonly Step[] = [
   (run) => askTasks(run, 'pre_apply'),
 ];
 
-/** Of the failure of an activity: a stable word. */
+/** Returns a machine-readable reason for an activity failure. */
 function typeOf({ cause }: ActivityFailure): string {
   return cause instanceof ApplicationFailure ? (cause.type ?? 'ActivityFailed') : 'ActivityFailed';
 }
@@ -81,14 +81,14 @@ async function carryOut(run: RunContext): Promise<RunEnd> {
       if (end !== undefined) return end;
     }
   } catch (error) {
-    // What is refused for good, such as by a server that does not know the run any more.
+    // A permanent rejection, for example because the server no longer knows the run.
     if (!(error instanceof ActivityFailure) || run.state.pin === undefined) throw error;
     return failedEnd({ reason: typeOf(error), message: innermost(error) });
   }
   return applyPlan(run);
 }
 
-/** Opens a run: everything that it listens to and says. Must be called before the first await. */
+/** Sets up a run's context, status and handlers. Must be called before the first await. */
 function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext; notices: Notices } {
   const { object, type, isReconcile, createdAt } = input;
   const { workflowId } = workflowInfo();
@@ -132,7 +132,10 @@ function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext;
   return { run, notices };
 }
 
-/** Signals. Anybody who reaches Temporal may send them: they hurry the run, and show how far it is, and decide nothing. */
+/**
+ * Registers the signal handlers. Anyone with access to Temporal can send signals, so they only wake the run and update
+ * its displayed progress. They never drive a decision.
+ */
 function listen(run: RunContext): void {
   const { state, status } = run;
   setHandler(defineSignal(SIGNALS.look), () => {
@@ -140,7 +143,7 @@ function listen(run: RunContext): void {
   });
   setHandler(defineSignal(TF_SIGNALS.granted), async () => {
     state.isGranted = true;
-    // The workspace was away when it was told.
+    // The workspace's workflow was unavailable when the run reported its release.
     if (state.isReleased) await CancellationScope.nonCancellable(() => leaveQueue(run));
   });
   setHandler(defineSignal<[unknown]>(TF_SIGNALS.locked), (said) => {
@@ -161,7 +164,7 @@ function takeTold({ state, status, trouble }: RunContext, { news, waiting }: Ope
     return;
   }
   trouble.end('HostSilent');
-  // What the run itself says of an engine that does not end stays.
+  // Keep the run's own waiting reason for an engine that does not exit.
   if (waiting !== undefined) status.waits(waiting);
   else if (['HostFull', 'NoHost'].includes(status.waitsFor() ?? '')) status.waits(undefined);
 }

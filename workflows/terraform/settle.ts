@@ -8,12 +8,12 @@ import type { OperationEndNews } from './contract-activities.js';
 import { checkSettleOrigin } from './origin.js';
 import { followOperation, followRecord } from './follow.js';
 
-/** Plans that a run may have made. */
+/** The maximum number of plans that a run can have started. */
 const MAX_PLANS = 3;
 
 /**
- * Ends a run that has no workflow any more: what was not begun is revoked, what was is followed to its end, so that its
- * state is saved; then the slot is given back (T16.3).
+ * Ends a run that no longer has a workflow. Operations that have not started are revoked. Started ones are followed
+ * until they end, so that their state is saved. Then the slot is released (T16.3).
  */
 export async function tfSettle(input: TfSettleInput): Promise<TfSettleResult> {
   checkSettleOrigin(input);
@@ -30,7 +30,7 @@ export async function tfSettle(input: TfSettleInput): Promise<TfSettleResult> {
   });
 }
 
-/** How an operation ends; undefined where it was not begun, and never will be. */
+/** Returns how an operation ended, or undefined if it did not start and never will. */
 async function endOf(input: TfSettleInput, operation: string): Promise<OperationEndNews | undefined> {
   const { cluster, closed, times, place } = input;
   const { run } = closed;
@@ -49,7 +49,7 @@ async function endOf(input: TfSettleInput, operation: string): Promise<Operation
   const { tfWatchRecord } = recordActivities(input, 0);
   const { end } = await tfWatchRecord({ run, operation, revision: 0, place: task.place, waitMs: 0 });
   if (end !== undefined) return end;
-  // By the name that its run would have given it: there it may go on already.
+  // Use the workflow ID that the run would have used, because that workflow may already be running.
   return place === undefined
     ? followRecord(task, ignore)
     : followOperation(`${closed.workflowId}/${operation.slice(run.length + 1)}`, task, ignore);
@@ -70,12 +70,12 @@ function wordOf({ how }: ClosedRun): string {
 
 function judge({ closed, former }: TfSettleInput, apply: OperationEndNews | undefined): TfSettleResult {
   const isBegun = apply?.verdict.kind === 'apply';
-  // Whoever made the workspace anew has a workspace without a state: what was done is not in it.
+  // A re-created workspace starts without a state, so it does not include this run's changes.
   const isReplaced = former !== undefined && isBegun;
   const reason = isReplaced ? 'WorkspaceReplaced' : closed.how === 'lost' ? 'RunLost' : 'RunTerminated';
   const what = isReplaced
-    ? `the workspace was deleted and made anew while the run worked on it: what was done is in the state of the former one, uid ${former.uid}, which drover-server keeps; take it over with "drover tf adopt"; the workflow of the run was ${wordOf(closed)}`
-    : `the workflow of the run was ${wordOf(closed)}`;
+    ? `the workspace was deleted and re-created during the run: the changes are in the state of the former workspace, uid ${former.uid}, which drover-server keeps; adopt it with "drover tf adopt"; the run's workflow was ${wordOf(closed)}`
+    : `the run's workflow was ${wordOf(closed)}`;
   if (apply === undefined || apply.verdict.kind !== 'apply')
     return { phase: 'failed', reason, message: `${what}; nothing was applied` };
   const { verdict } = apply.verdict;
@@ -91,10 +91,10 @@ function judge({ closed, former }: TfSettleInput, apply: OperationEndNews | unde
       return {
         phase: 'failed',
         reason,
-        message: `${what}; its apply went on to its end, and its state is saved`,
+        message: `${what}; its apply ran to completion, and the state is saved`,
       };
     case 'failed':
     case 'cancelled':
-      return { phase: 'failed', reason, message: `${what}; its apply has failed: ${verdict.message}` };
+      return { phase: 'failed', reason, message: `${what}; its apply failed: ${verdict.message}` };
   }
 }

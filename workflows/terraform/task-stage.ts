@@ -16,12 +16,12 @@ import type { TaskResult, TaskStage, TfTaskStageInput, TfTimes } from './contrac
 
 const tasksSignal = defineSignal<[TaskResult[]]>(TF_SIGNALS.tasks);
 
-/** Whether nothing more is expected of a task. */
+/** Whether a task has reached a final status. */
 export const isFinal = ({ status }: TaskResult): boolean => status !== 'pending' && status !== 'running';
 
 /**
- * Asks the tasks of one stage, all at once, and waits for their results; the server says when one is over its time (T10.5).
- * A cancel ends what has no result yet.
+ * Calls all tasks of one stage in parallel, and waits for their results. The server decides when a task has timed out
+ * (T10.5). Cancellation ends the tasks that have no result yet.
  */
 export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]> {
   checkTasksOrigin(input);
@@ -33,11 +33,11 @@ export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]
   });
   try {
     await Promise.all(
-      tasks.map(({ name }) => outwardActivities(input, `ask ${name}`).tfSendTask({ run, stage, task: name })),
+      tasks.map(({ name }) => outwardActivities(input, `call ${name}`).tfSendTask({ run, stage, task: name })),
     );
     return await awaitTasks(input, {
       looks: () => looks,
-      // A run that has ended meanwhile needs no news.
+      // The run may have ended in the meantime, in which case it needs no report.
       tell: (results) => void parent.signal(tasksSignal, results).catch(() => undefined),
     });
   } catch (error) {
@@ -48,7 +48,7 @@ export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]
   }
 }
 
-/** The results of a stage are waited for; runs of earlier builds look from time to time. */
+/** Patch: long-poll for a stage's results. Runs from earlier builds poll on a timer. */
 const HEARS_RESULTS = 'hears-task-results';
 
 interface AskedStage {
@@ -59,11 +59,11 @@ interface AskedStage {
 }
 interface Watching {
   looks: () => number;
-  /** Takes results that are news. */
+  /** Called when the results change. */
   tell: (results: TaskResult[]) => void;
 }
 
-/** Waits for the results of a stage until all are final. What is said of a task is heard at once. */
+/** Waits until all results of a stage are final. Changes are received immediately. */
 export async function awaitTasks(input: AskedStage, watching: Watching): Promise<TaskResult[]> {
   if (!patched(HEARS_RESULTS)) return pollTasks(input, watching);
   const { cluster, run, stage, times } = input;
@@ -79,7 +79,7 @@ export async function awaitTasks(input: AskedStage, watching: Watching): Promise
   }
 }
 
-/** Looks at the results of a stage until all are final: soon, then less often, and soon again after something new. */
+/** Polls the results of a stage until all are final. The interval grows, and is reset after each change. */
 async function pollTasks(
   { cluster, run, stage, times }: AskedStage,
   { looks, tell }: Watching,
@@ -96,7 +96,7 @@ async function pollTasks(
       waitMs = times.taskPoll;
       tell(results);
     }
-    await condition(() => looks() > seen, waitMs, { summary: 'waits for results' });
+    await condition(() => looks() > seen, waitMs, { summary: 'waiting for task results' });
     waitMs = Math.min(waitMs * 2, times.maxTaskPoll);
   }
 }

@@ -7,13 +7,13 @@ import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
 import type { RunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
-/** A workspace without a workflow has one again soon. */
+/** The retry delay while the workspace has no workflow. It gets a new one soon. */
 const AWAY_MS = 5000;
 
-/** Times that a run asks for its turn before its history is begun anew. */
+/** The number of requests for a turn before the run continues as new. */
 const MAX_ASKS = 500;
 
-/** Continues as new, unless its turn has come meanwhile: a run that waits has nothing that it would lose. */
+/** Continues as new, unless the turn has been granted in the meantime. A waiting run has no state to lose. */
 function goOnAsNew({ input, status, state, isCancelled }: RunContext): Promise<void> {
   return status.alone(async () => {
     await condition(allHandlersFinished);
@@ -21,7 +21,7 @@ function goOnAsNew({ input, status, state, isCancelled }: RunContext): Promise<v
   });
 }
 
-/** Asks the workspace for a turn until it has one, and pins what the run is to do (T3.5, T5.1). */
+/** Requests a turn from the workspace until it is granted, and then pins the run (T3.5, T5.1). */
 export async function takeTurn(run: RunContext): Promise<RunEnd | undefined> {
   const { input, times, status, state } = run;
   const bridge = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
@@ -33,15 +33,15 @@ export async function takeTurn(run: RunContext): Promise<RunEnd | undefined> {
     if (told.kind === 'gone')
       return failedEnd({
         reason: 'WorkspaceGone',
-        message: `there is no workspace "${input.workspace.name}" any more`,
+        message: `workspace "${input.workspace.name}" no longer exists`,
       });
     if (told.kind === 'away')
       status.waits({
         reason: 'WorkspaceNotReady',
-        message: `nobody looks after workspace "${input.workspace.name}" now; see its Ready condition`,
+        message: `workspace "${input.workspace.name}" has no running workflow; see its Ready condition`,
       });
     const ms = told.kind === 'away' ? Math.min(AWAY_MS, times.enqueue) : times.enqueue;
-    await condition(() => state.isGranted || run.isCancelled(), ms, { summary: 'waits for its turn' });
+    await condition(() => state.isGranted || run.isCancelled(), ms, { summary: 'waiting for its turn' });
   }
   if (run.isCancelled()) return cancelledEnd(run);
   status.waits(undefined);
@@ -62,8 +62,8 @@ const FIRST_WAIT_MS = 500;
 const USER_WAIT_MS = 15_000;
 
 /**
- * Takes the slot. A person's engine that has it is waited for as long as lockTimeout says (T3.3); whatever else holds it
- * ends by itself, or by somebody who is named. The answer is always waited for: the slot may have been taken.
+ * Acquires the slot. If a user's engine holds it, waits up to lockTimeout (T3.3). Any other holder either releases it
+ * by itself or is named in the status. The activity is always awaited, because it may have acquired the slot.
  */
 async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
   const { input, times, status, state } = run;
@@ -84,7 +84,7 @@ async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
     if (leftMs <= 0) return failedEnd({ reason: 'StateLocked', message: answer.message });
     const { looks } = state;
     await condition(() => run.isCancelled() || state.looks > looks, Math.min(waitMs, leftMs), {
-      summary: 'waits for the slot',
+      summary: 'waiting for the slot',
     });
     const maxMs = answer.by === 'user' ? Math.max(USER_WAIT_MS, lockTimeoutMs / 100) : times.enqueue;
     waitMs = Math.min(waitMs * 2, maxMs);
@@ -92,9 +92,10 @@ async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
 }
 
 /**
- * Gives the slot back. The server keeps it while an apply is under way, and is asked until it is not.
+ * Releases the slot. The server rejects this while an apply is in progress, so the request is retried until the apply
+ * ends.
  *
- * @returns why it does not take it, where that is for good: then the run does not have it any more
+ * @returns the reason for a permanent rejection, which means that the run no longer holds the slot
  */
 export async function giveBack(slot: {
   cluster: string;
@@ -111,10 +112,10 @@ export async function giveBack(slot: {
   }
 }
 
-/** Tells the workspace that the run has given back what it had, or waits no longer. */
+/** Notifies the workspace that the run has released its turn or stopped waiting. */
 export async function leaveQueue({ input, self, state }: RunContext): Promise<void> {
   if (!state.hasAsked) return;
   const { tfTellWorkspace } = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
-  // A workspace whose workflow is away builds its queue anew, from the runs that there are.
+  // If the workspace has no workflow now, its next one rebuilds the queue from the existing runs.
   await tfTellWorkspace({ object: input.object, signal: state.isGranted ? 'released' : 'leave', run: self });
 }

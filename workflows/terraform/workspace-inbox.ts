@@ -12,40 +12,43 @@ import type { ClosedRun, QueuedRun, QueueView, RequestNotice, RequestOutcome } f
 import { viewOf } from './queue.js';
 import type { Hold, Queue } from './queue.js';
 
-/** What has come to a workspace. Anybody may send it: it changes an order, and grants nothing. */
+/** A message to a workspace. Anyone can send one, so it only affects ordering and never grants anything. */
 export type Mail =
-  /** `ahead`: older runs that wait, and may not have asked yet. */
+  /** `ahead` lists older waiting runs that may not have requested a turn yet. */
   | { kind: 'enqueue'; run: QueuedRun; ahead?: QueuedRun[] }
-  /** It waits no longer, or has given back what it had. */
+  /** The run has stopped waiting, or has released its turn. */
   | { kind: 'gone'; run: string }
   | { kind: 'closed'; closed: ClosedRun }
-  /** Something may have changed in the store. */
+  /** Refresh, because the store may have changed. */
   | { kind: 'look' };
 
-/** What the handlers need of a workspace that is open. */
+/** What the handlers need from an initialized workspace. */
 export interface InboxOf {
   queue: () => Queue;
   hold: () => Hold;
   request: (id: string) => Promise<RequestOutcome>;
 }
 
-/** Takes what comes in until the workspace has time for it. */
+/** Buffers messages until the workspace's main loop processes them. */
 export interface Inbox {
   open: (of: InboxOf) => void;
   put: (mail: Mail) => void;
   take: () => Mail[];
-  /** The list itself, which grows by what comes. */
+  /** Returns the live array, which grows as messages arrive. */
   list: () => Mail[];
-  /** Whether the workspace has something to do. */
+  /** Whether the workspace has work to do. */
   hasMail: () => boolean;
-  /** Has it look at itself once more. */
+  /** Triggers another pass of the main loop. */
   wake: () => void;
 }
 
 const queueQuery = defineQuery<QueueView>(QUEUE_QUERY);
 const requestUpdate = defineUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDATE);
 
-/** Listens. Call it before the first await: what comes before the workspace is open waits for it. */
+/**
+ * Registers the handlers. Call it before the first await. Messages that arrive before the workspace is initialized are
+ * buffered.
+ */
 export function openInbox(): Inbox {
   let mails: Mail[] = [];
   let isAwake = false;
@@ -79,7 +82,7 @@ export function openInbox(): Inbox {
     {
       validator: (notice: unknown) => {
         if (!isObject(notice) || typeof notice.id !== 'string' || notice.id === '')
-          throw new Error('a request needs the id of its record');
+          throw new Error('a request must have the ID of its record');
       },
     },
   );

@@ -1,4 +1,4 @@
-/** Runs whose workflow is no more (T16.3). */
+/** Handles runs whose workflow has closed or no longer exists (T16.3). */
 import {
   ActivityFailure,
   CancellationScope,
@@ -17,7 +17,7 @@ import type { tfSettle } from './settle.js';
 import { AGAIN_MS, drop, look } from './workspace-state.js';
 import type { Workspace } from './workspace-state.js';
 
-/** Looks what is left of a run whose workflow is said to be no more, and settles what it has begun. */
+/** Verifies a report that a run's workflow has closed, and settles the operations that the run started. */
 export async function settleClosed(workspace: Workspace, closed: ClosedRun): Promise<void> {
   const { bridge, entity, queue, settling } = workspace;
   if (settling.has(closed.run)) return;
@@ -45,7 +45,7 @@ export async function settleClosed(workspace: Workspace, closed: ClosedRun): Pro
     }),
     times: { ...TF_TIMES, ...entity.desired().spec.times },
   };
-  // A run that had no turn has begun nothing, and is ended without looking for it.
+  // A run that never had a turn has started nothing, so it is ended without checking its operations.
   settle(workspace, input, hasSlot || former !== undefined || hasTurn(queue, closed.run)).catch(
     (error: unknown) => {
       if (!isCancellation(error)) throw error;
@@ -62,36 +62,36 @@ async function settle(workspace: Workspace, input: TfSettleInput, hasBegun: bool
           executeChild<typeof tfSettle>(TF_WORKFLOWS.settle, {
             workflowId: childIds.settle(workflowId),
             args: [input],
-            staticSummary: cutSummary(`settles ${name}`),
+            staticSummary: cutSummary(`settle ${name}`),
           }),
         )
       : {
           phase: 'failed' as const,
           reason: input.closed.how === 'lost' ? 'RunLost' : 'RunTerminated',
-          message: 'the workflow of the run ended while it waited for its turn; nothing was done',
+          message: 'the run\'s workflow ended while it was queued; nothing was done',
         };
     const { namespace } = entity.identity;
     await bridge.tfEndRun(entity.say({ run: { namespace, name, uid: run }, ...result }));
     inbox.put({ kind: 'gone', run });
     inbox.put({ kind: 'look' });
   } catch (error) {
-    // It goes on after all, or is gone.
+    // The run is still alive after all, or no longer exists.
     if (error instanceof ActivityFailure) return;
     const mayAgain =
       error instanceof WorkflowExecutionAlreadyStartedError || error instanceof ChildWorkflowFailure;
     if (!mayAgain) throw error;
-    // An earlier epoch's has not ended yet, or somebody has ended this one: it is begun anew.
-    await condition(() => false, AGAIN_MS, { summary: 'settles it anew' });
+    // An earlier epoch's settle workflow is still running, or this one was closed externally. Try again.
+    await condition(() => false, AGAIN_MS, { summary: 'waiting to settle again' });
     inbox.put({ kind: 'closed', closed: input.closed });
   } finally {
     settling.delete(run);
   }
 }
 
-/** A plan that has begun is stopped, not awaited; epochs of earlier builds await it. */
+/** Patch: stop started plans instead of waiting for them. Epochs from earlier builds wait. */
 const STOPS_PLANS = 'stops-plans-of-closed-runs';
 
-/** Has the plans of a run stopped while it is settled: nobody wants them any more. Its apply is awaited (T16.3). */
+/** Stops a run's plans while it is being settled, since they are no longer needed. Its apply is awaited (T16.3). */
 async function stopping<T>(
   { bridge, entity }: Workspace,
   { closed, times }: TfSettleInput,
@@ -102,14 +102,14 @@ async function stopping<T>(
   await stop('interrupt');
   const scope = new CancellationScope();
   const killing = scope.run(async () => {
-    await condition(() => false, times.kill, { summary: 'waits for interrupted plans' });
+    await condition(() => false, times.kill, { summary: 'waiting for interrupted plans' });
     await CancellationScope.nonCancellable(() => stop('kill'));
   });
   try {
     return await work();
   } finally {
     scope.cancel();
-    // A kill under way is awaited; one that fails says no more than that nothing is left to be killed.
+    // Wait for a kill in flight. A failure only means that there is nothing left to kill.
     await killing.catch(() => undefined);
   }
 }

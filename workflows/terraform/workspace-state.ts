@@ -1,4 +1,4 @@
-/** A workspace as its workflow sees it, and what keeps it from granting. */
+/** The workflow's in-memory view of a workspace, and the conditions that block grants. */
 import { now } from '../core/outcome.js';
 import type { bridgeActivities } from '../core/bridge-activities.js';
 import type { Entity } from '../core/entity.js';
@@ -9,24 +9,24 @@ import { without } from './queue.js';
 import type { Hold, Queue } from './queue.js';
 import type { Inbox, Mail } from './workspace-inbox.js';
 
-/** What one run of the workflow hands to the next. */
+/** State carried over continue-as-new. `mail` holds the unprocessed inbox messages. */
 export interface WorkspaceCarried {
   queue: Queue;
   mail: Mail[];
   lastDriftMs?: number;
 }
 
-/** How often the queue of a workspace with runs is compared with what there is. */
+/** How often a busy workspace's queue is reconciled with the cluster and the store. */
 const LOOK_MS = 600_000;
-/** Of one without. */
+/** The same interval for an idle workspace. */
 const IDLE_MS = 86_400_000;
-/** Before a run is settled anew. */
+/** The delay before settling a run again. */
 export const AGAIN_MS = 30_000;
 
-/** The workflow of a workspace. */
+/** The long-lived object handle of a workspace's workflow. */
 export type WorkspaceEntity = Entity<WorkspaceDesired, WorkspaceCarried, TfWorkspaceUpdate>;
 
-/** What the parts of a workspace share. Changed in place. */
+/** The context shared by all parts of a workspace's workflow. Mutated in place. */
 export interface Workspace {
   entity: WorkspaceEntity;
   inbox: Inbox;
@@ -36,21 +36,21 @@ export interface Workspace {
   lookedAt: number;
   /** Runs that are being settled. */
   settling: Set<string>;
-  /** When a run was last found to have the slot and nobody to give it back. */
+  /** When each run was last found holding the slot with no workflow to release it. */
   lostAt: Map<string, number>;
-  /** What runs that wait were told last. */
+  /** The last reason that was sent to each waiting run. */
   told: Map<string, string>;
   grants: number;
-  /** Signals on their way. */
+  /** The number of signals in flight. */
   sending: number;
   lastDriftMs: number | undefined;
   nextDriftMs: number | undefined;
-  /** Of the schedule that the next check follows. */
+  /** The serialized schedule from which `nextDriftMs` was computed. */
   driftSchedule: string;
   waiting: (Waiting & { since: string }) | undefined;
 }
 
-/** After so long the workspace looks at itself, whatever comes. */
+/** Returns the interval at which the workspace is refreshed even without messages. */
 export function lookMs({ entity, found, queue }: Workspace): number {
   const isIdle = queue.current === undefined && queue.planning.length + queue.waiting.length === 0;
   const isFree =
@@ -58,7 +58,7 @@ export function lookMs({ entity, found, queue }: Workspace): number {
   return isIdle && isFree ? IDLE_MS : LOOK_MS;
 }
 
-/** Compares with what there is: what holds the slot, and which runs are not over (T3.5). */
+/** Reconciles the queue with the current slot holder and the unfinished runs (T3.5). */
 export async function look(workspace: Workspace): Promise<void> {
   const { bridge, entity, settling } = workspace;
   const found = await bridge.tfLookAtWorkspace(entity.say(null));
@@ -72,7 +72,7 @@ export async function look(workspace: Workspace): Promise<void> {
   settleLost(workspace);
 }
 
-/** Has a run settled that holds the slot and that nobody else would tell of (T3.4, T16.3). */
+/** Schedules settling for a run that holds the slot and that nothing else would report (T3.4, T16.3). */
 export function settleLost({ found: { lost }, settling, inbox, lostAt }: Workspace): void {
   if (lost === undefined || settling.has(lost.run)) return;
   if (Date.now() - (lostAt.get(lost.run) ?? 0) < AGAIN_MS) return;
@@ -80,13 +80,13 @@ export function settleLost({ found: { lost }, settling, inbox, lostAt }: Workspa
   inbox.put({ kind: 'closed', closed: lost });
 }
 
-/** Lets go of a run. */
+/** Removes a run from the queue. */
 export function drop(workspace: Workspace, run: string): void {
   workspace.queue = without(workspace.queue, run);
   workspace.told.delete(run);
 }
 
-/** What holds the whole queue back. */
+/** Returns the constraints that apply to the whole queue. */
 export function holdOf({ entity, found }: Workspace): Hold {
   const { locked, maxConcurrentPlans } = entity.desired().spec;
   return {
@@ -97,7 +97,7 @@ export function holdOf({ entity, found }: Workspace): Hold {
   };
 }
 
-/** What keeps a workspace from granting, or from going. */
+/** Returns why a workspace cannot grant turns, or cannot be deleted. */
 export function holdReason(workspace: Workspace): Waiting | undefined {
   const { entity, found } = workspace;
   const { locked, blocked, isRecovering } = holdOf(workspace);
@@ -105,7 +105,7 @@ export function holdReason(workspace: Workspace): Waiting | undefined {
   if (locked !== undefined)
     return {
       reason: 'Locked',
-      message: `nothing is granted${locked.reason === '' ? '' : `: ${locked.reason}`}`,
+      message: `no runs can start${locked.reason === '' ? '' : `: ${locked.reason}`}`,
     };
   if (blocked !== undefined) return blocked;
   if (isRecovering)
@@ -122,21 +122,20 @@ export function deletionHold({ queue, found, entity }: Workspace): Waiting | und
   if (first !== undefined)
     return {
       reason: 'DeletionBlocked',
-      message: `it is deleted once its runs are over, such as "${first.name}"`,
+      message: `the workspace will be deleted once its runs have finished, such as "${first.name}"`,
     };
   const resources = found.state?.resourceCount ?? 0;
   if (resources === 0 || entity.desired().spec.deletionPolicy === 'Orphan') return undefined;
   return {
     reason: 'DeletionBlocked',
-    message: `its state has ${resources} resources: destroy them by a run with isDestroy, or set deletionPolicy to Orphan`,
+    message: `its state has ${resources} resources: destroy them with an isDestroy run, or set deletionPolicy to Orphan`,
   };
 }
 
-/** Whether nothing keeps it from going. */
 export const isFree = (workspace: Workspace): boolean =>
   deletionHold(workspace) === undefined && workspace.settling.size === 0;
 
-/** Takes over why it waits. */
+/** Records why the workspace is waiting. */
 export function showHold(workspace: Workspace): void {
   const why = holdReason(workspace);
   const { waiting } = workspace;
@@ -145,7 +144,7 @@ export function showHold(workspace: Workspace): void {
   else workspace.waiting = { ...why, since: waiting.since };
 }
 
-/** What it says of itself. */
+/** Builds the workspace's status update. */
 export function updateOf({ queue, found, entity, waiting }: Workspace): TfWorkspaceUpdate {
   return {
     ...(found.slot.held?.kind === 'recovery' && { state: 'needs_reconcile' }),

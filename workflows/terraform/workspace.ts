@@ -18,8 +18,8 @@ const MAX_GRANTS = 500;
 const MIRROR = { debounceMs: 50, intervalMs: 500 };
 
 /**
- * Looks after one workspace: says whose turn it is (T3.2), settles runs that were lost (T16.3), and has drift looked for
- * (T13). It only orders: what counts is the slot, which the server gives.
+ * Manages one workspace: decides whose turn it is (T3.2), settles lost runs (T16.3) and schedules drift checks (T13).
+ * It only orders runs. The slot, which the server grants, is authoritative.
  */
 export async function tfWorkspace(
   input: EntityInput<WorkspaceDesired, WorkspaceCarried>,
@@ -51,7 +51,7 @@ export async function tfWorkspace(
     }
     if (mayCarryOn(workspace)) {
       const { queue, lastDriftMs } = workspace;
-      // The very list: what comes until the end goes along.
+      // Pass the live array, so that messages that arrive before the handover are carried too.
       const mail = inbox.list();
       await entity.carryOn({ queue, mail, ...(lastDriftMs !== undefined && { lastDriftMs }) });
     }
@@ -104,7 +104,7 @@ async function open(
   return workspace;
 }
 
-/** One turn: takes over what has come, looks where that is due, and gives turns. */
+/** One pass of the main loop: processes messages, refreshes if that is due, and grants turns. */
 async function goOn(workspace: Workspace): Promise<void> {
   const { inbox, entity } = workspace;
   let mustLook = Date.now() - workspace.lookedAt >= lookMs(workspace);
@@ -143,18 +143,18 @@ async function goOn(workspace: Workspace): Promise<void> {
 
 function mayCarryOn({ entity, grants, settling, inbox, sending }: Workspace): boolean {
   const isDue = entity.isLong() || grants >= (entity.desired().spec.maxGrants ?? MAX_GRANTS);
-  // Who is settled tells this run of the workflow how it went.
+  // Settle workflows report their results to this Temporal run, so wait for them.
   return isDue && settling.size === 0 && sending === 0 && !inbox.hasMail();
 }
 
 function enqueue(workspace: Workspace, run: QueuedRun): void {
   if (hasTurn(workspace.queue, run.run)) tellGranted(workspace, run);
   workspace.queue = enqueued(workspace.queue, run);
-  // It asks again because it may not have heard why it waits.
+  // The run may be asking again because it never received the reason why it is waiting.
   workspace.told.delete(run.run);
 }
 
-/** Tells a run that it is its turn. One that cannot be told has no workflow any more. */
+/** Signals a run that it has its turn. If the signal fails, the run no longer has a workflow. */
 function tellGranted(workspace: Workspace, run: QueuedRun): void {
   workspace.sending += 1;
   getExternalWorkflowHandle(run.workflowId)
@@ -170,18 +170,18 @@ function tellGranted(workspace: Workspace, run: QueuedRun): void {
     .catch(() => undefined);
 }
 
-/** Tells a run why it waits, where that is another reason than before. */
+/** Signals a run why it is waiting, if the reason has changed. */
 function tellWaiting(workspace: Workspace, run: QueuedRun): void {
   const why = whyWaiting(workspace.queue, holdOf(workspace), run);
   if (workspace.told.get(run.run) === why.reason) return;
   workspace.told.set(run.run, why.reason);
   getExternalWorkflowHandle(run.workflowId)
     .signal(TF_SIGNALS.locked, why)
-    // One that has ended meanwhile is found by its turn.
+    // A run that has ended in the meantime is detected when its turn comes.
     .catch(() => undefined);
 }
 
-/** Has drift looked for when it is time (T13.1). Whether it is done is for the bridge to say (T13.2). */
+/** Requests a drift check when one is due (T13.1). The bridge decides whether it runs (T13.2). */
 async function checkDrift(workspace: Workspace): Promise<void> {
   const { entity, bridge, lastDriftMs } = workspace;
   const { drift } = entity.desired().spec;
