@@ -112,7 +112,7 @@ export function whyWaiting(queue: Queue, hold: Hold, run: QueuedRun): Waiting {
   const { current } = queue;
   return {
     reason: 'Queued',
-    message: current === undefined ? 'waits for its turn' : `run "${current.name}" has its turn`,
+    message: current === undefined ? 'waiting for its turn' : `run "${current.name}" is in progress`,
   };
 }
 
