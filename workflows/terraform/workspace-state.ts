@@ -111,7 +111,7 @@ export function holdReason(workspace: Workspace): Waiting | undefined {
   if (isRecovering)
     return {
       reason: 'NeedsReconcile',
-      message: found.slot.held?.reason ?? 'how the last apply ended is not known',
+      message: found.slot.held?.reason ?? 'the outcome of the last apply is unknown',
     };
   return undefined;
 }
