@@ -7,13 +7,13 @@ import type { CallOptions } from './types.js';
 
 /** A call in progress. */
 export interface Call {
-  /** Its reason is a DroverError. */
+  /** Aborts with a DroverError as its reason. */
   signal: AbortSignal;
   /** Releases the timer, the listener and any open request. */
   end(): void;
 }
 
-/** @param what the call in messages, such as `watch of execution shop/first` */
+/** @param what describes the call in error messages, such as `watch of execution shop/first` */
 export function beginCall(what: string, { signal, timeoutMs }: CallOptions): Call {
   if (timeoutMs !== undefined && !(timeoutMs > 0))
     throw new DroverError('Invalid', `timeoutMs is ${timeoutMs}; pass a positive number, or omit it`);
@@ -67,7 +67,6 @@ export async function untilAborted<T>(signal: AbortSignal, work: () => Promise<T
   }
 }
 
-/** Converts any error of a request. */
 export function toDroverError(error: unknown): DroverError {
   if (error instanceof DroverError) return error;
   const message = errorMessage(error);
@@ -80,7 +79,7 @@ function classify(status: number, reason: string): DroverErrorCode {
   if (reason === 'AlreadyExists' || reason === 'NotFound') return reason;
   if (status === 0) return 'Unreachable';
   if (status === 401 || reason === 'Forbidden' || reason === 'NotAuthorized') return 'Forbidden';
-  // Admission responds with 403 also when permissions are not the cause.
+  // Admission webhooks also respond with 403 when they reject a request for reasons other than permissions.
   if (status === 403) return 'Refused';
   return status === 400 || status === 422 ? 'Invalid' : 'ApiError';
 }

@@ -11,7 +11,7 @@ export interface Connection {
   namespace: string;
 }
 
-/** Reads the credentials. It makes no request. */
+/** Loads the credentials without contacting the cluster. */
 export function connect({ kubeconfig, context, namespace }: ClientOptions): Connection {
   if (kubeconfig === undefined && context !== undefined)
     throw new DroverError('InvalidConfig', `context "${context}" needs a kubeconfig; pass the path of one`);

@@ -4,7 +4,7 @@ export type DroverErrorCode =
   | 'InvalidConfig'
   /** An argument is wrong. */
   | 'Invalid'
-  /** Admission has refused the request, for example because the plan does not exist. See `reason`. */
+  /** Admission rejected the request, for example because the plan does not exist. See `reason`. */
   | 'Refused'
   /** The state of the execution does not allow the call, for example a revert of a running execution. */
   | 'InvalidState'
@@ -20,7 +20,7 @@ export type DroverErrorCode =
   /** Any other failure, such as missing CRDs or an unavailable webhook. */
   | 'ApiError';
 
-/** The error of every call of the client. */
+/** The error that every client method throws. */
 export class DroverError extends Error {
   override readonly name = 'DroverError';
   readonly code: DroverErrorCode;

@@ -1,4 +1,4 @@
-/** The calls of the client that return after one or two requests. */
+/** Client methods that return after one or two requests. */
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { MAX_COMMENT, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';

@@ -10,7 +10,7 @@ export interface ClientOptions {
   namespace?: string | undefined;
 }
 
-/** Limits on one call. Neither cancels a run. */
+/** Limits for a single call. Neither of them cancels the run. */
 export interface CallOptions {
   /** Ends the call with the error code `Aborted`. */
   signal?: AbortSignal | undefined;
@@ -76,9 +76,9 @@ export type StepPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Skippe
 export interface Progress<Phase> {
   readonly name: string;
   readonly phase: Phase;
-  /** A stable CamelCase reason, for programs. */
+  /** A stable, machine-readable CamelCase reason. */
   readonly reason: string | undefined;
-  /** An explanation, for people. */
+  /** A human-readable explanation. */
   readonly message: string | undefined;
   /** RFC 3339. */
   readonly startTime: string | undefined;
@@ -86,7 +86,7 @@ export interface Progress<Phase> {
   readonly completionTime: string | undefined;
 }
 
-/** A DRPlanExecution at one moment. */
+/** A point-in-time view of a DRPlanExecution. */
 export interface Execution extends Progress<ExecutionPhase> {
   readonly namespace: string;
   readonly uid: string;
@@ -95,7 +95,7 @@ export interface Execution extends Progress<ExecutionPhase> {
   /** Whether the phase is Succeeded, Failed or Cancelled. */
   readonly finished: boolean;
   readonly stages: readonly Stage[];
-  /** Set if the status was too large: which details are missing from `stages`. */
+  /** Set if the status was too large. Describes which details are missing from `stages`. */
   readonly omitted: string | undefined;
   readonly pendingApprovals: readonly Approval[];
   /** Name of the execution that has reverted this one. */
@@ -133,7 +133,7 @@ export interface Answer {
   readonly verified: boolean;
 }
 
-/** A name in the client's namespace, or an execution that the client returned. The latter never matches a namesake. */
+/** A name in the client's namespace, or an execution that the client returned. The latter is also matched by UID. */
 export type ExecutionRef = string | Pick<Execution, 'name' | 'namespace' | 'uid'>;
 
 /** Runs DR plans. Every method fails with a `DroverError`. */

@@ -1,4 +1,4 @@
-/** Writes an archive as a tar file, one entry after the other, without holding more than one. */
+/** Streams a backup archive as a tar file, holding only one entry in memory at a time. */
 import { createHash } from 'node:crypto';
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -6,26 +6,25 @@ import { pack } from 'tar-stream';
 import { FORMAT, MANIFEST } from './manifest.js';
 import type { About, EntryRecord, Manifest } from './manifest.js';
 
-/** An archive that is being written. */
 export interface ArchiveWriter {
   /**
-   * Adds objects of one sort as an entry of their own: a line of JSON each.
+   * Adds objects of one category as a new entry, one JSON line per object.
    *
-   * @param sort such as `drplans`: the folder of the entry
-   * @throws what the stream throws, such as a full disk
+   * @param category the entry's directory, such as `drplans`
+   * @throws any error of the stream, such as a full disk
    */
   add(sort: string, objects: readonly unknown[]): Promise<void>;
-  /** Adds the manifest, and waits until all is written. */
+  /** Adds the manifest and waits until everything is written. */
   finish(about: About): Promise<{ manifest: Manifest; bytes: number; sha256: string }>;
 }
 
 const MODE = 0o600;
 
 /**
- * Begins an archive.
+ * Starts writing an archive.
  *
- * @param options.time of all entries
- * @param options.keepOpen whether the stream is somebody else's to end, as standard output is
+ * @param options.time modification time of all entries
+ * @param options.keepOpen leaves the stream open at the end, as needed for standard output
  */
 export function createArchiveWriter(
   to: Writable,
@@ -45,7 +44,7 @@ export function createArchiveWriter(
     }
   }
   const written = pipeline(content, to, { end: !keepOpen });
-  // Waited for at the end; a failure before then ends the entry that is being written.
+  // `written` is awaited in `finish`. An earlier failure rejects the entry that is being written.
   const failed = written.then(() => new Promise<never>(() => undefined));
   failed.catch(() => undefined);
 

@@ -1,4 +1,4 @@
-/** Reads an archive: the whole of it is checked before anything in it is used. */
+/** Reads a backup archive. The whole file is verified before any of its content is used. */
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
@@ -8,48 +8,48 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { MANIFEST, readManifest } from './manifest.js';
 import type { EntryRecord, Manifest } from './manifest.js';
 
-/** An archive that is whole and unaltered. */
+/** An archive that was verified to be complete and unmodified. */
 export interface Archive {
   manifest: Manifest;
-  /** Bytes of the file, and their SHA-256. */
+  /** Size of the file. `sha256` is its checksum. */
   bytes: number;
   sha256: string;
-  /** How many objects of a sort it holds. */
+  /** Returns the number of objects in a category. */
   count(sort: string): number;
   /**
-   * Objects of a sort, in the order in which they were written; one entry of them is held at a time.
+   * Yields the objects of a category in the order they were written, holding one entry in memory at a time.
    *
-   * @throws BrokenArchive where the file was changed since it was opened
+   * @throws InvalidArchiveError if the file changed after it was opened
    */
   objects<T extends object = KubeObject>(sort: string): AsyncGenerator<T>;
   close(): Promise<void>;
 }
 
-/** The file is no archive, or not as it was written. The message completes "FILE is not a usable backup: …". */
+/** The file is not an archive, or is corrupted. The message completes "FILE is not a usable backup: …". */
 export class BrokenArchive extends Error {
   override readonly name = 'BrokenArchive';
 }
 
-/** Bounds what a made-up file makes this program hold. */
+/** Limits the memory that a crafted file can make the CLI allocate. */
 const MAX_MANIFEST_BYTES = 256 * 1024 * 1024;
 const BLOCK = 512;
 const CHUNK = 256 * 1024;
 
-/** An entry as it stands in the file. */
+/** An entry as found in the file. */
 interface Found {
   name: string;
-  /** Where its content begins. */
+  /** Byte offset of its content. */
   at: number;
   bytes: number;
   sha256: string;
 }
 
 /**
- * Opens an archive and checks all of it against its manifest.
+ * Opens an archive and verifies it against its manifest.
  *
- * @param onProgress called with how many bytes were read, now and then
- * @throws BrokenArchive when it was cut or altered, or is something else
- * @throws Error of the file system when it cannot be read
+ * @param onProgress called periodically with the number of bytes read
+ * @throws InvalidArchiveError if the file is truncated, modified or not an archive
+ * @throws a file system error if the file cannot be read
  */
 export async function openArchive(
   path: string,
@@ -79,7 +79,6 @@ export async function openArchive(
   }
 }
 
-/** Reads the file from its beginning to its end. */
 async function survey(
   file: FileHandle,
   onProgress: (bytes: number) => void,
@@ -104,13 +103,13 @@ async function survey(
 
   const entries: Found[] = [];
   let text: Buffer | undefined;
-  // Where the header of the next entry is: names are short, so each has one block of it.
+  // Offset of the next entry's header. Names are short, so each header is exactly one block.
   let at = 0;
   try {
     for await (const entry of tar) {
       const { name, size, type } = entry.header;
-      if (text !== undefined) throw new BrokenArchive(`something stands behind its ${MANIFEST}`);
-      if (type !== 'file') throw new BrokenArchive(`"${name}" in it is no file`);
+      if (text !== undefined) throw new BrokenArchive(`it has entries after ${MANIFEST}`);
+      if (type !== 'file') throw new BrokenArchive(`entry "${name}" is not a regular file`);
       if (name === MANIFEST && size > MAX_MANIFEST_BYTES)
         throw new BrokenArchive(`its ${MANIFEST} is too large`);
       const hash = createHash('sha256');
@@ -125,10 +124,10 @@ async function survey(
     }
   } catch (error) {
     if (error instanceof BrokenArchive) throw error;
-    throw new BrokenArchive(`it was cut, or is no tar file (${messageOf(error)})`, { cause: error });
+    throw new BrokenArchive(`it is truncated or is not a tar file (${messageOf(error)})`, { cause: error });
   }
   await feeding;
-  if (text === undefined) throw new BrokenArchive(`it was cut: it has no ${MANIFEST}, which comes last`);
+  if (text === undefined) throw new BrokenArchive(`it is truncated: its last entry, ${MANIFEST}, is missing`);
   let manifest: Manifest;
   try {
     manifest = readManifest(text.toString('utf8'));
@@ -138,19 +137,19 @@ async function survey(
   return { entries, manifest, bytes, sha256: whole.digest('hex') };
 }
 
-/** Where each entry begins, if the file has exactly what its manifest says. */
+/** Verifies that the file has exactly the entries in its manifest, and returns the offset of each. */
 function match(found: readonly Found[], { entries }: Manifest): Map<string, number> {
   const byName = new Map(found.map((entry) => [entry.name, entry]));
   const named = new Set(entries.map(({ name }) => name));
   const more = found.find(({ name }) => !named.has(name));
   if (more !== undefined)
-    throw new BrokenArchive(`it holds "${more.name}", which its ${MANIFEST} does not name`);
-  if (byName.size !== found.length) throw new BrokenArchive('it holds an entry twice');
+    throw new BrokenArchive(`it contains "${more.name}", which is not listed in ${MANIFEST}`);
+  if (byName.size !== found.length) throw new BrokenArchive('it contains a duplicate entry');
   for (const { name, bytes, sha256 } of entries) {
     const entry = byName.get(name);
     if (entry === undefined) throw new BrokenArchive(`"${name}" is missing`);
     if (entry.bytes !== bytes || entry.sha256 !== sha256)
-      throw new BrokenArchive(`"${name}" was altered: its SHA-256 is not the one in ${MANIFEST}`);
+      throw new BrokenArchive(`"${name}" was modified: its SHA-256 does not match ${MANIFEST}`);
   }
   return new Map(found.map(({ name, at }) => [name, at]));
 }
@@ -159,7 +158,7 @@ async function readObjects<T>(file: FileHandle, entry: EntryRecord, at: number):
   const data = Buffer.alloc(entry.bytes);
   const { bytesRead } = await file.read(data, 0, entry.bytes, at);
   const sha256 = createHash('sha256').update(data.subarray(0, bytesRead)).digest('hex');
-  if (sha256 !== entry.sha256) throw new BrokenArchive(`"${entry.name}" was altered while it was read`);
+  if (sha256 !== entry.sha256) throw new BrokenArchive(`"${entry.name}" was modified while it was being read`);
   return data
     .toString('utf8')
     .split('\n')

@@ -1,4 +1,4 @@
-/** What goes into a backup, in the order in which it is read. */
+/** Reads the objects that make up a backup. */
 import { API_VERSION, LABELS, PRIOR_STATE_TYPE } from '../../../../api/core/group.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
@@ -11,19 +11,20 @@ import { withoutManagedFields } from '../../core/output.js';
 import { ENTRIES } from './manifest.js';
 import type { Manifest } from './manifest.js';
 
-/** Objects that become an entry of the archive. */
+/** The objects of one archive entry. */
 export interface Chunk {
   sort: string;
   objects: KubeObject[];
 }
 
 /**
- * Reads all of it, page by page. Kinds come in the reverse order of their table: an execution before its plan, so that
- * a plan is never older than its executions and says rather too much than too little. What executions refer to comes last.
+ * Reads all objects to back up, page by page. Kinds are read in reverse order, executions before plans, so that a plan
+ * is never older than its executions: its history may list too many runs, but never too few. Objects that executions
+ * refer to are read last.
  *
- * @param options.namespace of the installation, whose claim is read
- * @param options.withSecrets whether prior state is read; the ring is not read here
- * @throws KubeError, 403 without the right to read something
+ * @param options.namespace the installation namespace, from which the claim ConfigMap is read
+ * @param options.withSecrets whether to read prior state; the keyring is read elsewhere
+ * @throws KubeError, with code 403 if a read permission is missing
  */
 export async function* collect(
   kube: KubeClient,
@@ -53,7 +54,7 @@ async function* pagesOf(
 ): AsyncGenerator<Chunk> {
   const pages: AsyncGenerator<KubeList<KubeObject>> = listPages(kube, type, selection);
   for await (const { items } of pages) {
-    // What is being deleted is to be gone.
+    // Terminating objects must not come back in a restore.
     const objects = items
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .map((item) => withoutManagedFields({ ...type, ...item }));
@@ -61,15 +62,15 @@ async function* pagesOf(
   }
 }
 
-/** What a backup tells of the runs that it has passed. */
+/** Information about the runs in a backup, for its manifest. */
 export interface RunsSeen {
   live: Manifest['live'];
   namespaceIds: Set<string>;
-  /** Name of the Temporal namespace that the newest status names. */
+  /** The Temporal namespace in the most recently read status. */
   namespace: string | undefined;
 }
 
-/** Notes the runs among objects that were read. */
+/** Adds the executions in a chunk to the summary. */
 export function noteRuns(seen: RunsSeen, { objects }: Chunk): void {
   for (const object of objects) {
     if (object.apiVersion !== API_VERSION || object.kind !== 'DRPlanExecution') continue;
@@ -83,7 +84,7 @@ export function noteRuns(seen: RunsSeen, { objects }: Chunk): void {
   }
 }
 
-/** Which definitions of our kinds a cluster has, and which versions of them it serves. */
+/** Returns the Drover CRDs that are installed in a cluster, with their served versions. */
 export async function readDefinitions(
   kube: KubeClient,
   kinds: readonly KindDescriptor[],

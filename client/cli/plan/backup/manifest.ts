@@ -1,12 +1,11 @@
-/** What an archive says of itself: its last entry, so that an archive that was cut has none. */
+/** The manifest describes an archive. It is the last entry, so a truncated archive has none. */
 import { z } from 'zod';
 
-/** Of archives that this program writes; it reads no later one. */
+/** The format version that this CLI writes, and the newest that it reads. */
 export const FORMAT = 1;
-/** Name of the entry. */
 export const MANIFEST = 'manifest.json';
 
-/** Names of the entries that hold no objects of a kind of ours. */
+/** Archive directories for objects that are not Drover custom resources. */
 export const ENTRIES = {
   snapshots: 'snapshots',
   priorState: 'prior-state',
@@ -20,63 +19,62 @@ const entrySchema = z.object({
   objects: z.int().min(0),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
-/** One entry: objects of one sort, a line of JSON each. */
+/** One archive entry: objects of one category, one JSON line each. */
 export type EntryRecord = z.infer<typeof entrySchema>;
 
 const manifestSchema = z.object({
   format: z.literal(FORMAT),
-  /** Version of the program that wrote it. */
+  /** The Drover version that wrote the archive. */
   drover: z.string(),
   takenAt: z.string(),
   cluster: z.object({
-    /** Uid of namespace kube-system. */
+    /** UID of the kube-system namespace. */
     uid: z.string(),
-    /** First eight characters of it, which ids of runs contain. */
+    /** The first eight characters of the UID, as used in run IDs. */
     id: z.string(),
   }),
-  /** Where the runs are; null: not known to who took the backup. */
+  /** The Temporal that holds the runs. A field is null if it was unknown when the backup was taken. */
   temporal: z.object({
     address: z.string().nullable(),
     namespace: z.string().nullable(),
-    /** Ids of the Temporals that executions name. */
+    /** IDs of the Temporal namespaces that the executions refer to. */
     namespaceIds: z.array(z.string()),
   }),
   secrets: z.enum(['included', 'left out']),
-  /** Namespace of the installation; null: the embedded default, which keeps its ring in a file. */
+  /** The installation namespace, or null for the local environment, which stores its keyring in a file. */
   installation: z.object({ namespace: z.string().nullable() }),
   definitions: z.array(z.object({ name: z.string(), versions: z.array(z.string()) })),
-  /** Executions that had not ended. */
+  /** Executions that had not finished. */
   live: z.array(z.object({ execution: z.string(), phase: z.string(), workflowId: z.string().nullable() })),
   entries: z.array(entrySchema),
 });
-/** What an archive says of itself. */
 export type Manifest = z.infer<typeof manifestSchema>;
 
-/** What is known only when everything was read is added by the writer. */
+/** The manifest fields that the caller supplies. The archive writer adds the rest. */
 export type About = Omit<Manifest, 'entries' | 'format'>;
 
 /**
- * Reads a manifest.
+ * Parses and validates a manifest.
  *
- * @throws Error that completes the sentence "this is no backup: …"
+ * @throws Error whose message completes "FILE is not a usable backup: …"
  */
 export function readManifest(text: string): Manifest {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw new Error(`its ${MANIFEST} is not JSON`);
+    throw new Error(`its ${MANIFEST} is not valid JSON`);
   }
   const format = (value as { format?: unknown } | null)?.format;
   if (typeof format === 'number' && format > FORMAT) {
     throw new Error(
-      `it has format ${format}, and this program reads up to ${FORMAT}: use the drover that wrote it, or a newer one`,
+      `it has format ${format}, but this version reads only up to format ${FORMAT}; use the drover version that wrote it, or a newer one`,
     );
   }
   const read = manifestSchema.safeParse(value);
   if (read.success) return read.data;
   const [issue] = read.error.issues;
   throw new Error(
-    `its ${MANIFEST} is not as it should be: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,
+    `its ${MANIFEST} is invalid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,
   );
 }

@@ -1,11 +1,11 @@
-/** Lines for a person who waits: none for what is quick. */
+/** Throttled progress output. Quick operations print nothing. */
 
 const EVERY_MS = 2_000;
 
 /**
- * Makes a reporter that prints at most every two seconds, and nothing in the first two.
+ * Creates a reporter that prints at most once every two seconds, and nothing in the first two.
  *
- * @param options.now milliseconds of a clock
+ * @param options.now a clock, in milliseconds
  */
 export function createProgress(options: {
   note: (text: string) => void;

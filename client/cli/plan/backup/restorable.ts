@@ -1,13 +1,13 @@
-/** What is made of an object of an archive so that it can be created in another cluster. Pure. */
+/** Pure functions that prepare archived objects for creation in another cluster. */
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../../api/plan/types.js';
 import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
 
-/** Uids of executions: what they were, and what they have become. */
+/** Maps the archived UID of an execution to its UID in the target cluster. */
 export type Uids = ReadonlyMap<string, string>;
 
-/** What a person has written of an object, without what its server has. */
+/** Returns the user-authored part of an object, without its status and server-set metadata. */
 export function recreatable(object: KubeObject, owners?: KubeMeta['ownerReferences']): KubeObject {
   const { status: _, ...body } = object;
   const { name, namespace, labels, annotations } = object.metadata;
@@ -23,12 +23,12 @@ export function recreatable(object: KubeObject, owners?: KubeMeta['ownerReferenc
   };
 }
 
-/** Characters of a uid that the id of a run ends in. */
+/** Number of UID characters at the end of a run ID. */
 const RUN_ID_DIGITS = 8;
 
 /**
- * The stamp of a restored execution: the uid of the execution that has run (S5.60). One that was restored before
- * keeps the stamp that it has.
+ * Returns the stamp for a restored execution: the UID of the execution that actually ran (S5.60). An execution that was
+ * restored before keeps its stamp.
  */
 export function stampOf({ metadata, status }: DRPlanExecution): string {
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
@@ -39,8 +39,9 @@ export function stampOf({ metadata, status }: DRPlanExecution): string {
 }
 
 /**
- * The executions that own an object, by the uids that they have now; undefined while one of them has none. Other owners are
- * not restored, and garbage collection would take the object for an orphan of theirs.
+ * Returns the object's references to owning executions, with their new UIDs, or undefined if one of them is not
+ * restored yet. Other owners are dropped: they are not restored, so the garbage collector would delete the object as an
+ * orphan.
  */
 export function newOwnersOf(
   { ownerReferences = [] }: Pick<KubeMeta, 'ownerReferences'>,
@@ -55,11 +56,11 @@ export function newOwnersOf(
 }
 
 /**
- * An execution that never starts: its stamp says of which execution it is a copy. Without finalizers, which the bridge puts
- * on what needs one.
+ * Builds a copy of an execution that never starts. Its stamp identifies the source execution. Finalizers are dropped,
+ * because the bridge adds them where they are needed.
  *
- * @param uids of executions that own it
- * @returns undefined while one that owns it has not been restored
+ * @param uids new UIDs of the executions that own it
+ * @returns undefined if an owner is not restored yet
  */
 export function copyOf(execution: DRPlanExecution, uids: Uids): KubeObject | undefined {
   const { annotations = {} } = execution.metadata;
@@ -71,7 +72,7 @@ export function copyOf(execution: DRPlanExecution, uids: Uids): KubeObject | und
   return recreatable({ ...object, metadata: marked }, owners);
 }
 
-/** A value in which executions are named by what their uids have become. */
+/** Replaces archived execution UIDs with the new ones, recursively. */
 export function withNewUids<T>(value: T, uids: Uids): T {
   if (Array.isArray(value)) return value.map((item: unknown) => withNewUids(item, uids)) as T;
   if (typeof value !== 'object' || value === null) return value;
@@ -85,12 +86,13 @@ export function withNewUids<T>(value: T, uids: Uids): T {
   ) as T;
 }
 
-/** Condition of a plan that says whether it is executed, whatever its phase. */
+/** The plan condition that reports whether the plan is executed, regardless of its phase. */
 const EXECUTED = 'Executed';
 
 /**
- * The status of a plan that was just created, with what only the archive knows: its history, and whether it is
- * executed. The plan is free: what ran when the backup was taken does not run here, and its row says Failed.
+ * Builds the status of a newly created plan by adding what only the archive knows: its history and whether it is
+ * executed. The plan is left unlocked. A run that was in progress during the backup does not run here, so its history
+ * entry is marked Failed.
  */
 export function planStatusOf(
   current: DRPlanStatus | undefined,
@@ -114,17 +116,15 @@ export function planStatusOf(
       ),
     }),
     ...(conditions.length > 0 && { conditions }),
-    // Until a bridge has looked at it, the phase decides whether it may be executed again.
+    // Until a bridge reconciles the plan, the phase decides whether it can be executed again.
     ...(wasExecuted && current?.phase !== 'Invalid' && { phase: EXECUTED }),
   };
 }
 
-/**
- * The status that a copy is given; undefined where the archive has none that says more than that it never ran.
- */
+/** Returns the status to write to a restored copy, or undefined if the archived execution never started. */
 export const statusOf = ({ status }: DRPlanExecution): DRPlanExecution['status'] =>
   isTerminalExecution(status?.phase) || status?.temporal !== undefined ? status : undefined;
 
-/** Whether a copy still lacks the status of the archive: a bridge may have ended it as a copy meanwhile. */
+/** Reports whether a copy still needs its archived status. A bridge may already have finished it as `RestoredCopy`. */
 export const lacksStatus = (current: DRPlanExecution['status']): boolean =>
   (current?.phase ?? '') === '' || (current?.reason === 'RestoredCopy' && current.temporal === undefined);

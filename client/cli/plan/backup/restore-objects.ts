@@ -1,14 +1,14 @@
 /**
- * Puts the objects of an archive into a cluster, in an order in which each finds what it needs:
+ * Restores the objects of an archive in dependency order:
  *
- * | step | cut after it | mended by restoring again with `--merge` |
+ * | Step | State if interrupted after it | Effect of restoring again with `--merge` |
  * |---|---|---|
- * | snapshots | snapshots that nobody names: removed an hour later | they are there, or are made again |
- * | kinds without a namespace, workflows, plans | plans without their history | a plan without history is given it |
- * | executions, without status | copies that never start: a bridge ends them as `RestoredCopy` | a copy without a status is given it |
- * | status of executions | some copies are as above | likewise |
- * | prior state | reverts of some copies say what is missing | what is missing is made |
- * | history of plans | plans that may be executed again too early | as above |
+ * | snapshots | unreferenced snapshots, which are deleted after an hour | they are kept or recreated |
+ * | cluster-scoped kinds, workflows, plans | plans without history | the history is added |
+ * | executions, without status | copies that never start; a bridge finishes them as `RestoredCopy` | the status is added |
+ * | execution statuses | some copies as in the previous step | the status is added |
+ * | prior state | reverts of some copies report missing prior state | missing Secrets are created |
+ * | plan history | plans that can be executed again too early | the history is added |
  */
 import { errorMessage } from '../../../../api/core/errors.js';
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
@@ -34,36 +34,34 @@ import {
 } from './restorable.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
-/** How many objects of a sort were made, and how many were there already. */
+/** Counts for one category: `made` objects were created, and `kept` objects already existed. */
 export interface Restored {
   sort: string;
   made: number;
   kept: number;
-  /** Objects whose owner is neither in the archive nor in the cluster. */
+  /** Objects that were skipped because their owner is in neither the archive nor the cluster. */
   left: number;
 }
 
-/** What is restored, and with what. */
 export interface RestoreDeps {
   kube: KubeClient;
   archive: Archive;
-  /** Of the archive; those without a namespace first. */
+  /** The kinds in the archive, cluster-scoped kinds first. */
   kinds: readonly KindDescriptor[];
   now: () => Date;
-  /** Called as objects are restored. */
   onProgress: (text: () => string) => void;
 }
 
-/** Executions on their way: what their uids have become, and which still need a status. */
+/** Tracks restored executions: their new UIDs, and which of them still need a status. */
 interface Copies {
   uids: Map<string, string>;
   bare: Set<string>;
 }
 
 /**
- * Restores all objects. What has the name of one that is there is left as it is.
+ * Restores all objects. Existing objects with the same name are left unchanged.
  *
- * @throws CliError that names the object at which it has stopped
+ * @throws CliError that names the object at which the restore stopped
  */
 export async function restoreObjects(deps: RestoreDeps): Promise<Restored[]> {
   const { kinds, archive } = deps;
@@ -80,7 +78,7 @@ export async function restoreObjects(deps: RestoreDeps): Promise<Restored[]> {
   return done.filter(({ made, kept, left }) => made + kept + left > 0);
 }
 
-/** Marked as used now: executions that name them come only later. */
+/** Marks the snapshots as just used, because the executions that refer to them are restored later. */
 function restoreSnapshots(deps: RestoreDeps): Promise<Restored> {
   const used = deps.now().toISOString();
   return restoreEach(deps, ENTRIES.snapshots, (object) => {
@@ -107,10 +105,10 @@ async function restoreEach(
   return tally;
 }
 
-/** @returns the object as it was made; undefined when one of that name is there */
+/** @returns the created object, or undefined if it already exists */
 async function create<T extends KubeObject>({ kube }: RestoreDeps, object: T): Promise<T | undefined> {
   try {
-    // A definition that is older than the backup would drop fields without a word.
+    // Without strict validation, a CRD that is older than the backup would silently drop fields.
     return await kube.create<T>(object, { fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' });
   } catch (error) {
     if (isAlreadyExists(error)) return undefined;
@@ -121,9 +119,9 @@ async function create<T extends KubeObject>({ kube }: RestoreDeps, object: T): P
 function stopped(object: KubeObject, error: unknown): CliError {
   const { kind = '' } = object;
   const why = errorMessage(error);
-  return new CliError(`the restore has stopped at ${describeKey({ ...object.metadata, kind })}: ${why}`, {
+  return new CliError(`the restore stopped at ${describeKey({ ...object.metadata, kind })}: ${why}`, {
     hints: [
-      'mend the cause, then run the same command again with --merge: what is restored already stays as it is',
+      'fix the cause, then run the same command again with --merge; objects that are already restored are kept',
       ...(/unknown field/.test(why)
         ? [
             `the definitions are older than the backup: kubectl apply --server-side -f ${shippedArgument('deploy/crds')}`,
@@ -137,7 +135,7 @@ function stopped(object: KubeObject, error: unknown): CliError {
 const EXECUTIONS = 'drplanexecutions';
 const PLANS = 'drplans';
 
-/** Those that belong to another one come after it: they are owned by it, under the uid that it has now. */
+/** Restores owners before the executions they own, because an owner reference needs the owner's new UID. */
 async function restoreExecutions(deps: RestoreDeps, copies: Copies): Promise<Restored> {
   const tally: Restored = { sort: EXECUTIONS, made: 0, kept: 0, left: deps.archive.count(EXECUTIONS) };
   const total = tally.left;
@@ -167,7 +165,7 @@ async function noteCopy(
   const key = keyOf(execution as unknown as KubeObject);
   const found = made ?? (await kube.get<KubeObject>(key));
   const there = found as unknown as DRPlanExecution | undefined;
-  // Another execution of that name, made since, has nothing to do with this one; but it is not asked for again.
+  // A newer execution with the same name is unrelated. The old UID is still recorded, so the create is not retried.
   const isSame =
     there !== undefined &&
     (there.metadata.uid === uid || stampOf(there) === stampOf(execution) || isCopy(there, execution));
@@ -176,7 +174,7 @@ async function noteCopy(
     bare.add(uid);
 }
 
-/** Whether an execution without a status of its own is the copy that an earlier restore has made of this one. */
+/** Reports whether an execution without a status is a copy of `execution` from an earlier restore. */
 const isCopy = ({ metadata }: DRPlanExecution, execution: DRPlanExecution): boolean =>
   metadata.annotations?.[ANNOTATIONS.stamp] === stampOf(execution);
 
@@ -206,11 +204,11 @@ async function restoreStatuses(deps: RestoreDeps, { uids, bare }: Copies): Promi
   }
 }
 
-/** Owned by the copy of the execution, so that it goes when that is deleted. */
+/** Each Secret is owned by the restored execution, so it is garbage collected with it. */
 function restorePriorState(deps: RestoreDeps, { uids }: Copies): Promise<Restored> {
   return restoreEach(deps, ENTRIES.priorState, (secret) => {
     const owners = newOwnersOf(secret.metadata, uids);
-    // Without its owner nobody would ever need it, or take it away.
+    // Without its owner, the Secret would never be used or deleted.
     return owners === undefined || owners.length === 0 ? undefined : recreatable(secret, owners);
   });
 }
@@ -236,13 +234,12 @@ async function restorePlanStatuses(deps: RestoreDeps, { uids }: Copies): Promise
         });
         break;
       } catch (error) {
-        // A bridge looks at the plan too.
+        // A bridge may be updating the plan at the same time.
         if (!isConflict(error)) throw stopped(plan as unknown as KubeObject, error);
       }
     }
   }
 }
 
-/** Whether a plan has no past yet. */
 const isFresh = (status: DRPlan['status']): boolean =>
   (status?.executionHistory ?? []).length === 0 && status?.executedBy === undefined;

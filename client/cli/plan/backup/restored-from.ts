@@ -1,12 +1,12 @@
-/** What the revert of a restored execution lacks. */
+/** Finds the prior state that the revert of a restored execution would be missing. */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 
-/** Where a restored execution has run, and what is missing for its undo, in one sentence. */
+/** Where a restored execution ran, and a sentence that describes any prior state that its revert is missing. */
 export interface RestoredFrom {
-  /** Id of the cluster. */
+  /** The cluster ID. */
   cluster: string;
   missing?: string;
 }
@@ -14,9 +14,9 @@ export interface RestoredFrom {
 const MAX_NAMED = 3;
 
 /**
- * Looks whether an execution is a restored copy, and whether what its actions have kept was restored with it.
+ * Checks whether an execution is a restored copy, and whether the prior state of its actions was restored with it.
  *
- * @returns undefined where it has run in this cluster itself
+ * @returns undefined if the execution ran in this cluster
  */
 export async function restoredFrom(
   kube: KubeClient,
@@ -33,7 +33,7 @@ export async function restoredFrom(
   const more = missing.length > MAX_NAMED ? ` and ${missing.length - MAX_NAMED} more` : '';
   return {
     cluster,
-    missing: `what ${missing.length} of its actions have changed cannot be put back, PriorStateMissing: the backup was restored without Secrets ${named}${more}; restore an archive that has them with --merge first`,
+    missing: `the changes of ${missing.length} of its actions cannot be reverted (PriorStateMissing): the backup was restored without Secrets ${named}${more}; first restore an archive that includes them, with --merge`,
   };
 }
 
@@ -49,7 +49,7 @@ function priorSecretsOf(status: DRPlanExecution['status']): string[] {
     .flatMap((ref) => (ref === undefined || /^(-|$)/.test(ref.name) ? [] : [ref.name]));
 }
 
-/** Names of Secrets that belong to the execution; undefined where they may not be listed. */
+/** Returns the names of the execution's Secrets, or undefined if the user is not allowed to list them. */
 async function secretsOf(
   kube: KubeClient,
   namespace: string | undefined,

@@ -1,4 +1,4 @@
-/** The cluster that a backup is to be restored into: what is there, and whether it can take the objects. */
+/** Inspects the target cluster of a restore: what it already contains, and whether it can accept the objects. */
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -8,31 +8,26 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { listPages } from '../../../../kube/pages.js';
 import type { Archive } from './archive.js';
 
-/** An archive beside the cluster. */
+/** The result of comparing an archive with the target cluster. */
 export interface Comparison {
   cluster: { uid: string; id: string };
-  /** One for each kind that the archive has objects of, or the cluster. */
+  /** One row for each kind that has objects in the archive or the cluster. */
   rows: KindRow[];
-  /** Namespaces of objects in the archive that the cluster lacks. */
+  /** Namespaces that archived objects need but the cluster does not have. */
   missingNamespaces: string[];
-  /** Kinds of the archive that the cluster does not serve, in the version that the archive has. */
+  /** Archived kinds that the cluster does not serve in the archived version. */
   missingKinds: string[];
 }
 
-/** One kind. */
 export interface KindRow {
   kind: KindDescriptor;
   inArchive: number;
-  /** Objects of the kind in the cluster, and how many of them have the name of one in the archive. */
+  /** Number of objects in the cluster. `both` counts those that are also in the archive, by name. */
   inCluster: number;
   both: number;
 }
 
-/**
- * Compares names; nothing else is read of the cluster's objects.
- *
- * @param options.onProgress called as objects are compared
- */
+/** Compares the archive with the cluster by object name. Only metadata is read from the cluster. */
 export async function compare(
   kube: KubeClient,
   archive: Archive,
@@ -76,7 +71,7 @@ export async function compare(
 const placeOf = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
   `${namespace}/${name}`;
 
-/** Undefined where the cluster does not serve the kind. */
+/** Returns undefined if the cluster does not serve the kind. */
 async function namesOf(
   kube: KubeClient,
   { group, version, kind }: KindDescriptor,

@@ -1,22 +1,20 @@
-/** What Drover takes for granted about Clusternet, tried one by one on an installation. */
+/** Tests Drover's assumptions about Clusternet against a real installation, one at a time. */
 import { KubeError } from '../../../../kube/error.js';
 import type { Member, Scratch, Sight } from './installation.js';
 
-/** How one check went. */
 export interface CheckResult {
-  /** What should hold. */
+  /** The expected behavior. */
   check: string;
   result: 'held' | 'failed' | 'skipped';
   detail: string;
-  /** How long it took, in milliseconds. */
+  /** Duration in milliseconds. */
   ms: number;
 }
 
-/** Times of the checks, in milliseconds. */
 export interface CheckTimes {
-  /** Longest wait for something that should happen. */
+  /** Maximum time to wait for an expected change. */
   timeoutMs: number;
-  /** How long nothing must happen where nothing should. */
+  /** How long to observe when no change is expected. */
   quietMs: number;
 }
 
@@ -28,16 +26,15 @@ interface Work {
   signal: AbortSignal;
 }
 
-/** Ends a check that does not hold. */
 class NotHeld extends Error {}
 
 interface Check {
   check: string;
-  /** Nothing after it makes sense when it does not hold. */
+  /** If this check fails, the remaining checks are skipped. */
   essential?: boolean;
-  /** Why it cannot be tried here. */
+  /** Returns a reason if the check cannot run on this installation. */
   skip?: (work: Work) => string | undefined;
-  /** Returns what is worth showing. */
+  /** Returns the detail text of the result. */
   run: (work: Work) => Promise<string>;
 }
 
@@ -55,21 +52,21 @@ const merge = (mode: string): { type: string; value: string } => ({
   value: JSON.stringify({ data: { mode } }),
 });
 
-/** In order: each goes on from what the one before has left. */
+/** The order matters: each check starts from the state that the previous one left. */
 const CHECKS: readonly Check[] = [
   {
-    check: 'a Subscription brings its feed to the cluster it selects',
+    check: 'a Subscription delivers its feed to the selected cluster',
     essential: true,
     async run(work) {
       const { scratch, first } = work;
       await scratch.makeFeed();
       await scratch.subscribe([first]);
       await until(work, first, (sight) => sight.phase === 'Success' && sight.wanted === 'plain');
-      return `Description in ${first.namespace} says Success`;
+      return `the Description in ${first.namespace} reports Success`;
     },
   },
   {
-    check: 'the cluster itself can be looked into, and has it',
+    check: 'the child cluster is readable and has the feed',
     skip: needsChild(({ first }) => first),
     async run(work) {
       await until(work, work.first, (sight) => sight.value === 'plain');
@@ -77,7 +74,7 @@ const CHECKS: readonly Check[] = [
     },
   },
   {
-    check: 'a Localization with ApplyNow takes effect at once',
+    check: 'a Localization with ApplyNow takes effect immediately',
     async run(work) {
       const { scratch, first } = work;
       await scratch.localize(first, 'high', { priority: 600, overridePolicy: 'ApplyNow', ...merge('high') });
@@ -86,16 +83,16 @@ const CHECKS: readonly Check[] = [
     },
   },
   {
-    check: 'one of lower priority does not win over it',
+    check: 'a Localization with a lower priority does not override it',
     async run(work) {
       const { scratch, first } = work;
       await scratch.localize(first, 'low', { priority: 400, overridePolicy: 'ApplyNow', ...merge('low') });
       await staysSo(work, first, 'high');
-      return 'the value stayed';
+      return 'the value did not change';
     },
   },
   {
-    check: 'a JSONPatch whose path does not exist is passed over without a word',
+    check: 'a JSONPatch whose path does not exist is silently ignored',
     async run(work) {
       const { scratch, first } = work;
       const value = JSON.stringify([
@@ -109,7 +106,7 @@ const CHECKS: readonly Check[] = [
         value,
       });
       const { phase } = await staysSo(work, first, 'high');
-      return `the value stayed, and the Description says ${phase ?? 'nothing'}`;
+      return `the value did not change, and the Description reports ${phase ?? 'nothing'}`;
     },
   },
   {
@@ -122,26 +119,26 @@ const CHECKS: readonly Check[] = [
         ...merge('later'),
       });
       await staysSo(work, first, 'high');
-      return 'the value stayed';
+      return 'the value did not change';
     },
   },
   {
-    check: 'deleting Localizations takes their effect back',
+    check: 'deleting Localizations reverts their overrides',
     async run(work) {
       await work.scratch.unlocalize();
       await until(work, work.first, (sight) => sight.value === 'plain');
-      return 'the value is that of the feed again';
+      return 'the value matches the feed again';
     },
   },
   {
-    check: 'a change of the clusterAffinity moves the feed to the other cluster',
+    check: 'changing the clusterAffinity moves the feed to the other cluster',
     skip: needsSecond,
     async run(work) {
       const { scratch, first, second = first } = work;
       await scratch.bind([second.id]);
       await until(work, second, (sight) => sight.phase === 'Success' && sight.value === 'plain');
       await until(work, first, isGone);
-      return `${second.binding} has it, ${first.binding} has not`;
+      return `${second.binding} has the feed, ${first.binding} does not`;
     },
   },
   {
@@ -162,18 +159,18 @@ const CHECKS: readonly Check[] = [
       await scratch.unsubscribe();
       await poll(
         work,
-        async () => (await scratch.bindings()) === undefined || 'the Subscription is still there',
+        async () => (await scratch.bindings()) === undefined || 'the Subscription still exists',
       );
-      // Clusternet lets the Subscription go before it has removed anything.
+      // Clusternet releases the Subscription before it has removed the feed.
       const isEarly = !isGone(await scratch.look(first));
       await until(work, first, isGone);
-      if (isEarly) return 'nothing is left; the Subscription itself was gone before that';
+      if (isEarly) return 'nothing is left; the Subscription was deleted before its feed';
       return 'nothing is left';
     },
   },
 ];
 
-/** Tries everything in order and reports each result as it comes. */
+/** Runs all checks in order and reports each result as soon as it is known. */
 export async function runChecks(work: Work, onResult: (result: CheckResult) => void): Promise<CheckResult[]> {
   const results: CheckResult[] = [];
   let stopped: string | undefined;
@@ -196,7 +193,7 @@ export async function runChecks(work: Work, onResult: (result: CheckResult) => v
       if (work.signal.aborted) break;
       if (!(error instanceof NotHeld) && !(error instanceof KubeError)) throw error;
       end('failed', error.message);
-      if (essential === true) stopped = 'needs what has just failed';
+      if (essential === true) stopped = 'depends on a check that failed';
     }
   }
   return results;
@@ -207,7 +204,7 @@ const isGone = ({ phase, wanted, value }: Sight): boolean =>
 
 function tell({ phase, wanted, value }: Sight): string {
   const shown = (text: string | undefined): string => (text === undefined ? 'nothing' : `"${text}"`);
-  return `the Description says ${shown(phase)}, it holds ${shown(wanted)}, and the cluster has ${shown(value)}`;
+  return `the Description reports ${shown(phase)} and contains ${shown(wanted)}, and the cluster has ${shown(value)}`;
 }
 
 async function until(work: Work, member: Member, reached: (sight: Sight) => boolean): Promise<void> {
@@ -217,7 +214,7 @@ async function until(work: Work, member: Member, reached: (sight: Sight) => bool
   });
 }
 
-/** Waits for as long as nothing should happen; returns what was seen last. */
+/** Verifies that the value stays the same for the quiet period, and returns the last observed state. */
 async function staysSo(work: Work, member: Member, value: string): Promise<Sight> {
   const end = Date.now() + work.times.quietMs;
   for (;;) {
@@ -228,13 +225,13 @@ async function staysSo(work: Work, member: Member, value: string): Promise<Sight
   }
 }
 
-/** Asks until the answer is true; the last answer says what was there instead. */
+/** Polls until the probe returns true. Otherwise the probe returns a description of what it found. */
 async function poll(work: Work, look: () => Promise<true | string>): Promise<void> {
   const end = Date.now() + work.times.timeoutMs;
   for (;;) {
     const found = await look();
     if (found === true) return;
-    if (Date.now() >= end) throw new NotHeld(`not within ${work.times.timeoutMs / 1000} s: ${found}`);
+    if (Date.now() >= end) throw new NotHeld(`timed out after ${work.times.timeoutMs / 1000} s: ${found}`);
     await pause(work.signal);
   }
 }
