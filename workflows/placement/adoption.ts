@@ -264,7 +264,7 @@ type Outcome = Adoption;
 export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts) => Outcome }> = {
   '0': {
     words: 'neither cluster responds: Stop',
-    judge: () => stop('0', 'neither cluster answers', 'ClusterUnreachable'),
+    judge: () => stop('0', 'neither cluster responds', 'ClusterUnreachable'),
   },
   '2/0': {
     words:
@@ -283,17 +283,17 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
       if (store === undefined) return { kind: 'store' };
       switch (store.kind) {
         case 'Unknown':
-          return stop('1/0', `no store answers: ${store.message}`, 'StoreUnknown');
+          return stop('1/0', `no S3 store responds: ${store.message}`, 'StoreUnknown');
         case 'None':
           if (wasDeployed)
-            return stop('1/0', 'the stores know nothing of it though it was deployed', 'StoreUnknown');
+            return stop('1/0', 'the application was deployed, but the S3 stores have no record of it', 'StoreUnknown');
           return dst === undefined || silent.includes(dst)
-            ? stop('1/0', `${silent.join(', ')} does not answer`, 'ClusterUnreachable')
+            ? stop('1/0', `${silent.join(', ')} does not respond`, 'ClusterUnreachable')
             : go('1/0', undefined);
         case 'Found': {
-          if (!isSameAction) return allow('1/0', 'the spec asks for another action than was last done');
+          if (!isSameAction) return allow('1/0', 'the action in the spec differs from the last action performed');
           const isHere = store.cluster === dst && dst !== undefined && !silent.includes(dst);
-          return isHere ? go('1/0', dst) : allow('1/0', `the stores know a primary on ${store.cluster}`);
+          return isHere ? go('1/0', dst) : allow('1/0', `the S3 stores record a primary on ${store.cluster}`);
         }
       }
     },
@@ -304,14 +304,14 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
     judge: (facts) => {
       const { store, dst, primaries, isSameAction, obs } = facts;
       if (dst === undefined || !primaries.includes(dst))
-        return allow('1/1', 'the cluster that answers is not the primary that the spec asks for');
-      if (!isSameAction) return stop('1/1', 'the spec asks for another action than was last done');
+        return allow('1/1', 'the only reachable cluster is not the primary that the spec requests');
+      if (!isSameAction) return stop('1/1', 'the action in the spec differs from the last action performed');
       if (store === undefined) return { kind: 'store' };
       const synced = found(obs, dst)?.vrg.lastGroupSyncTime ?? '';
       const isElsewhere = store.kind === 'Found' && store.cluster !== dst && store.at > synced;
-      if (store.kind === 'Unknown') return stop('1/1', `no store answers: ${store.message}`, 'StoreUnknown');
+      if (store.kind === 'Unknown') return stop('1/1', `no S3 store responds: ${store.message}`, 'StoreUnknown');
       return isElsewhere
-        ? stop('1/1', `the stores know a newer primary on ${store.cluster}`)
+        ? stop('1/1', `the S3 stores record a newer primary on ${store.cluster}`)
         : go('1/1', dst);
     },
   },
@@ -319,8 +319,8 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
     words:
       'Two secondaries: Stop. Two primaries without dryRun: Stop with `TwoPrimaries`. A test copy: AllowFailover. The primary is on the destination and the action is unchanged: Continue. Otherwise AllowFailover',
     judge: ({ primaries, secondaries, dst, isSameAction, obs, clusters }) => {
-      if (secondaries.length === 2) return stop('2/≥1', 'both clusters say secondary');
-      if (primaries.length === 2) return stop('2/≥1', 'both clusters say primary', 'TwoPrimaries');
+      if (secondaries.length === 2) return stop('2/≥1', 'both clusters are secondary');
+      if (primaries.length === 2) return stop('2/≥1', 'both clusters are primary', 'TwoPrimaries');
       const tested = clusters.find((cluster) => found(obs, cluster)?.vrg.dryRun === true);
       if (tested !== undefined)
         return allow(
@@ -330,7 +330,7 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
       if (dst !== undefined && primaries.includes(dst) && isSameAction) return go('2/≥1', dst);
       return allow(
         '2/≥1',
-        `the primary is on ${primaries[0] ?? 'neither cluster'}, which the spec does not ask for`,
+        `the primary is on ${primaries[0] ?? 'neither cluster'}, which does not match the spec`,
       );
     },
   },

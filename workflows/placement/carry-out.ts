@@ -100,7 +100,7 @@ const waitForHub = (
 ): Promise<void> =>
   waitFor(life, {
     reason,
-    awaited: 'the hub takes it',
+    awaited: 'the hub accepts the write',
     seen: message,
     since: plan.since,
     step: stepNameOf(plan) ?? '',
@@ -263,7 +263,7 @@ async function holdBack(life: Life, plan: RunningPlan): Promise<void> {
     cluster: old,
     bound: 'none',
     endless: true,
-    awaited: `${home} answers, Secondary or primary, so that it can take over again`,
+    awaited: `${home} responds as Secondary or primary, so that it can take over again`,
     seen: life.request?.until ?? 'nothing',
     since: plan.since,
     step: 'F1',

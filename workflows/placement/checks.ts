@@ -185,7 +185,7 @@ function notSecondary(context: CheckContext, role: Role, reason: StuckReason): V
       context,
       role,
       'VolumesInUse',
-      `PersistentVolumeClaims that are in use or that nobody deletes: ${vrg.holdingPvcs.join(', ')}`,
+      `PersistentVolumeClaims that are in use or not deleted: ${vrg.holdingPvcs.join(', ')}`,
     );
   if (!holds(vrg, 'DataProtected'))
     return waits(
@@ -211,7 +211,7 @@ export const GATES = {
             cluster: context.plan.record.home,
             needsStore: true,
             seen:
-              context.store?.kind === 'Unknown' ? context.store.message : 'neither view nor store has told',
+              context.store?.kind === 'Unknown' ? context.store.message : 'neither the view nor an S3 store has reported it',
           },
   },
   stillFenced: {
@@ -221,7 +221,7 @@ export const GATES = {
     judge: (context) => (isMetro(context) ? oldIsFenced(context) : OK),
   },
   targetStillReady: {
-    words: '{old} shows our secondary, and {target}, asked anew, is Ready now (I4)',
+    words: '{old} has applied the secondary manifest and {target} is still Ready (I4)',
     reads: ['old'],
     asks: ['target'],
     judge: (context) => {
@@ -231,7 +231,7 @@ export const GATES = {
     },
   },
   bothStillThere: {
-    words: '{home} and {target}, both asked anew: prepared for the final sync, and Secondary proven (P9.2)',
+    words: '{home} is still prepared for the final sync and {target} is still Secondary (P9.2)',
     reads: [],
     asks: ['home', 'target'],
     judge: (context) => {
@@ -244,7 +244,7 @@ export const GATES = {
     },
   },
   oldSaysSecondary: {
-    words: 'the manifest of {old} says secondary (I2)',
+    words: 'the manifest of {old} is secondary (I2)',
     reads: ['old'],
     asks: [],
     judge: (context) => {
@@ -257,7 +257,7 @@ export const GATES = {
     },
   },
   onePrimary: {
-    words: '{target} is primary, and {old} is not, both asked anew',
+    words: 'fresh reads show that {target} is primary and {old} is not',
     reads: [],
     asks: ['target', 'old'],
     judge: (context) => {
@@ -271,12 +271,12 @@ export const GATES = {
 } as const satisfies Record<string, Check>;
 
 export const PROOFS = {
-  nothing: { words: 'it is written', reads: [], asks: [], judge: () => OK },
+  nothing: { words: 'the write is complete', reads: [], asks: [], judge: () => OK },
   never: {
-    words: 'the spec asks for something else',
+    words: 'the spec requests a different action',
     reads: [],
     asks: [],
-    judge: () => ({ ok: false, reason: 'WorkNotApplied', seen: 'the test runs', endless: true }),
+    judge: () => ({ ok: false, reason: 'WorkNotApplied', seen: 'the test is running', endless: true }),
   },
   decided: {
     words: 'the decisions are read back as they were written',
@@ -295,13 +295,13 @@ export const PROOFS = {
     },
   },
   targetRestored: {
-    words: '{target} shows our primary, ClusterDataReady',
+    words: '{target} has applied the primary manifest and is ClusterDataReady',
     reads: ['target'],
     asks: [],
     judge: (context) => (isRestored(context) ? OK : waits(context, 'target', 'RestorePending')),
   },
   homeWasAsked: {
-    words: '{home} was asked for at most 5 s',
+    words: '{home} has responded or 5 s have passed',
     reads: [],
     asks: ['home'],
     judge: () => OK,
@@ -316,7 +316,7 @@ export const PROOFS = {
     },
   },
   targetShowsPrimary: {
-    words: 'the view of {target} shows our primary',
+    words: '{target} has applied the primary manifest',
     reads: ['target'],
     asks: [],
     judge: (context) =>
@@ -335,7 +335,7 @@ export const PROOFS = {
     },
   },
   oldShowsSecondary: {
-    words: 'the view of {old} shows our secondary at its generation; a silent one is waited for without end',
+    words: '{old} has applied the secondary manifest (no time limit while it is unreachable)',
     reads: ['old'],
     asks: [],
     judge: (context) => {
@@ -346,13 +346,13 @@ export const PROOFS = {
     },
   },
   oldIsSecondary: {
-    words: '{old} is Secondary proven',
+    words: '{old} is confirmed Secondary',
     reads: ['old'],
     asks: [],
     judge: (context) => (isSecondaryOf(context, 'old') ? OK : notSecondary(context, 'old', 'WorkNotApplied')),
   },
   homeIsPrepared: {
-    words: 'the view of {home} shows prepareForFinalSync at its generation, and that it is complete',
+    words: '{home} reports that prepareForFinalSync is complete',
     reads: ['home'],
     asks: [],
     judge: (context) => {
@@ -363,7 +363,7 @@ export const PROOFS = {
     },
   },
   homeIsSynced: {
-    words: 'the view of {home} shows runFinalSync, and that it is complete',
+    words: '{home} reports that runFinalSync is complete',
     reads: ['home'],
     asks: [],
     judge: (context) => {
@@ -373,7 +373,7 @@ export const PROOFS = {
     },
   },
   homeIsSecondary: {
-    words: '{home} is Secondary proven, DataProtected',
+    words: '{home} is confirmed Secondary and DataProtected',
     reads: ['home'],
     asks: [],
     judge: (context) => {
@@ -384,14 +384,14 @@ export const PROOFS = {
     },
   },
   targetShowsSecondary: {
-    words: 'the view of {target} shows our secondary',
+    words: '{target} has applied the secondary manifest',
     reads: ['target'],
     asks: [],
     judge: (context) =>
       showsOurs(context, context.plan.record.target) ? OK : waits(context, 'target', 'WorkNotApplied'),
   },
   targetIsSecondary: {
-    words: '{target} is Secondary proven',
+    words: '{target} is confirmed Secondary',
     reads: ['target'],
     asks: [],
     judge: (context) =>

@@ -250,7 +250,7 @@ function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced:
     const fenced = condition('True', 'Fenced', 'still fenced');
     // Once unfenced, the cluster would write concurrently with the one that took over.
     if (obs.heldBy !== undefined) {
-      const message = `it stays fenced while ${obs.heldBy} may still be writing there: two writers`;
+      const message = `the cluster stays fenced because ${obs.heldBy} may still be writing there, which would cause a split brain`;
       return {
         ...base,
         writes: [],

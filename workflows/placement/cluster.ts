@@ -6,6 +6,7 @@ import { forbiddenBy, placementActivity } from './activities.js';
 import { clusterTurn, forbiddenTurn } from './cluster-rules.js';
 import type { ClusterMemory, ClusterTurn } from './cluster-rules.js';
 import type { DrClusterDesired, DrClusterUpdate, PlacementAuthority } from './contract.js';
+import { upgradeDrClusterMessages } from './upgrade-messages.js';
 import { pollAfter, timesOf } from './waits.js';
 
 /** Interval between checks of the S3 store (P14.2). */
@@ -27,7 +28,9 @@ export async function drCluster(input: EntityInput<DrClusterDesired, ClusterMemo
         return shown.update;
       },
     });
-    let memory: ClusterMemory = input.carried?.state ?? { wasFenced: false, told: [] };
+    let memory: ClusterMemory = upgradeDrClusterMessages(
+      input.carried?.state ?? { wasFenced: false, told: [] },
+    );
     let movesSince: number | undefined;
     for (;;) {
       const times = timesOf(entity.desired().spec.times);

@@ -5,7 +5,7 @@ export type Found = Extract<ClusterAnswer, { kind: 'Found' }>;
 
 /** A cluster's result. It is Unknown if the cluster was not read. */
 export const answerOf = (obs: Observation, cluster: string): ClusterAnswer =>
-  obs.clusters[cluster] ?? { kind: 'Unknown', reason: 'NoAnswer', message: 'it was not asked' };
+  obs.clusters[cluster] ?? { kind: 'Unknown', reason: 'NoAnswer', message: 'the cluster was not queried' };
 
 export const found = (obs: Observation, cluster: string): Found | undefined => {
   const answer = answerOf(obs, cluster);

@@ -130,7 +130,7 @@ function progressingOf({
   const name = running === undefined ? undefined : stepNameOf(running);
   if (running !== undefined && name !== undefined) {
     const asked =
-      request === undefined ? '' : `; ${request.action} to ${request.target} waits: ${request.until}`;
+      request === undefined ? '' : `; ${request.action} to ${request.target} is waiting: ${request.until}`;
     const refusal = refused === undefined ? '' : `${REFUSED_MEANWHILE}${refused.message}`;
     const reason = waiting?.reason === 'WaitingForOldHome' ? waiting.reason : name;
     return {
@@ -155,7 +155,7 @@ function progressingOf({
   if (waiting !== undefined) return { status: 'True', reason: waiting.step, message: waiting.message };
   if (effects.retiring() !== undefined) return { status: 'True', reason: 'Deleting', message: '' };
   if (refused === undefined && state.observed > state.handled)
-    return { status: 'True', reason: 'Initiating', message: 'the newest spec comes next' };
+    return { status: 'True', reason: 'Initiating', message: 'about to process the latest spec' };
   return { status: 'False', reason: 'Idle', message: '' };
 }
 
@@ -314,7 +314,7 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
   const { state, name, effects } = life;
   const times = timesFor(life);
   const { reason, cluster = '', awaited, seen, step, plan } = waiting;
-  const message = `${step}: waits until ${awaited}; last seen: ${seen}`;
+  const message = `${step}: waiting until ${awaited}; last seen: ${seen}`;
   const waitReason =
     waiting.endless === true && reason === 'ClusterUnreachable' ? 'WaitingForOldHome' : reason;
   life.waiting = { reason: waitReason, step, message };
@@ -337,7 +337,7 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
   const at = new Date(isDue ? now : told).toISOString();
   state.stuck = {
     reason,
-    message: `${message} (as of ${at}). To go on: ${advice}`,
+    message: `${message} (as of ${at}). To fix: ${advice}`,
     since,
     told: isDue ? now : told,
     plan,

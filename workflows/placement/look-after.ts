@@ -318,7 +318,7 @@ async function idle(life: Life, obs: Observation): Promise<void> {
         bound: 'gate',
         since: request.since,
         step,
-        awaited: `${request.target} may take over`,
+        awaited: `${request.target} can take over`,
         seen: request.until,
         plan: state.plan,
       },

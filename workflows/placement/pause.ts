@@ -26,7 +26,7 @@ export function showPaused(life: Life): void {
   };
   if (reason === undefined) delete state.stuck;
   else {
-    const waiting = { reason, awaited: 'somebody decides', seen: message, bound: 'none' as const, since };
+    const waiting = { reason, awaited: 'an administrator intervenes', seen: message, bound: 'none' as const, since };
     noteWait(life, { ...waiting, step: 'pause', plan: state.plan, isFinal: true }, 0);
   }
   show(life);
@@ -105,7 +105,7 @@ export function giveWay(life: Life): void {
   state.paused = {
     answer: 'Stop',
     reason: 'Superseded',
-    message: 'another controller writes under a higher number',
+    message: 'another controller is writing with a higher fence number',
     generation: effects.desired().generation,
     word: false,
     since: now,

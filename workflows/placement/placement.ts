@@ -32,6 +32,7 @@ import { progressOf } from './progress.js';
 import { startReporter, type Reporter } from './reporter.js';
 import { unknownPlacement } from './state.js';
 import type { PlacementState } from './state.js';
+import { upgradePlacementMessages } from './upgrade-messages.js';
 import { refusalOf } from './words.js';
 
 /** The state that one workflow run passes to the next. */
@@ -75,13 +76,15 @@ export async function drPlacement(
         collect: () => undefined,
       },
     );
-    const state = input.carried?.state.state ?? unknownPlacement();
+    const { state, sent = '' } = upgradePlacementMessages(
+      input.carried?.state ?? { state: unknownPlacement() },
+    );
     const life = openLife(
       effectsOf(entity, words, () => opened.life),
       entity.identity,
       state,
     );
-    life.sent = input.carried?.state.sent ?? '';
+    life.sent = sent;
     opened.life = life;
     if (cancel.record !== undefined) ignoreCancel(life);
     while (!(await lookOnce(life)));
@@ -105,7 +108,7 @@ async function lookOnce(life: Life): Promise<boolean> {
     await waitFor(life, {
       reason: 'Forbidden',
       step: 'Observe',
-      awaited: 'the hub may be read',
+      awaited: 'the hub can be read',
       seen,
       plan,
       since,

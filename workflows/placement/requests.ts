@@ -131,7 +131,7 @@ function idle(context: RequestContext, wish: Wish): Decision {
       if (state.home === undefined)
         return {
           kind: 'refused',
-          message: 'spec.action is Relocate, and nothing is deployed yet; remove it to deploy',
+          message: 'spec.action is Relocate, but nothing is deployed yet; remove spec.action to deploy',
         };
       if (wish.to === state.home) return { kind: 'begin', sequence: 'relocateHome', wish, home: wish.to };
       return gated(context, wish, 'relocate', homeOf(context, wish.to));
@@ -216,9 +216,9 @@ function relocateGate({ obs }: RequestContext, home: string, target: string): Ga
     seen,
   });
   if (here.kind === 'Unknown' || !here.fresh)
-    return refuse('ClusterUnreachable', home, `${seenOf(here)}: to leave a dead cluster use Failover`);
+    return refuse('ClusterUnreachable', home, `${seenOf(here)}: use Failover to leave an unreachable cluster`);
   if (there.kind === 'Unknown') return refuse('ClusterUnreachable', target, seenOf(there));
-  if (isPrimary(here) && isPrimary(there)) return refuse('TwoPrimaries', target, 'both say primary');
+  if (isPrimary(here) && isPrimary(there)) return refuse('TwoPrimaries', target, 'both VolumeReplicationGroups are primary');
   const work = workOf(obs, target);
   if (work?.deleting === true) return refuse('WorkConflict', target, whyHeld(work));
   if (!isSecondaryProven(there)) return refuse('TargetNotSecondary', target, seenOf(there));
@@ -253,7 +253,7 @@ function testGate({ obs }: RequestContext, home: string): GateVerdict {
   const synced = Date.parse(vrg.lastGroupSyncTime ?? '');
   // Without a schedule, the age of the last sync does not matter.
   if (interval > 0 && !(Date.parse(obs.at) - synced <= 3 * interval))
-    return refuse('DataNotProtected', `the last sync was at ${vrg.lastGroupSyncTime ?? 'no time'}`);
+    return refuse('DataNotProtected', `the last sync was at ${vrg.lastGroupSyncTime ?? 'an unknown time'}`);
   return { ok: true };
 }
 
@@ -298,7 +298,7 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
     case 'gate':
       return gated(context, wish, sequenceFor(wish), otherHome(state, plan, wish));
     case 'gateReadBack':
-      if (isReadingBack(plan)) return waitFor('the decision that was just written is read back first');
+      if (isReadingBack(plan)) return waitFor('the decision that was just written must be read back first');
       return gated(context, wish, sequenceFor(wish), otherHome(state, plan, wish));
     case 'gateExchanged':
       return gated(context, wish, sequenceFor(wish), plan.record.target);
@@ -309,7 +309,7 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
     case 'back':
       return goingBack(context, plan, wish);
     case 'after':
-      return waitFor(`plan ${plan.record.plan} goes on first`);
+      return waitFor(`plan ${plan.record.plan} must finish first`);
     case 'afterEvent':
       return {
         kind: 'wait',
@@ -319,7 +319,7 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
           ok: false,
           reason: 'WorkNotApplied',
           cluster: plan.record.target,
-          seen: `plan ${plan.record.plan} goes on first; only a Failover would not wait for it, and that loses what is not synced`,
+          seen: `plan ${plan.record.plan} must finish first; only a Failover can interrupt it, which loses unsynced data`,
         },
       };
     case 'promote':
@@ -332,7 +332,7 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
 }
 
 const TEST_WAYS =
-  'a test failover runs: either keep it, with dryRun: false, or end it, by the action and cluster of before';
+  'a test failover is running: set dryRun: false to keep it, or restore the previous action and cluster to end it';
 
 /**
  * Reverses F4 to F9: first restores the source's manifest, then, once the source responds, begins a plan with the roles

@@ -148,7 +148,7 @@ export async function takeOverIdle(
     // A stale `action: Failover` in a backup must not start a failover (P13.4).
     state.paused = {
       answer: 'AllowFailover',
-      message: 'the hub was restored, and the spec asks for what was not done last',
+      message: 'the hub was restored, and the spec differs from the last action performed',
       generation: paused?.generation ?? desired.generation,
       word: paused?.word ?? false,
       since: paused?.since ?? effects.now(),

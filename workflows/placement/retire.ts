@@ -17,7 +17,7 @@ export const DELETE_STEPS = {
   },
   X3: {
     title: 'clean up',
-    words: 'views, ManifestWorks of namespaces, claims, finalizer and annotations of the Placement are gone',
+    words: "the views, namespace ManifestWorks, claims, and the Placement's finalizer and annotations are removed",
   },
 } as const;
 

@@ -92,7 +92,7 @@ const FAILED_OVER_TAIL = {
     peer: 'Cleaning',
   },
   F9: {
-    title: 'let go of {old}',
+    title: 'release {old}',
     shows: [{ at: 'enter', progression: 'Cleaning Up', discovered: 'WaitOnUserToCleanUp' }],
     gate: 'targetStillReady',
     writes: [{ kind: 'decision', to: 'dropRetained' }],
@@ -183,7 +183,7 @@ export const STEPS = {
     peer: 'NotStarted',
   },
   F3: {
-    title: 'make sure of {home}',
+    title: 'check prerequisites for leaving {home}',
     shows: [{ at: 'enter', progression: 'WaitForStorageMaintenanceActivation', metro: 'WaitForFencing' }],
     gate: 'identifiersKnown',
     writes: [{ kind: 'claims', on: 'target' }],
@@ -257,7 +257,7 @@ export const STEPS = {
     stuck: 'FinalSyncPending',
   },
   R3: {
-    title: 'take the decision from {home}',
+    title: 'remove the decision for {home}',
     shows: [
       {
         at: 'enter',
@@ -378,7 +378,7 @@ export const STEPS = {
     peer: 'Cleaning',
   },
   V2: {
-    title: 'leave the decision to {home}',
+    title: 'keep only the decision for {home}',
     shows: [],
     writes: [{ kind: 'release' }, { kind: 'decision', to: 'home' }],
     proof: 'decided',

@@ -41,14 +41,14 @@ const heldDrift = ({ unmended = [] }: Life): Trouble | undefined =>
         reason: 'WorkConflict',
         bound: 'answer',
         isFinal: true,
-        awaited: 'it may be written again',
+        awaited: 'the next repair is allowed',
         seen: unmended.join('; '),
       };
 
 function heldWork({ name }: Life, obs: Observation, cluster: string | undefined): Trouble | undefined {
   const work = cluster === undefined ? undefined : workOf(obs, cluster);
   if (work?.deleting !== true) return undefined;
-  const awaited = `ManifestWork ${cluster}/${workName(name.name, obs.hub.vrgNamespace)} is gone, and can be made anew`;
+  const awaited = `ManifestWork ${cluster}/${workName(name.name, obs.hub.vrgNamespace)} is gone and can be recreated`;
   return { reason: 'WorkConflict', cluster, bound: 'answer', awaited, seen: whyHeld(work) };
 }
 

@@ -45,47 +45,47 @@ export const boundMs = (bound: Step['bound'] | 'delete', times: PlacementTimes):
 export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   ClusterUnreachable: {
     means: 'a cluster does not respond: the cluster or its agents are unavailable',
-    todo: 'bring {cluster} back, and it goes on by itself; if it is lost: while relocating, ask for a Failover; while deleting or cleaning up, `drover placement abandon {name} {cluster} -n {namespace}`',
+    todo: 'restore {cluster}, and the operation resumes automatically; if the cluster is lost, request a Failover during a relocate, or run `drover placement abandon {name} {cluster} -n {namespace}` during deletion or cleanup',
   },
   WorkNotApplied: {
     means: 'an agent has not applied a manifest',
-    todo: 'look at ManifestWork {work} in namespace {cluster} of the hub and at the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` drives it again',
+    todo: 'check ManifestWork {work} in namespace {cluster} on the hub, and the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` retries the step',
   },
   WorkConflict: {
     means: 'a foreign finalizer, a user or another controller is blocking or changing an object that Drover wrote',
-    todo: 'find out who writes the ManifestWork or PlacementDecision of {name}, or holds it by a finalizer, and let it be; it is written again once a minute',
+    todo: 'find and stop whatever modifies the ManifestWork or PlacementDecision of {name} or blocks it with a finalizer; Drover rewrites it once a minute',
   },
   TargetNotSecondary: {
     means: 'the target has no VolumeReplicationGroup in state Secondary, so it cannot take over',
-    todo: 'look at the VolumeReplicationGroup on {cluster}: the conditions say what is missing',
+    todo: 'check the conditions of the VolumeReplicationGroup on {cluster} to see what is missing',
   },
   NotFenced: {
     means: 'Metro: the old primary may still be writing',
-    todo: 'set `clusterFence: Fenced` (or, once it is off for sure, `ManuallyFenced`) in DRCluster {cluster}',
+    todo: 'set `clusterFence: Fenced` (or `ManuallyFenced`, if you are sure that the cluster is down) in DRCluster {cluster}',
   },
   MaintenanceModePending: {
     means: 'the target\'s storage is not ready for a failover',
-    todo: 'look at the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` goes on without',
+    todo: 'check the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues without them',
   },
   StorageIdentifiersUnknown: {
     means: 'the storage of the volumes is unknown, because neither the view nor an S3 store responds',
-    todo: 'make one of the S3 stores reachable; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` goes on without MaintenanceMode',
+    todo: 'make one of the S3 stores reachable; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues without MaintenanceMode',
   },
   FinalSyncPending: {
     means: 'the old primary has not finished its final sync; the application is stopped from R3 onward',
-    todo: 'look at the VolumeReplicationGroup on {cluster}; at R4, `drover placement resolve {name} {plan}/R4/skip -n {namespace}` leaves the sync to the demotion',
+    todo: 'check the VolumeReplicationGroup on {cluster}; at R4, `drover placement resolve {name} {plan}/R4/skip -n {namespace}` skips the final sync and relies on the demotion to sync',
   },
   VolumesInUse: {
     means: 'volumes are in use, or their PersistentVolumeClaims are not deleted',
-    todo: 'end what uses them on {cluster}; delete the PersistentVolumeClaims of StatefulSets and of discovered applications by hand',
+    todo: 'stop the workloads that use the volumes on {cluster}; delete the PersistentVolumeClaims of StatefulSets and discovered applications manually',
   },
   DataNotProtected: {
     means: 'the last writes of the old primary have not been replicated to its peer',
-    todo: 'look at the storage replication between the clusters; if the peer is lost for good see "By hand" in docs/placement/overview.md',
+    todo: 'check the storage replication between the clusters; if the peer is permanently lost, see "Manual recovery" in the Drover manual',
   },
   RestorePending: {
     means: 'the target has not restored the objects or the volumes yet',
-    todo: 'look at the VolumeReplicationGroup on {cluster}, conditions DataReady and ClusterDataReady, and at its S3 stores',
+    todo: 'check the DataReady and ClusterDataReady conditions of the VolumeReplicationGroup on {cluster}, and its S3 stores',
   },
   StoreUnknown: {
     means: 'no S3 store responds, and the next step depends on its content',
@@ -93,16 +93,16 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
   },
   Forbidden: {
     means: 'the hub rejects a write',
-    todo: 'give the account of --placement-service-account what the message names; nothing is lost meanwhile',
+    todo: 'grant the missing permission to the service account in --placement-service-account; nothing is lost in the meantime',
   },
   Superseded: {
     means:
       'another controller is writing with a higher fence number: another hub or Drover installation manages the same clusters',
-    todo: 'end the other one; then `drover placement resolve {name} {plan}/pause/retry -n {namespace}`',
+    todo: 'stop the other controller, then run `drover placement resolve {name} {plan}/pause/retry -n {namespace}`',
   },
   TwoPrimaries: {
     means: 'both clusters are primary',
-    todo: 'decide by hand which copy counts: see "Two primaries" in docs/placement/overview.md',
+    todo: 'decide which copy to keep: see "Two primaries" in the Drover manual',
   },
 };
 
@@ -133,4 +133,4 @@ export const wayOutOfPause = ({
   namespace: string;
   plan: number;
 }): string =>
-  `Make the spec say where the application is, or ask for a Failover; one that the spec names already begins by \`drover placement resolve ${name} ${plan}/pause/retry -n ${namespace}\``;
+  `Edit the spec to match where the application runs, or request a Failover; to start one that is already in the spec, run \`drover placement resolve ${name} ${plan}/pause/retry -n ${namespace}\``;
