@@ -18,7 +18,8 @@ import { Refused, orRefused } from './refused.js';
 const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', opentofu: '1.8.0' };
 
 /**
- * Finds the requested engine. An apply needs the exact binary that created the plan. @throws Refused `EngineNotFound`
+ * Finds the requested engine. An apply needs the exact binary that created the plan. @throws OperationRefused
+ * `EngineNotFound`
  */
 export async function findEngine(context: Context): Promise<{ identity: EngineIdentity; program: string }> {
   const { order, env } = context;
@@ -38,7 +39,7 @@ export async function findEngine(context: Context): Promise<{ identity: EngineId
   return { identity: { name: engine.name, version: engine.version, digest }, program: engine.path };
 }
 
-/** @throws Refused `EngineTooOld` if a newer engine wrote the state */
+/** @throws OperationRefused `EngineTooOld` if a newer engine wrote the state */
 export function checkStateVersion({ name, version }: EngineIdentity, facts: StateFacts | undefined): void {
   if (facts === undefined || !/^\d+\.\d+\.\d+/.test(facts.engineVersion)) return;
   if (compareEngineVersions(facts.engineVersion, version) <= 0) return;
@@ -72,7 +73,7 @@ export function stepsOf(context: Context, engine: ReadyEngine): RunStep {
  * Runs `init` so that the engine can plan or apply. The engine's state is a local file. A backend that the
  * configuration scan missed is not initialized, so the plan then fails.
  *
- * @throws Refused `InitFailed`
+ * @throws OperationRefused `InitFailed`
  */
 export async function initialize(
   context: Context,

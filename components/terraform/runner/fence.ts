@@ -16,7 +16,7 @@ const NONCE_BYTES = 32;
  * the same answer and no other runner can get the permit.
  *
  * @returns the start time, in ISO 8601
- * @throws Refused with the server's reason, or `NotStarted` if the server does not answer in time
+ * @throws OperationRefused with the server's reason, or `NotStarted` if the server does not answer in time
  */
 export async function begin(
   context: Context,
@@ -47,7 +47,7 @@ export async function begin(
   }
 }
 
-/** @throws Refused if the operation was interrupted before it started */
+/** @throws OperationRefused if the operation was interrupted before it started */
 export function refuseInterrupted({ interruption }: Pick<Context, 'interruption'>): void {
   const cause = interruption.cause();
   if (cause === undefined) return;

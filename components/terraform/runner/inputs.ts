@@ -12,7 +12,7 @@ import { ServerRefused } from '../shared/server-requests.js';
  * Downloads an artifact to a file. No file is created if the operation has no such artifact.
  *
  * @returns whether the artifact exists
- * @throws Refused `FetchFailed`
+ * @throws OperationRefused `FetchFailed`
  */
 export async function fetchArtefact(context: Context, name: ArtefactName, path: string): Promise<boolean> {
   const { order, client } = context;

@@ -31,7 +31,7 @@ const CHANGES = 2;
  * Runs `plan` and stores its artifacts.
  *
  * @param varArgs the arguments that pass the variables
- * @throws Refused `UnknownPlanFormat`, `PlanNotSaved`
+ * @throws OperationRefused `UnknownPlanFormat`, `PlanNotSaved`
  */
 export async function makePlan(
   context: Context,
@@ -85,7 +85,7 @@ async function readPlan({
   return reader.end();
 }
 
-/** Uploads the plan's artifacts and verifies them by reading them back. @throws Refused `PlanNotSaved` */
+/** Uploads the plan's artifacts and verifies them by reading them back. @throws OperationRefused `PlanNotSaved` */
 async function storePlan(context: Context, folder: string): Promise<NonNullable<MadePlan['written']>> {
   const { paths } = context;
   const lockFile = join(folder, LOCK_FILE);

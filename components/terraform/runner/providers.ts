@@ -16,7 +16,7 @@ const ENTRY = /^provider "([^"]+)" \{$[^]*?^\}$/gm;
  * Runs `init`. An apply uses the providers of its plan. A plan uses the configuration's lock file. Without one, it uses
  * the providers of the last apply, except those for which the configuration now requires another version.
  *
- * @throws Refused `InitFailed`
+ * @throws OperationRefused `InitFailed`
  */
 export async function installProviders(context: Context, engine: ReadyEngine): Promise<void> {
   const path = join(engine.folder, LOCK_FILE);

@@ -11,7 +11,7 @@ export class Refused extends Error {
   }
 }
 
-/** Returns the value, or throws if it is a refusal. @throws Refused */
+/** Returns the value, or throws if it is a refusal. @throws OperationRefused */
 export function orRefused<T extends object>(value: T | Refusal): T {
   if ('reason' in value && 'message' in value) throw new Refused(value);
   return value;

@@ -121,7 +121,7 @@ async function carryOut(context: Context, found: Found, temp: string): Promise<E
   return found.plan.end;
 }
 
-/** Downloads the latest final state to where the engine expects it. @throws Refused `FetchFailed` */
+/** Downloads the latest final state to where the engine expects it. @throws OperationRefused `FetchFailed` */
 async function bringState(context: Context, folder: string): Promise<StateBefore> {
   const path = join(folder, STATE_FILE);
   await rm(path, { force: true });
@@ -136,7 +136,7 @@ async function bringState(context: Context, folder: string): Promise<StateBefore
   return { file, known };
 }
 
-/** @throws Refused `StaleState` if the plan was created from a different state */
+/** @throws OperationRefused `StaleState` if the plan was created from a different state */
 function refuseStale({ order }: Context, found: { lineage: string; serial: number }): void {
   const { lineage, serial } = order.operation;
   if (found.lineage === lineage && found.serial === serial) return;
@@ -148,7 +148,7 @@ function refuseStale({ order }: Context, found: { lineage: string; serial: numbe
   });
 }
 
-/** Downloads the plan file. @throws Refused `FetchFailed` */
+/** Downloads the plan file. @throws OperationRefused `FetchFailed` */
 async function restorePlan(context: Context): Promise<void> {
   context.pulse.step = 'restoring_plan';
   if (await fetchArtefact(context, 'planFile', context.paths.plan)) return;
