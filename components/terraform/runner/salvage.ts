@@ -1,7 +1,8 @@
 /**
- * Brings home what a runner has left that is dead (T7.4, T8.6): waits for its engine, which may well be alive, mirrors the
- * state meanwhile, and ends the operation as one whose outcome nobody saw. For the host's worker. May be repeated after
- * its own death at any point: what it does the server does once, or it is in the folder.
+ * Recovers the state and logs of a crashed runner (T7.4, T8.6). The host's worker waits for the engine, which may still
+ * be running, mirrors the state in the meantime, and ends the operation with an unobserved outcome. Recovery can be
+ * repeated after a crash at any point, because each effect is either idempotent on the server or recorded in the
+ * folder.
  */
 import type { Logger } from 'pino';
 import { parseJson } from '../../../api/core/json.js';
@@ -29,23 +30,21 @@ import { redactedResult } from './redacted-result.js';
 import { mirrorState } from './state-mirror.js';
 import { workdirOf } from './work-folder.js';
 
-/** What a salvage works with. */
 export interface SalvageOptions {
   folder: string;
   client: ServerClient;
   log: Logger;
 }
 
-/** What came of it. */
 export type SalvageEnd =
-  /** No runner has taken the folder yet, or one is alive: there is nothing to bring home. */
+  /** No runner has claimed the folder yet, or its runner is alive, so there is nothing to recover. */
   | { kind: 'free' }
   | { kind: 'running' }
-  /** It had not begun, and never will: it may be run elsewhere. */
+  /** The operation had not started and now never will, so it can be run elsewhere. */
   | { kind: 'revoked' }
   | { kind: 'over'; record: OperationRecord };
 
-/** An operation without its runner. */
+/** An operation whose runner is dead. */
 interface Orphan {
   paths: FolderPaths;
   order: RunnerOrder;
@@ -53,7 +52,10 @@ interface Orphan {
   client: ServerClient;
   log: Logger;
   runner: RunnerIdentity;
-  /** Of the session that still has processes of it; undefined where nothing is left. Its number may be a stranger's then. */
+  /**
+   * The leader of the session that still has processes. Undefined if none are left, because the PID may then belong to
+   * an unrelated process.
+   */
   leader: number | undefined;
   content: FolderContent;
   pulse: Pulse;
@@ -65,7 +67,7 @@ interface Orphan {
 /**
  * Ends an operation whose runner is dead.
  *
- * @throws ServerAway; Error where the folder cannot be read
+ * @throws ServerAway; Error if the folder cannot be read
  */
 export async function salvage({ folder, client, log }: SalvageOptions): Promise<SalvageEnd> {
   const paths = folderPaths(folder);
@@ -87,7 +89,7 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
     interruption,
     everyMs: times.sync,
     onFailure: (error, inARow) => {
-      if (inARow === 1) log.warn({ err: error }, 'the server does not answer; it is tried again each second');
+      if (inARow === 1) log.warn({ err: error }, 'the state server is not responding; retrying every second');
     },
   });
   const orphan: Orphan = {
@@ -112,7 +114,7 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
   }
 }
 
-/** What was secret to the runner is so here. */
+/** Builds a redactor for the same secrets that the runner redacted. */
 async function redactorOf(paths: FolderPaths): Promise<(text: string) => string> {
   const secrets = secretsOf();
   const variables = parseJson((await readText(paths.variablesJson)) ?? '[]');
@@ -121,12 +123,12 @@ async function redactorOf(paths: FolderPaths): Promise<(text: string) => string>
   return secrets.redact;
 }
 
-/** Ends what the dead runner has left in its session. */
+/** Terminates the processes left in the dead runner's session. */
 async function endLeft({ leader, times }: Orphan): Promise<void> {
   if (leader !== undefined) await endSession(leader, times.endSession);
 }
 
-/** @returns undefined where the operation had not begun */
+/** @returns undefined if the operation had not started */
 async function endOrphan(orphan: Orphan, proof: DeathProof): Promise<OperationRecord | undefined> {
   const { content, client, paths } = orphan;
   if (content.result !== undefined) {
@@ -137,7 +139,7 @@ async function endOrphan(orphan: Orphan, proof: DeathProof): Promise<OperationRe
   }
   if (!content.isSpawning) {
     await endLeft(orphan);
-    const isRevoked = await insist(orphan, 'the operation is not revoked yet', () => revoke(orphan));
+    const isRevoked = await insist(orphan, 'the operation has not been revoked yet', () => revoke(orphan));
     if (isRevoked) return undefined;
     const found = await resultOf(orphan, { isSpawning: false });
     return conclude(orphan, { state: undefined, statePath: paths.state }, () =>
@@ -150,7 +152,7 @@ async function endOrphan(orphan: Orphan, proof: DeathProof): Promise<OperationRe
 
 async function conclude(
   orphan: Orphan,
-  ending: Omit<Ending, 'say'>,
+  ending: Omit<Ending, 'report'>,
   say: () => Promise<{ record: OperationRecord }>,
 ): Promise<OperationRecord> {
   let record: OperationRecord | undefined;
@@ -160,7 +162,7 @@ async function conclude(
       ({ record } = await say());
     },
   });
-  // Another has said how it ended: then that is what counts.
+  // Without a record, another process has already reported the outcome, and its report counts.
   return (
     record ?? {
       state: 'ended',
@@ -170,10 +172,10 @@ async function conclude(
   );
 }
 
-/** @returns false where it has begun */
+/** @returns false if the operation has already started */
 async function revoke({ client }: Orphan): Promise<boolean> {
   try {
-    await client.revoke({ kind: 'revoke', reason: 'its runner died before it began' });
+    await client.revoke({ kind: 'revoke', reason: 'its runner died before the operation started' });
     return true;
   } catch (error) {
     if (error instanceof ServerRefused && error.reason === 'Begun') return false;
@@ -181,7 +183,7 @@ async function revoke({ client }: Orphan): Promise<boolean> {
   }
 }
 
-/** Does what the runner would have done, but for the exit code, which nobody sees. */
+/** Follows the apply as the runner would have, except that the exit code cannot be observed. */
 async function followApply(
   orphan: Orphan,
 ): Promise<{ state: FoundState; statePath: string; result: OperationResult }> {
@@ -196,7 +198,7 @@ async function followApply(
     before: before.file.kind === 'whole' ? before.file : undefined,
     store: (path, digest) => client.storeState(path, digest),
     lookMs: times.mirror,
-    onProblem: (problem) => log.warn({ problem }, 'a new content of the state is not stored yet'),
+    onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
   });
   if (leader !== undefined) {
     await orphanedEngine({
@@ -223,14 +225,17 @@ async function followApply(
   return { state, statePath: path, result };
 }
 
-/** The state before the apply: still the newest final one, unless the runner got as far as to store what came after it. */
+/**
+ * Fetches the state from before the apply. It is still the latest final state, unless the runner had already finalized
+ * a newer one.
+ */
 async function stateBefore(orphan: Orphan): Promise<Awaited<ReturnType<typeof readStateInstances>>> {
   const path = `${orphan.paths.root}/before.json`;
-  await insist(orphan, 'the state before the apply is not here yet', () => orphan.client.fetchState(path));
+  await insist(orphan, 'the state from before the apply has not been fetched yet', () => orphan.client.fetchState(path));
   return readStateInstances(path);
 }
 
-/** Where the content is that a result speaks of. */
+/** Finds the file that holds the state that a result refers to. */
 async function contentPath({ paths, order }: Orphan, state: FoundState | undefined): Promise<string> {
   const digest = digestOf(state);
   if (digest === undefined) return paths.state;

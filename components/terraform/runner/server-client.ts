@@ -1,4 +1,4 @@
-/** Speaks to `drover-server` about one operation. */
+/** The HTTP client for one operation on `drover-server`. */
 import { DIGEST_HEADER, OPERATIONS_PATH } from '../../../api/terraform/operation.js';
 import type {
   BeginAnswer,
@@ -16,28 +16,28 @@ import type { ArtefactName, Digest } from '../../../api/terraform/operation-term
 import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
 import { openServerRequests } from '../shared/server-requests.js';
 
-/** Requests of one operation. Each throws `ServerRefused` or `ServerUnavailable`. */
+/** Each request throws `ServerRefused` or `ServerUnavailable` on failure. */
 export interface ServerClient {
   begin(body: BeginRequest): Promise<BeginAnswer>;
   sync(body: SyncRequest): Promise<SyncAnswer>;
   result(body: OperationResult): Promise<RecordAnswer>;
   revoke(body: RevokeRequest): Promise<RecordAnswer>;
-  /** Writes the newest final state into a file. @returns undefined where there is none */
+  /** Downloads the latest final state to a file. @returns its digest, or undefined if there is no state */
   fetchState(path: string): Promise<Digest | undefined>;
   storeState(path: string, digest: Digest): Promise<StateAnswer>;
   finishState(body: FinalStateRequest): Promise<StateAnswer>;
-  /** Writes an artefact into a file. @returns the digest of what was written */
+  /** Downloads an artifact to a file. @returns the digest of the written bytes */
   fetchArtefact(name: ArtefactName, path: string): Promise<Digest | undefined>;
   storeArtefact(name: ArtefactName, path: string, digest: Digest): Promise<StoredAnswer>;
-  /** The digest of a stored artefact, worked out from its bytes. */
+  /** Computes the digest of a stored artifact from its bytes. */
   artefactDigest(name: ArtefactName): Promise<Digest>;
   close(): void;
 }
 
 /**
- * A client for an order's operation.
+ * Creates a client for the operation of an order.
  *
- * @throws Error where the address is of no use, or would show the token to the network
+ * @throws Error if the URL is invalid or would send the token unencrypted over the network
  */
 export async function createServerClient(
   order: Pick<RunnerOrder, 'server' | 'token'> & { operation: { id: string } },

@@ -1,13 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { rm, symlink } from 'node:fs/promises';
 
-/** The path of a Unix socket has at most 104 bytes on macOS and 108 on Linux; the rest is for the socket's own name. */
+/**
+ * A Unix socket path is limited to 104 bytes on macOS and 108 on Linux. The remainder is left for the socket's file
+ * name.
+ */
 const MAX_BYTES = 70;
 
 /**
- * Does some work with a short name for a temporary folder. Providers listen on a socket in TMPDIR, and do not start where
- * its path is too long. The name is a link, so what they write stays in the operation's private folder; a runner that is killed
- * leaves only the link behind.
+ * Runs `work` with a short path for the temporary directory. Providers listen on a socket in TMPDIR and fail to start
+ * if its path is too long. The short path is a symlink, so their files stay in the operation's private folder, and a
+ * killed runner leaves only the link behind.
  */
 export async function withShortTemp<T>(folder: string, work: (temp: string) => Promise<T>): Promise<T> {
   if (Buffer.byteLength(folder) <= MAX_BYTES) return work(folder);
@@ -16,7 +19,7 @@ export async function withShortTemp<T>(folder: string, work: (temp: string) => P
   try {
     return await work(link);
   } finally {
-    // The outcome of the work must not be lost over this.
+    // A failed cleanup must not hide the outcome of the work.
     await rm(link).catch(() => undefined);
   }
 }

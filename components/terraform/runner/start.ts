@@ -6,25 +6,25 @@ import { packageRoot } from '../../../runtime/package-root.js';
 import { folderPaths } from './folder.js';
 import { PRIVATE_FILE, makePrivate, writeOnce } from '../shared/durable-files.js';
 
-/** Variables of the worker that a runner gets, besides those that it passes on to engines. */
+/** The worker's environment variables that a runner needs, in addition to those that it passes through to engines. */
 const NEEDED = ['PATH', 'DROVER_ENGINES', 'LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'NODE_EXTRA_CA_CERTS'];
 
-/** The program, as the build leaves it. */
+/** The path of the built runner script. */
 export const runnerProgram = (): string => join(packageRoot(), 'dist', 'programs', 'runner.js');
 
-/** Puts an order into a folder, unless one is there already, which then counts. */
+/** Writes an order to a folder. An existing order is kept. */
 export async function writeOrder(folder: string, order: RunnerOrder): Promise<void> {
   await makePrivate(folder);
   await writeOnce(folderPaths(folder).order, JSON.stringify(order));
 }
 
 /**
- * Starts a runner for a folder, in a session of its own, so that it outlives whoever starts it. Repeating it does no harm:
- * of several runners the first takes the folder, and the others end.
+ * Starts a runner for a folder in its own session, so that it outlives its parent. It is safe to repeat: the first
+ * runner claims the folder and the others exit.
  *
- * @param options.program default {@link runnerProgram}
- * @returns its pid
- * @throws Error where it cannot be started
+ * @param options.program defaults to {@link runnerProgram}
+ * @returns the runner's PID
+ * @throws Error if it cannot be started
  */
 export async function startRunner(options: {
   folder: string;

@@ -1,4 +1,4 @@
-/** Reads state files: whether they are whole, and what they are (T8.4). */
+/** Reads state files to check that they are complete and to extract their digest and metadata (T8.4). */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { gatherInstances, type KnownInstances } from '../../../api/terraform/apply-progress.js';
@@ -6,7 +6,7 @@ import type { FoundState } from '../../../api/terraform/operation-result.js';
 import type { Digest } from '../../../api/terraform/operation-terms.js';
 import { createStateReader, type StateFacts } from '../../../api/terraform/state.js';
 
-/** A state file as it was read. */
+/** The result of reading a state file: missing, complete (`whole`) or incomplete (`torn`). */
 export type StateFile =
   | { kind: 'none' }
   | { kind: 'whole'; digest: Digest; facts: StateFacts }
@@ -14,12 +14,12 @@ export type StateFile =
 
 const CHUNK = 1 << 18;
 
-/** Reads a file once, from beginning to end. Whether it changed meanwhile is the caller's to see. */
+/** Reads a file once, from start to end. The caller must detect changes made during the read. */
 export async function readStateFile(path: string): Promise<StateFile> {
   return (await read(path, undefined)).file;
 }
 
-/** The same, with the resources that the state knows; a state that is none knows none. */
+/** Like {@link readStateFile}, and also collects the resource instances in the state. A missing state has none. */
 export async function readStateInstances(path: string): Promise<{ file: StateFile; known: KnownInstances }> {
   const known = gatherInstances();
   return { ...(await read(path, known)), known };
@@ -49,7 +49,7 @@ async function read(
   };
 }
 
-/** The last whole content that was found. */
+/** Returns the last complete version of the state that was found. */
 export function lastWhole(state: FoundState): Extract<FoundState, { kind: 'whole' }> | undefined {
   switch (state.kind) {
     case 'whole':

@@ -1,7 +1,7 @@
 /**
- * Brings each new whole content of a state to the server while the engine works (T8.4). The engine writes the file in
- * place: what is read may be torn or empty, and then it is read again. A content is copied before it is looked at, so that
- * what was looked at is what is stored.
+ * Uploads each new complete version of the state while the engine runs (T8.4). The engine writes the file in place, so
+ * a read may be torn or empty and is then retried. The file is copied before it is validated, so the validated bytes
+ * are the ones that are stored.
  */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
@@ -13,41 +13,41 @@ import type { Digest } from '../../../api/terraform/operation-terms.js';
 import { refuseState, type StateFacts } from '../../../api/terraform/state.js';
 import { readStateFile, type StateFile } from './state-file.js';
 
-/** A whole content, and whether the server has it. */
+/** A complete version of the state, and whether the server has it. */
 interface Content {
   digest: Digest;
   facts: StateFacts;
   isStored: boolean;
 }
 
-/** What a mirror works with. */
 export interface MirrorOptions {
   /** The file that the engine writes. */
   file: string;
-  /** What the engine writes where it cannot write that. */
+  /** The fallback file that the engine writes if it cannot write `file`. */
   erroredFile: string;
-  /** Where the last whole content is kept. */
+  /** The path at which the last complete version is kept. */
   kept: string;
-  /** What the state was before; undefined where there was none. */
+  /** The state before the operation, or undefined if there was none. */
   before: { digest: Digest; facts: StateFacts } | undefined;
-  /** Stores a content; throws where that does not work now. */
+  /** Uploads a version of the state. Throws if the upload fails. */
   store: (path: string, digest: Digest) => Promise<unknown>;
-  /** Between two looks, in milliseconds. */
+  /** The poll interval, in milliseconds. */
   lookMs: number;
-  /** Told of what goes wrong, once each. */
+  /** Called when an error occurs, unless it repeats the previous one. */
   onProblem: (problem: string) => void;
 }
 
-/** Follows a state file. */
 export interface StateMirror {
-  /** The engine has ended: looks once more, at all that it may have left. @returns the last content, and where it is */
+  /**
+   * Call this after the engine has exited. Reads both state files one last time. @returns the last state and its path
+   */
   finish(): Promise<{ state: FoundState; path: string }>;
 }
 
-/** Larger contents are stored one at a time, with a pause as long after each. */
+/** After uploading a state larger than this many bytes, the mirror pauses for as long as the upload took. */
 const LARGE = 1 << 20;
 
-/** Begins to follow a file. */
+/** Starts mirroring a state file. */
 export function mirrorState(options: MirrorOptions): StateMirror {
   const { file, erroredFile, kept, before, store, lookMs, onProblem } = options;
   let last: Content | undefined;
@@ -57,7 +57,7 @@ export function mirrorState(options: MirrorOptions): StateMirror {
     sleep(ms, undefined, { signal: over.signal }).catch(() => undefined);
   let told = '';
 
-  /** A file, with what may not take the place of what was there as torn. */
+  /** Reads a state file. A state that is not allowed to replace the previous one is reported as torn. */
   async function accepted(path: string): Promise<StateFile> {
     const found = await readStateFile(path);
     const refusal =
@@ -65,11 +65,11 @@ export function mirrorState(options: MirrorOptions): StateMirror {
     return refusal === undefined ? found : { kind: 'torn', problem: refusal.message };
   }
 
-  /** Copies a file and reads the copy. A whole content becomes the kept one, unless it is what was kept already. */
+  /** Copies a file and reads the copy. A complete version replaces the kept file, unless it is unchanged. */
   async function take(path: string): Promise<StateFile> {
     const copy = `${kept}.copy`;
     try {
-      // Not copyFile: it goes round for ever, with a thread of its own, where the engine cuts the file meanwhile.
+      // Do not use copyFile: it loops forever on a pool thread if the engine truncates the file during the copy.
       await pipeline(createReadStream(path), createWriteStream(copy));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { kind: 'none' };
@@ -87,7 +87,7 @@ export function mirrorState(options: MirrorOptions): StateMirror {
     const now = await signature(file);
     if (now !== undefined && now !== seen) {
       const found = await take(file);
-      // Torn: the same file is read again at the next look.
+      // A torn file is read again on the next poll.
       if (found.kind === 'whole') seen = now;
     }
     if (last === undefined || last.isStored) return;
@@ -114,7 +114,7 @@ export function mirrorState(options: MirrorOptions): StateMirror {
       over.abort();
       await follow;
       await rm(`${kept}.copy`, { force: true });
-      // Nobody writes any more: read where they are, as a disk that is full has no room for a copy.
+      // The files no longer change. Read them in place, because a full disk has no space for a copy.
       const found = await accepted(file);
       const errored = await accepted(erroredFile);
       const isNewer =
@@ -124,7 +124,7 @@ export function mirrorState(options: MirrorOptions): StateMirror {
       if (found.kind === 'whole') return { state: found, path: file };
       if (found.kind === 'none' && last === undefined && before === undefined)
         return { state: found, path: file };
-      const problem = found.kind === 'none' ? 'the file is gone' : found.problem;
+      const problem = found.kind === 'none' ? 'the file is missing' : found.problem;
       return {
         state: { kind: 'torn', problem, ...(last !== undefined && { last: factsOf(last) }) },
         path: kept,
@@ -136,7 +136,7 @@ export function mirrorState(options: MirrorOptions): StateMirror {
 type Known = Pick<Content, 'digest' | 'facts'>;
 const factsOf = ({ digest, facts }: Known): Known => ({ digest, facts });
 
-/** What changes when a file is written; undefined where there is none. */
+/** Returns a fingerprint that changes when the file is written, or undefined if the file does not exist. */
 async function signature(path: string): Promise<string | undefined> {
   try {
     const { ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true });

@@ -1,4 +1,4 @@
-/** Makes the folder in which the engine works: the configuration of the snapshot and nothing else (T5.1, T5.3, T8.1). */
+/** Creates the engine's working directory, which contains only the snapshot's configuration (T5.1, T5.3, T8.1). */
 import { readFile, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { refuseConfig, isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
@@ -12,10 +12,10 @@ import { PRIVATE_FILE, makePrivate } from '../shared/durable-files.js';
 import { fetchArtefact } from './inputs.js';
 import { Refused, orRefused } from './refused.js';
 
-/** Name of the file that says which providers were chosen. */
+/** The dependency lock file, which records the selected providers. */
 export const LOCK_FILE = '.terraform.lock.hcl';
 
-/** Fetches and unpacks the configuration. @returns where the engine is to work */
+/** Downloads and unpacks the configuration. @returns the engine's working directory */
 export async function makeWorkFolder(context: Context): Promise<string> {
   const { order, paths, log } = context;
   const archive = join(paths.root, 'archive.tar');
@@ -26,14 +26,14 @@ export async function makeWorkFolder(context: Context): Promise<string> {
   await makePrivate(paths.work);
   const { leftOut } = orRefused(await unpackArchive(archive, paths.work));
   await rm(archive);
-  if (leftOut.length > 0) log.info({ leftOut }, 'files of engines in the configuration are left out');
+  if (leftOut.length > 0) log.info({ leftOut }, 'skipped engine-generated files in the configuration');
   const folder = await workdirOf(paths.work, order.operation.workdir);
   const refusal = refuseConfig(await configFiles(folder));
   if (refusal !== undefined) throw new Refused(refusal);
   return folder;
 }
 
-/** The folder inside the configuration that was asked for. */
+/** Resolves the requested working directory inside the configuration. */
 export async function workdirOf(work: string, workdir: string): Promise<string> {
   const folder = join(work, workdir);
   const isThere = await stat(folder).then(
@@ -45,7 +45,7 @@ export async function workdirOf(work: string, workdir: string): Promise<string> 
   if (real === undefined || relative(root, real).startsWith('..')) {
     throw new Refused({
       reason: 'InvalidConfiguration',
-      message: `workdir is ${JSON.stringify(workdir)}; the configuration has no such folder`,
+      message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such folder`,
     });
   }
   return real;
@@ -58,7 +58,7 @@ async function configFiles(folder: string): Promise<ConfigFile[]> {
   );
 }
 
-/** Writes the values of terraform variables. @returns arguments that name the files */
+/** Writes the values of Terraform variables to files. @returns the `-var-file` arguments */
 export const writeVariables = ({ paths }: Context, variables: readonly Variable[]): Promise<string[]> =>
   Promise.all(
     variableFiles(variables).map(async (text, index) => {
@@ -68,7 +68,10 @@ export const writeVariables = ({ paths }: Context, variables: readonly Variable[
     }),
   );
 
-/** What a folder was made from: equal only for a folder that needs no fetching and no init. */
+/**
+ * Describes the inputs of a work folder. Two descriptions are equal only if the folder can be reused without a download
+ * or `init`.
+ */
 const sourceOf = ({ order }: Context, lockDigest: string | undefined, engine: string): string =>
   canonicalJson({
     archive: order.operation.inputs.archive ?? null,
@@ -77,7 +80,7 @@ const sourceOf = ({ order }: Context, lockDigest: string | undefined, engine: st
     engine,
   });
 
-/** Notes what the folder was made from, once a plan was made in it. */
+/** Records the inputs of the work folder after a plan has been created in it. */
 export async function noteSource(
   context: Context,
   made: { lockDigest: string | undefined; engineDigest: string },
@@ -87,10 +90,10 @@ export async function noteSource(
 }
 
 /**
- * Goes on in the folder of a plan of the same run on this host, where all that it was made from is the same (T8.1). It
- * stays in its place: paths that the plan has in its values are still right.
+ * Reuses the work folder of a plan of the same run on this host if its inputs are identical (T8.1). The folder is not
+ * moved, so paths in the plan's values stay valid.
  *
- * @returns where the engine is to work, or undefined where there is no such folder
+ * @returns the engine's working directory, or undefined if there is no such folder
  */
 export async function takeOverFolder(context: Context, engineDigest: string): Promise<string | undefined> {
   const { order, paths } = context;

@@ -1,4 +1,4 @@
-/** Artefacts on their way in and out: bounded by what they are (T1.6). */
+/** Uploads and downloads of artifacts, with a size limit for each kind (T1.6). */
 import type { IncomingMessage } from 'node:http';
 import {
   MAX_ARCHIVE_BYTES,
@@ -23,18 +23,18 @@ const MAX_BYTES: Record<ArtefactName, number> = {
   planLockFile: MAX_LOCK_FILE_BYTES,
 };
 
-/** The name of an artefact, one of some. @throws Refusal `BadRequest` */
+/** Parses an artifact name, which must be one of `allowed`. @throws RequestRefused `BadRequest` */
 export function artefactName(text: string, allowed: readonly ArtefactName[] = ARTEFACTS): ArtefactName {
   const name = allowed.find((each) => each === text);
   if (name === undefined)
     throw new Refusal(
       'BadRequest',
-      `there is no artefact ${JSON.stringify(text)} here; allowed: ${allowed.join(', ')}`,
+      `invalid artifact ${JSON.stringify(text)}; allowed: ${allowed.join(', ')}`,
     );
   return name;
 }
 
-/** Stores an artefact of a run. @throws Refusal, StoreRefused */
+/** Stores an artifact of a run. @throws RequestRefused, StoreRefused */
 export async function storeArtefact(
   { runs, contents }: StateStore,
   {
@@ -50,7 +50,7 @@ export async function storeArtefact(
   return { digest, bytes };
 }
 
-/** Gives out an artefact of a run. @throws Refusal `NotStored` */
+/** Streams an artifact of a run. @throws RequestRefused `NotStored` */
 export async function readArtefact(
   store: StateStore,
   { run, workspace, name }: { run: string; workspace: string; name: ArtefactName },

@@ -1,4 +1,4 @@
-/** What can be set on drover-server. */
+/** The options of drover-server. */
 import { editDistance } from '../../../api/core/near.js';
 import { TOKEN_PURPOSES, type TokenBearer } from '../shared/server-tokens.js';
 import { group, optional, setting } from '../../../runtime/options/option.js';
@@ -8,7 +8,7 @@ import { count, host, path, port, text, valueType } from '../../../runtime/optio
 
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|::1)$/;
 
-/** Those of operations and tasks are made when they are asked for. */
+/** The purposes that `--token-for` accepts. Operation and task tokens are minted on demand. */
 const PRINTED = TOKEN_PURPOSES.filter((each) => each !== 'operation' && each !== 'task');
 
 const bearer = valueType<TokenBearer>('who', 'bridge, worker, or pool/NAME', (value) => {
@@ -24,40 +24,40 @@ const account = valueType<string>('namespace/name', 'a service account, as NAMES
 
 const STORE = group('Store', {
   'store-dir': optional(path, {
-    means: 'folder of the store, for one server',
+    means: 'directory of the store, for a single server',
     see: 'server.md#where-the-store-is',
   }),
   'store-url': optional(
     { ...text, placeholder: 'url' },
     {
       means:
-        'database of the store, such as postgres://user:password@host/drover?sslmode=verify-full; set it by its variable, since command lines can be read by others',
+        'database URL of the store, such as postgres://user:password@host/drover?sslmode=verify-full; set it with the environment variable, because other users can read command lines',
       see: 'server.md#where-the-store-is',
     },
   ),
-  'store-connections': setting(count({ max: 200 }), '10', { means: 'connections to the database at once' }),
+  'store-connections': setting(count({ max: 200 }), '10', { means: 'maximum number of database connections' }),
   'store-keys': optional(path, {
     means:
-      'folder of the keys that the store is encrypted with, and tokens are made with; without them all of it is lost',
+      'directory of the keys that encrypt the store and sign tokens; without them, all stored data is lost',
     see: 'server.md#keys',
   }),
 });
 
 const LISTENER = group('Listener', {
   host: setting(host, '127.0.0.1', {
-    means: 'address that is served; others than loopback need a certificate',
+    means: 'address to listen on; a non-loopback address requires a certificate',
   }),
-  port: setting(port, '8444', { means: 'port that is served' }),
-  'tls-cert': optional(path, { means: 'file of the certificate; read again every minute' }),
-  'tls-key': optional(path, { means: 'file of its key' }),
+  port: setting(port, '8444', { means: 'port to listen on' }),
+  'tls-cert': optional(path, { means: 'TLS certificate file; reloaded every minute' }),
+  'tls-key': optional(path, { means: 'TLS private key file' }),
   'bridge-account': optional(account, {
     means:
-      'service account whose pods are let in as the bridge, by a projected token of audience drover-server',
+      'service account whose pods authenticate as the bridge, with a projected token for the audience drover-server',
     see: 'server.md#tokens',
   }),
-  'worker-account': optional(account, { means: 'the same for the worker', see: 'server.md#tokens' }),
+  'worker-account': optional(account, { means: 'service account whose pods authenticate as the worker, in the same way', see: 'server.md#tokens' }),
   'token-for': optional(bearer, {
-    means: 'print a token for bridge, worker or a pool, and end',
+    means: 'print a token for the bridge, the worker or a pool, and exit',
     see: 'server.md#tokens',
   }),
 });
@@ -67,16 +67,16 @@ const PUBLIC = group('Public listener', {
     { ...text, placeholder: 'url' },
     {
       means:
-        'address at which run tasks reach the public listener, such as https://tasks.example.org; absent: no task is called',
+        'URL at which run tasks reach the public listener, such as https://tasks.example.org; if unset, no run tasks are called',
       see: 'server.md#run-tasks',
     },
   ),
   'public-host': setting(host, '127.0.0.1', {
-    means: 'address of the public listener; others than loopback need a certificate',
+    means: 'address of the public listener; a non-loopback address requires a certificate',
   }),
   'public-port': setting(port, '8445', { means: 'port of the public listener' }),
-  'public-tls-cert': optional(path, { means: 'file of its certificate; read again every minute' }),
-  'public-tls-key': optional(path, { means: 'file of its key' }),
+  'public-tls-cert': optional(path, { means: 'TLS certificate file of the public listener; reloaded every minute' }),
+  'public-tls-key': optional(path, { means: 'TLS private key file of the public listener' }),
 });
 
 const OPTIONS = {
@@ -87,20 +87,19 @@ const OPTIONS = {
   ...probes('none'),
 };
 
-/** What the server was told, by name of the option. */
+/** The server's option values, by option name. */
 export type ServerConfig = OptionValues<typeof OPTIONS>;
 
-/** The server. */
 export const SERVER: Program<typeof OPTIONS> = {
   name: 'drover-server',
   summary:
-    'Keeps states, plans and records of Terraform runs, and serves them to runners, workers and engines.',
+    'Stores the states, plans and records of Terraform runs, and serves them to runners, workers and engines.',
   options: OPTIONS,
   check: (config) => [
-    ...(config['store-keys'] === undefined ? ['--store-keys (or DROVER_STORE_KEYS) is needed'] : []),
+    ...(config['store-keys'] === undefined ? ['--store-keys (or DROVER_STORE_KEYS) is required'] : []),
     ...((config['store-dir'] === undefined) === (config['store-url'] === undefined) &&
     config['token-for'] === undefined
-      ? ['either --store-dir or --store-url (or their variables) is needed']
+      ? ['exactly one of --store-dir and --store-url (or their environment variables) is required']
       : []),
     ...checkListener({ host: '--host', cert: '--tls-cert', key: '--tls-key' }, config),
     ...checkListener(
@@ -126,16 +125,16 @@ function checkListener(
   return [
     ...((cert === undefined) === (key === undefined)
       ? []
-      : [`${names.cert} and ${names.key} are given together or not at all`]),
+      : [`${names.cert} and ${names.key} must be set together`]),
     ...(cert !== undefined || LOOPBACK.test(address)
       ? []
       : [
-          `${names.host} ${address} is not loopback: it needs ${names.cert} and ${names.key}, as tokens pass`,
+          `${names.host} ${address} is not a loopback address; set ${names.cert} and ${names.key}, because requests carry tokens`,
         ]),
   ];
 }
 
-/** It may be that of a proxy, which ends TLS. */
+/** The URL may be that of a proxy that terminates TLS. */
 function checkPublicUrl(written: string | undefined): string[] {
   if (written === undefined) return [];
   const url = URL.canParse(written) ? new URL(written) : undefined;
@@ -146,5 +145,5 @@ function checkPublicUrl(written: string | undefined): string[] {
     url.pathname === '/';
   return isGood
     ? []
-    : [`--public-url ${written} must be https://HOST, without a path; http only on loopback, as tokens pass`];
+    : [`--public-url ${written} must be https://HOST, without a path; http is allowed only on loopback, because requests carry tokens`];
 }

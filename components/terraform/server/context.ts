@@ -4,18 +4,18 @@ import type { StateStore } from '../store/state-store.js';
 import type { ReviewPerson } from './auth/callers.js';
 import type { ProgramAccounts, ReviewPod } from './auth/pods.js';
 
-/** What requests are answered with. */
+/** The dependencies of the request handlers. */
 export interface ServerContext {
   store: StateStore;
-  /** Keys of the store, and of tokens. */
+  /** The keys that encrypt the store and sign tokens. */
   ring: KeyRing;
   reviewPerson: ReviewPerson;
   reviewPod: ReviewPod;
-  /** Absent: bridge and worker show tokens of the server. */
+  /** If unset, the bridge and the worker authenticate with tokens issued by this server. */
   accounts?: ProgramAccounts;
-  /** Where tasks reach the public listener; absent: none is called. */
+  /** The URL at which run tasks reach the public listener. If unset, no run tasks are called. */
   publicUrl?: string;
   log: Logger;
-  /** Default: the time of this machine. */
+  /** Defaults to the system clock. */
   now?: () => Date;
 }

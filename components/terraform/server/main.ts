@@ -1,4 +1,4 @@
-/** The server: reads its options, opens the store, answers until it is told to stop. */
+/** The entry point of drover-server: reads the options, opens the store and serves requests until it is stopped. */
 import { readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
@@ -32,7 +32,7 @@ async function run({ config, log, stopped, tracing }: ProgramContext<ServerConfi
   const ring = await openKeyRing({
     source: keyFolder(config['store-keys'] ?? ''),
     onFault: (error) => {
-      log.error({ err: error }, 'the keys cannot be read again: those read before stay in use');
+      log.error({ err: error }, 'cannot reload the keys; continuing with the previous keys');
     },
   });
   if (config['token-for'] !== undefined) {
@@ -121,22 +121,21 @@ async function serve(
   }
 }
 
-/** Ready, or what is missing. */
+/** Marks the server as ready, or as not ready because of `problem`. */
 function tellReady(missing: Set<string>, problem: string | undefined): void {
   missing.clear();
   if (problem !== undefined) missing.add(problem);
 }
 
-/** A listener that listens. */
 interface Listener {
   server: Server;
   port: number;
   tls: boolean;
-  /** Reads its certificate again. */
+  /** The timer that reloads the certificate. */
   timer?: NodeJS.Timeout;
 }
 
-/** Where a listener is, and its certificate. */
+/** A listener's address and certificate files. */
 interface Place {
   host: string;
   port: number;
@@ -144,7 +143,7 @@ interface Place {
   key: string | undefined;
 }
 
-/** The listener of the programs, then the public one, where there is one. */
+/** Starts the internal listener for Drover's components, then the public listener if it is configured. */
 async function listenAll(
   config: ServerConfig,
   context: ServerContext,
@@ -185,7 +184,7 @@ async function certificateOf({ cert, key }: Place): Promise<{ cert: string; key:
   return { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') };
 }
 
-/** Certificates are renewed under a program. */
+/** Reloads the certificate periodically, because it can be renewed while the server runs. */
 function keepCertificate(server: TlsServer, place: Place, log: Logger): NodeJS.Timeout {
   return setInterval(() => {
     certificateOf(place)
@@ -193,7 +192,7 @@ function keepCertificate(server: TlsServer, place: Place, log: Logger): NodeJS.T
         if (pair !== undefined) server.setSecureContext(pair);
       })
       .catch((error: unknown) => {
-        log.warn({ err: error }, 'the certificate cannot be read again: the one read before stays in use');
+        log.warn({ err: error }, 'cannot reload the certificate; continuing with the previous one');
       });
   }, CERTIFICATE_MS);
 }
@@ -206,7 +205,7 @@ async function listen(server: Server, { host, port }: Place): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Lets requests end that go on, for a while. */
+/** Closes the server, giving in-flight requests a grace period. */
 async function close(server: Server): Promise<void> {
   const timer = setTimeout(() => server.closeAllConnections(), CLOSE_MS);
   await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-/** The store that the options ask for. */
+/** Opens the store that the options select. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
@@ -12,24 +12,23 @@ import { openStateStore, type StateStore } from '../store/state-store.js';
 import type { ServerConfig } from './config.js';
 import type { ServerMetrics } from './metrics.js';
 
-/** What the store is told of logs. */
+/** The store's settings for operation logs. */
 export const LOGS = { streams: LOG_STREAMS, maxLogBytes: MAX_LOG_BYTES };
 
 const AGAIN_MS = 1000;
 const LOOK_MS = 10_000;
 const SWEEP_MS = 60 * 60_000;
 
-/** A store that is open. */
 export interface OpenStore {
   store: StateStore;
-  /** Rejects when another process has taken it. */
+  /** Rejects when another process takes over the store. */
   lost: Promise<never>;
 }
 
 /**
- * Opens the store. A database that is away is waited for; whatever else is wrong ends the program.
+ * Opens the store. Waits while the database is unavailable; any other error terminates the process.
  *
- * @param options.onWait called with what is missing meanwhile
+ * @param options.onWait called with the reason while waiting
  */
 export async function openStore(
   config: Pick<ServerConfig, 'store-dir' | 'store-url' | 'store-connections'>,
@@ -45,7 +44,7 @@ export async function openStore(
     const backend = await openPostgresBackend({
       url,
       connections,
-      onTrouble: (error) => log.warn({ err: error }, 'a connection to the database of the store broke'),
+      onTrouble: (error) => log.warn({ err: error }, 'lost a connection to the store\'s database'),
     });
     return { backend, lost: new Promise<never>(() => undefined) };
   };
@@ -62,7 +61,7 @@ export async function openStore(
   }
 }
 
-/** Looks every ten seconds whether the store is there, and every hour removes what is kept no longer. */
+/** Checks the store's availability every ten seconds, and removes expired data every hour. */
 export function keepSweeping(options: {
   store: StateStore;
   log: Logger;
@@ -84,7 +83,7 @@ export function keepSweeping(options: {
     if (Date.now() - sweptAt < SWEEP_MS) return;
     sweptAt = Date.now();
     await store.sweep().catch((error: unknown) => {
-      log.warn({ err: error }, 'what is kept no longer cannot be removed; trying again in an hour');
+      log.warn({ err: error }, 'cannot remove expired data; retrying in an hour');
     });
   };
   let inTurn: Promise<void> = look();

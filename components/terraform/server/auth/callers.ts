@@ -1,4 +1,4 @@
-/** Who asks, and what they may (T2.3, T2.6). */
+/** Authenticates and authorizes the callers of the state server (T2.3, T2.6). */
 import type { IncomingMessage } from 'node:http';
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../../../api/terraform/run-pin.js';
@@ -7,13 +7,12 @@ import type { KeyRing } from '../../../../runtime/encryption/key-ring.js';
 import { isServerToken, readToken, type TokenBearer } from '../../shared/server-tokens.js';
 import { Refusal } from '../http/refusal.js';
 
-/** Who asks. */
 export type Caller =
   | TokenBearer
-  /** Somebody of the cluster; who that is, and what they may, is asked when it matters. */
+  /** The bearer of a Kubernetes token. Its identity and permissions are reviewed only when a route needs them. */
   | { purpose: 'person'; token: string };
 
-/** What a person wants to do. */
+/** The access that a user requests. */
 export interface PersonAccess {
   verb: string;
   resource: 'workspaces' | 'terraformruns';
@@ -22,10 +21,10 @@ export interface PersonAccess {
   name: string;
 }
 
-/** Asks the cluster whether the bearer of a token may do something. */
+/** Asks the API server whether the bearer of a token has the given access. */
 export type ReviewPerson = (token: string, access: PersonAccess) => Promise<CallerReview>;
 
-/** Asks the API server, with two reviews. */
+/** Builds a {@link ReviewPerson} on a TokenReview and a SubjectAccessReview. */
 export const reviewPersonBy =
   (
     review: (
@@ -50,17 +49,17 @@ export const reviewPersonBy =
     });
 
 /**
- * Reads who asks from a bearer token, or from the password of a user of any name, as engines send it.
+ * Identifies the caller from a bearer token or, as engines send it, from the basic auth password with any user name.
  *
- * @throws Refusal `Unauthenticated`
+ * @throws RequestRefused `Unauthenticated`
  */
 export async function callerOf(request: IncomingMessage, ring: KeyRing): Promise<Caller> {
   const token = tokenOf(request.headers.authorization);
   if (token === undefined)
-    throw new Refusal('Unauthenticated', 'send a token: Authorization: Bearer TOKEN, or as the password');
+    throw new Refusal('Unauthenticated', 'missing token; send it as Authorization: Bearer TOKEN, or as the basic auth password');
   if (!isServerToken(token)) return { purpose: 'person', token };
   const bearer = await readToken(ring, token);
-  if (bearer === undefined) throw new Refusal('Unauthenticated', 'the token is none of this server');
+  if (bearer === undefined) throw new Refusal('Unauthenticated', 'the token was not issued by this server');
   return bearer;
 }
 
@@ -78,21 +77,21 @@ function tokenOf(header: string | undefined): string | undefined {
   }
 }
 
-/** @throws Refusal `Forbidden` unless the caller has one of these purposes */
+/** @throws RequestRefused `Forbidden` unless the caller's token has one of these purposes */
 export function allow(caller: Caller, ...purposes: TokenBearer['purpose'][]): void {
   if (!purposes.some((purpose) => purpose === caller.purpose))
-    throw new Refusal('Forbidden', `this is for ${purposes.join(' and ')}, not for ${caller.purpose}`);
+    throw new Refusal('Forbidden', `this request is allowed only for ${purposes.join(' and ')}, not for ${caller.purpose}`);
 }
 
-/** @throws Refusal `Forbidden` unless it is a worker, or the pool that the workspace names */
+/** @throws RequestRefused `Forbidden` unless the caller is a worker or the workspace's agent pool */
 export function allowWorker(caller: Caller, pin: Pick<RunPin, 'executionMode' | 'agentPool'>): void {
   if (caller.purpose === 'worker') return;
   const isOfPool = caller.purpose === 'pool' && pin.executionMode === 'agent' && pin.agentPool === caller.id;
-  if (!isOfPool) throw new Refusal('Forbidden', 'this is for a worker, or the pool that the workspace names');
+  if (!isOfPool) throw new Refusal('Forbidden', 'this request is allowed only for a worker or the agent pool of the workspace');
 }
 
-/** @throws Refusal `Forbidden` unless the token is that of the operation */
+/** @throws RequestRefused `Forbidden` unless the caller has the operation's token */
 export function allowOperation(caller: Caller, operation: string): void {
   if (caller.purpose === 'operation' && caller.id === operation) return;
-  throw new Refusal('Forbidden', 'the token is not that of this operation');
+  throw new Refusal('Forbidden', 'the token does not belong to this operation');
 }

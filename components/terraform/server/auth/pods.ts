@@ -1,4 +1,4 @@
-/** Pods of Jobs show their own token, and nothing of the server's lies in them (T2.3). */
+/** Job pods authenticate with their own service account token and hold no credential of the state server (T2.3). */
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { accountUser } from '../../../../api/core/service-account.js';
@@ -8,14 +8,14 @@ import type { RunPin } from '../../../../api/terraform/run-pin.js';
 import type { TokenPod } from '../../../../kube/caller.js';
 import type { Caller } from './callers.js';
 
-/** Asks the cluster which pod a token was given to. */
+/** Asks the API server which pod a token was issued to. */
 export type ReviewPod = (token: string) => Promise<TokenPod | undefined>;
 
-/** A runner asks each second: whose token it is, is asked this often. */
+/** How long a token review is cached. A runner sends a request every second. */
 const KNOWN_MS = 60_000;
 const MAX_KNOWN = 1000;
 
-/** Asks once a minute for each token; of what is known only a digest is kept. */
+/** Caches token reviews for a minute. The cache holds only digests of the tokens. */
 export function rememberPods(review: ReviewPod): ReviewPod {
   const known = new LRUCache<string, TokenPod>({ max: MAX_KNOWN, ttl: KNOWN_MS });
   return async (token) => {
@@ -27,8 +27,8 @@ export function rememberPods(review: ReviewPod): ReviewPod {
 }
 
 /**
- * Who asks about an operation: a pod of its Job, as the account of the workspace, is as good as the operation's own token.
- * Anybody else stays who they are.
+ * Treats a pod of the operation's Job that runs as the workspace's service account as the bearer of the operation's
+ * token. Any other caller is returned unchanged.
  */
 export async function callerOrPod(
   caller: Caller,
@@ -44,13 +44,16 @@ export async function callerOrPod(
   return isOfJob ? { purpose: 'operation', id } : caller;
 }
 
-/** User names of the service accounts of our programs. */
+/** The user names of the service accounts of Drover's components. */
 export interface ProgramAccounts {
   bridge?: string;
   worker?: string;
 }
 
-/** A pod of the account of bridge or worker is that program. Anybody else stays who they are. */
+/**
+ * Treats a pod that runs as the bridge's or the worker's service account as that component. Any other caller is
+ * returned unchanged.
+ */
 export async function callerOrProgram(
   caller: Caller,
   { accounts = {}, reviewPod }: { accounts?: ProgramAccounts; reviewPod: ReviewPod },

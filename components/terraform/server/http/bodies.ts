@@ -1,4 +1,4 @@
-/** Reads what requests bring: never more than is allowed, and bytes only once they have the digest that was said. */
+/** Reads request bodies, enforcing size limits and verifying the declared digest. */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
@@ -7,13 +7,13 @@ import { DIGEST_HEADER } from '../../../../api/terraform/operation.js';
 import { Refusal } from './refusal.js';
 
 const DIGEST = /^[0-9a-f]{64}$/;
-/** Problems of a body that are told. */
+/** The maximum number of validation errors reported for a body. */
 const MAX_PROBLEMS = 5;
 
 /**
- * The body as JSON of a form.
+ * Reads a JSON body and validates it against a schema.
  *
- * @throws Refusal `BadRequest`, `TooLarge`
+ * @throws RequestRefused `BadRequest`, `TooLarge`
  */
 export async function readJson<T>(
   request: IncomingMessage,
@@ -22,14 +22,14 @@ export async function readJson<T>(
   return parseBody(await readAll(request, maxBytes), schema);
 }
 
-/** The whole body. @throws Refusal `TooLarge` */
+/** Reads the whole body. @throws RequestRefused `TooLarge` */
 export async function readAll(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of readBytes(request, maxBytes)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
-/** A body as JSON of a form. @throws Refusal `BadRequest` */
+/** Parses a JSON body and validates it against a schema. @throws RequestRefused `BadRequest` */
 export function parseBody<T>(body: Buffer, schema: z.ZodType<T>): T {
   const read = schema.safeParse(parseJson(body.toString('utf8')));
   if (read.success) return read.data;
@@ -39,9 +39,9 @@ export function parseBody<T>(body: Buffer, schema: z.ZodType<T>): T {
   throw new Refusal('BadRequest', problems.slice(0, MAX_PROBLEMS).join('; '));
 }
 
-/** The body as it comes. @throws Refusal `TooLarge` */
+/** Streams the body. @throws RequestRefused `TooLarge` */
 export async function* readBytes(request: IncomingMessage, maxBytes: number): AsyncIterable<Uint8Array> {
-  const tooLarge = (): Refusal => new Refusal('TooLarge', `the body may have ${maxBytes} bytes`);
+  const tooLarge = (): Refusal => new Refusal('TooLarge', `the body exceeds the limit of ${maxBytes} bytes`);
   if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw tooLarge();
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -52,20 +52,20 @@ export async function* readBytes(request: IncomingMessage, maxBytes: number): As
 }
 
 /**
- * The digest that the request says its body has.
+ * Reads the digest that the request declares for its body.
  *
- * @returns checks what was found; throws Refusal `DigestMismatch`
+ * @returns a function that checks the actual digest and throws RequestRefused `DigestMismatch`
  */
 export function saidDigest(request: IncomingMessage): (found: string) => void {
   const said = request.headers[DIGEST_HEADER];
   if (typeof said !== 'string' || !DIGEST.test(said))
-    throw new Refusal('BadRequest', `header ${DIGEST_HEADER} must be the SHA-256 of the body, in 64 digits`);
+    throw new Refusal('BadRequest', `header ${DIGEST_HEADER} must be the SHA-256 of the body, as 64 hexadecimal digits`);
   return (found) => {
     if (found !== said) throw new Refusal('DigestMismatch', `the body has digest ${found}, not ${said}`);
   };
 }
 
-/** Passes bytes on, and holds the MD5 that a request says against them. @throws Refusal `DigestMismatch` */
+/** Passes bytes through and verifies them against the request's Content-MD5. @throws RequestRefused `DigestMismatch` */
 export async function* withMd5(
   source: AsyncIterable<Uint8Array>,
   said: string | undefined,
@@ -77,5 +77,5 @@ export async function* withMd5(
   }
   const found = hash.digest('base64');
   if (found !== said)
-    throw new Refusal('DigestMismatch', `the body has Content-MD5 ${found}; ${said ?? 'none'} was said`);
+    throw new Refusal('DigestMismatch', `the body has Content-MD5 ${found}, but the request declared ${said ?? 'none'}`);
 }

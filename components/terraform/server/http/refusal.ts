@@ -1,9 +1,9 @@
-/** How a request ends that is not carried out. */
+/** Maps errors to HTTP responses. */
 import { OPERATION_ERRORS, type OperationErrorReason } from '../../../../api/terraform/operation.js';
 import { BlobMissing, StoreDamaged, StoreUnavailable } from '../../store/backend.js';
 import { StoreRefused } from '../../store/refused.js';
 
-/** The request is refused: it had no effect. */
+/** The request was rejected and had no effect. */
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   readonly reason: OperationErrorReason;
@@ -14,16 +14,14 @@ export class Refusal extends Error {
   }
 }
 
-/** What is answered. */
 export interface ErrorAnswer {
   status: number;
   reason: string;
   message: string;
-  /** Somebody has to look after it: it belongs in the log. */
+  /** Whether this is a server-side fault, which needs attention and is logged. */
   isFault: boolean;
 }
 
-/** The answer to an error. */
 export function answerOf(error: unknown): ErrorAnswer {
   if (error instanceof Refusal) {
     const { reason, message } = error;
@@ -38,13 +36,13 @@ export function answerOf(error: unknown): ErrorAnswer {
     return { status: OPERATION_ERRORS[reason], reason, message, isFault: false };
   }
   if (error instanceof StoreUnavailable)
-    return { status: 503, reason: 'Unavailable', message: 'the store is away; try again', isFault: true };
+    return { status: 503, reason: 'Unavailable', message: 'the store is unavailable; try again', isFault: true };
   if (error instanceof StoreDamaged || error instanceof BlobMissing)
     return { status: 500, reason: 'Damaged', message: error.message, isFault: true };
   return {
     status: 500,
     reason: 'Internal',
-    message: 'an error of drover-server; its log says more',
+    message: 'internal error in drover-server; see its log for details',
     isFault: true,
   };
 }

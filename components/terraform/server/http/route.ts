@@ -1,39 +1,35 @@
-/** What a request is answered with, and by which route. */
+/** Types for routes and their responses. */
 import type { IncomingMessage } from 'node:http';
 import type { Caller } from '../auth/callers.js';
 
-/** What an answer is. */
 export type Answer =
   | { kind: 'json'; body: unknown; status?: number }
-  /** Bytes; `digest` is their SHA-256, `bytes` their number where it is known. */
+  /** A byte stream. `digest` is its SHA-256 and `bytes` its length, if known. */
   | { kind: 'bytes'; source: AsyncIterable<Uint8Array>; digest?: string; bytes?: number; type?: string }
-  /** 204: there is none. */
+  /** 204: the requested content does not exist. */
   | { kind: 'nothing' }
-  /** 200: it is done, and there is nothing to say. */
+  /** 200 with an empty body. */
   | { kind: 'empty' };
 
-/** A request on its way. */
 export interface RouteRequest {
   request: IncomingMessage;
-  /** Parts of the path that the route's pattern names, in their order. */
+  /** The path segments that the route's pattern captures, in order. */
   parts: string[];
   query: URLSearchParams;
   caller: Caller;
-  /** Aborted when the client has gone. */
+  /** Aborted when the client disconnects. */
   signal: AbortSignal;
 }
 
-/** One request that is served. */
 export interface Route {
   method: string;
-  /** Of the whole path; its groups are the parts. */
+  /** Matches the whole path. Its groups become `parts`. */
   pattern: RegExp;
-  /** Name in metrics and the log. */
+  /** The route's name in metrics and logs. */
   name: string;
   handle: (request: RouteRequest) => Promise<Answer>;
 }
 
-/** An answer of JSON. */
 export const json = (body: unknown, status?: number): Answer => ({
   kind: 'json',
   body,

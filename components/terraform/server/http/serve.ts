@@ -1,4 +1,4 @@
-/** The listener: finds the route of a request, and writes its answer. */
+/** The HTTP listener: routes each request and writes its response. */
 import { createServer as createHttpServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -12,15 +12,14 @@ import { Refusal, answerOf, type ErrorAnswer } from './refusal.js';
 import type { Answer, Route } from './route.js';
 import { requestUrl } from '../../../../runtime/request-url.js';
 
-/** What is served, and how. */
 export interface ServeOptions {
   routes: readonly Route[];
   callerOf: (request: IncomingMessage) => Promise<Caller>;
-  /** Absent: in the clear. */
+  /** If unset, the server uses plain HTTP. */
   tls?: { cert: string; key: string };
-  /** How errors are written (default: as `{error: {reason, message}}`). */
+  /** Formats error responses. The default format is `{error: {reason, message}}`. */
   errors?: (answer: ErrorAnswer) => { type: string; body: unknown };
-  /** Longest time that a request may take to come in (default: for a state of 256 MiB over a slow line). */
+  /** The time limit for receiving a request. The default allows for a 256 MiB state over a slow link. */
   requestMs?: number;
   metrics: ServerMetrics;
   log: Logger;
@@ -35,12 +34,12 @@ const JSON_TYPE = 'application/json';
 
 const REQUEST_MS = 30 * 60_000;
 const HEADERS_MS = 10_000;
-/** Longer than any wait for an operation. */
+/** Longer than any long poll for an operation. */
 const IDLE_MS = 120_000;
-/** A body that nobody reads is let in for this long, so that the client can read why. */
+/** How long an unread request body is drained, so that the client can read the error response. */
 const DRAIN_MS = 5000;
 
-/** A server that does not listen yet. */
+/** Creates a server that is not listening yet. */
 export function createRouteServer(options: ServeOptions): Server {
   const listener: RequestListener = (request, response) => {
     void serve(request, response, options);
@@ -69,7 +68,7 @@ async function serve(
   const name = route?.name ?? 'unknown';
   try {
     if (route === undefined) {
-      refuse({ status: 404, reason: 'UnknownRequest', message: 'there is nothing here', isFault: false });
+      refuse({ status: 404, reason: 'UnknownRequest', message: 'not found', isFault: false });
       return;
     }
     const caller = await callerOf(request);
@@ -85,8 +84,8 @@ async function serve(
   } catch (error) {
     const answer = answerOf(error);
     if (answer.isFault && !gone.signal.aborted)
-      log.error({ err: error, route: name }, 'a request cannot be carried out');
-    // What has begun to be sent cannot be taken back: the client sees that it breaks off.
+      log.error({ err: error, route: name }, 'request failed');
+    // The response has already started, so abort the connection to show the client that it is incomplete.
     if (response.headersSent) response.destroy();
     else refuse(answer);
   } finally {
@@ -98,7 +97,7 @@ function decodePart(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    throw new Refusal('BadRequest', 'the path has a % that does not encode UTF-8');
+    throw new Refusal('BadRequest', 'the path contains invalid percent-encoding');
   }
 }
 
@@ -115,7 +114,7 @@ async function send(response: ServerResponse, answer: Answer): Promise<void> {
       return;
     case 'bytes': {
       const { source, digest, bytes, type = 'application/octet-stream' } = answer;
-      // The first bytes are read before the head is sent: what is not there or damaged is an error, not a body.
+      // Read the first chunk before sending the headers, so that missing or corrupt content yields an error response.
       const chunks = source[Symbol.asyncIterator]();
       const first = await chunks.next();
       response.writeHead(200, {

@@ -1,4 +1,6 @@
-/** Forms of what requests about operations bring. What only others read is passed on as it is. */
+/**
+ * Schemas for the request bodies of operations. Fields that only other components read are passed through unvalidated.
+ */
 import { z } from 'zod';
 import { MAX_DIAGNOSTICS, MAX_RESOURCE_ROWS } from '../../../../api/terraform/bounds.js';
 import { ENGINE_NAMES } from '../../../../api/terraform/engine.js';
@@ -13,7 +15,7 @@ import type {
 import type { OperationResult, ResourceMove } from '../../../../api/terraform/operation-result.js';
 import { OPERATION_STEPS, type RunnerIdentity } from '../../../../api/terraform/operation-terms.js';
 
-// Bounded by the body: a runner whose text were refused would ask without end.
+// Limited only by the body size, because a runner whose text was rejected would retry forever.
 const text = z.string();
 const digest = z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 hexadecimal digits');
 const serial = z.int().min(0);
@@ -40,13 +42,11 @@ const interrupted = z.object({
 
 const part = z.object({ offset: serial, text: z.string() });
 
-/** Body of `prepare`. */
 export const prepareBody: z.ZodType<PrepareRequest> = z.object({
   executionMode: z.enum(['local', 'agent', 'k8s']),
   hostId: text.min(1),
 });
 
-/** Body of `begin`. */
 export const beginBody: z.ZodType<BeginRequest> = z.object({
   nonce: digest,
   runner,
@@ -55,7 +55,6 @@ export const beginBody: z.ZodType<BeginRequest> = z.object({
   serial,
 });
 
-/** Body of `sync`. */
 export const syncBody: z.ZodType<SyncRequest> = z.object({
   runner,
   step: z.enum(OPERATION_STEPS),
@@ -64,10 +63,10 @@ export const syncBody: z.ZodType<SyncRequest> = z.object({
   interrupted: interrupted.optional(),
 });
 
-/** Body of `POST state`. */
+/** The body of `POST state`. */
 export const finalStateBody: z.ZodType<FinalStateRequest> = z.object({ digest });
 
-/** Body of `PUT result`: what decides here is checked, the rest is for `verdict.ts`. */
+/** The body of `PUT result`. Only the fields that the server acts on are validated; the rest is for `verdict.ts`. */
 export const resultBody = z.looseObject({
   operation: text,
   kind: z.enum(['plan', 'apply']),
@@ -80,7 +79,6 @@ export const resultBody = z.looseObject({
   inDoubtCount: serial,
 }) as unknown as z.ZodType<OperationResult>;
 
-/** Body of `revoke`. */
 export const revokeBody: z.ZodType<RevokeRequest> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('revoke'), reason: text }),
   z.object({
@@ -97,7 +95,6 @@ export const revokeBody: z.ZodType<RevokeRequest> = z.discriminatedUnion('kind',
 
 const MAX_KILL_MS = 24 * 3_600_000;
 
-/** Body of `control`. */
 export const controlBody: z.ZodType<ControlRequest> = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('interrupt'),

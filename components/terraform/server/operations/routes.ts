@@ -1,4 +1,7 @@
-/** `/ops/v1/<operation>/…` (T7.1, T7.3, T8.2, T8.4, T8.6). `api/terraform/operation.ts` has the protocol. */
+/**
+ * The routes under `/ops/v1/<operation>/…` (T7.1, T7.3, T8.2, T8.4, T8.6). The protocol is defined in
+ * `api/terraform/operation.ts`.
+ */
 import { MAX_PLANS, MAX_RESULT_BYTES, MAX_STATE_BYTES } from '../../../../api/terraform/bounds.js';
 import {
   OPERATIONS_PATH,
@@ -39,27 +42,26 @@ import { numberOf, waitForNews, waitMsOf } from '../waiting.js';
 import { recordOf, stateAnswerOf, viewOf } from './views.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
-/** A megabyte of text may be six of JSON. */
+/** One megabyte of text can take six when escaped as JSON. */
 const MAX_SYNC_BODY_BYTES = 8 * 1024 ** 2;
 
-/** An operation that is asked about. */
+/** A request about an operation. */
 interface Asked extends RouteRequest {
   id: string;
   run: string;
   kind: 'plan' | 'apply';
-  /** Number of a plan. */
+  /** The plan's sequence number within the run. */
   n?: number;
 }
 
-/** The same with its run. */
+/** An operation request together with its pinned run. */
 interface AskedOfRun extends Asked, PinnedRun {}
 
-/** Routes of operations. */
 export function operationRoutes(context: ServerContext): Route[] {
   const { store } = context;
   const { operations } = store;
 
-  /** For the bearer of the operation's token alone: the run need not be read. */
+  /** Builds a route that does not load the run. Use it for requests that accept only the operation's token. */
   const own = (method: string, path: string, handle: (asked: Asked) => Promise<Answer>): Route => ({
     method,
     name: `operation ${method} ${path.replace(/\/.*/, '')}`.trim(),
@@ -68,8 +70,8 @@ export function operationRoutes(context: ServerContext): Route[] {
       const [id = '', ...parts] = request.parts;
       const parsed = parseOperationId(id);
       if (parsed === undefined)
-        throw new Refusal('UnknownOperation', `${JSON.stringify(id)} is no operation`);
-      // A token of the cluster: then it matters whose pod it is.
+        throw new Refusal('UnknownOperation', `${JSON.stringify(id)} is not a valid operation ID`);
+      // For a Kubernetes token, check whether it belongs to a pod of the operation's Job.
       const caller =
         request.caller.purpose === 'person'
           ? await callerOrPod(
@@ -158,7 +160,7 @@ const killOf = ({ reason, afterMs }: KillOrder): KillOrder => ({
 const gatesBefore = (pin: RunPin, kind: Operation['kind']) =>
   gatesOf(pin, [kind === 'apply' ? 'pre_apply' : 'pre_plan']);
 
-/** Makes an operation from what was pinned and stored, and hands out its token. */
+/** Creates an operation from the run's pin and stored artifacts, and issues its token. */
 async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promise<Answer> {
   const { id, run, kind, caller, pin, isOver, request } = asked;
   allowWorker(caller, pin);
@@ -168,17 +170,17 @@ async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promi
   });
   if (executionMode !== pin.executionMode)
     throw new Refusal('Forbidden', `the run is pinned to mode ${pin.executionMode}, not ${executionMode}`);
-  // Whoever reaches Temporal can send the start to any queue, also to that of the workers.
+  // Anyone with access to Temporal can send the start activity to any task queue, including the workers' queue.
   if (executionMode === 'agent' && caller.purpose !== 'pool')
     throw new Refusal('Forbidden', `the run is pinned to pool ${pin.agentPool}`);
-  if (isOver) throw new Refusal('Ended', `run ${run} is over`);
+  if (isOver) throw new Refusal('Ended', `run ${run} has ended`);
   const known = await store.operations.ofRun(run);
   const isNew = !known.some((each) => each.id === id);
   const open = known.find((each) => each.id !== id && ['prepared', 'started'].includes(each.record.state));
   if (isNew && open !== undefined)
-    throw new Refusal('Begun', `operation ${open.id} of the run is ${open.record.state}: end it first`);
+    throw new Refusal('Begun', `operation ${open.id} of the run is ${open.record.state}; end it first`);
   if (isNew && asked.n !== undefined) refuseAnotherPlan(known, run, asked.n);
-  // A plan that is made anew takes the place of the one that was lost.
+  // A repeated plan replaces the artifacts of the one that was lost.
   if (isNew && kind === 'plan') await store.runs.discard(run, WRITTEN_ARTEFACTS);
   const spec = isNew ? await operationOf(store, { id, run, kind }) : undefined;
   if (isNew) await store.operations.refuseEarly({ id, run, kind }, gatesBefore(pin, kind));
@@ -192,23 +194,27 @@ async function prepare({ store, ring }: ServerContext, asked: AskedOfRun): Promi
 }
 
 /**
- * A plan is made once; anew, two times at most, only after one whose runner was lost, or died before it began (T7.4).
- * @throws Refusal `Ended`
+ * A run plans once. The plan is repeated at most twice, and only if the previous plan's runner was lost or died before
+ * it started (T7.4).
+ * @throws RequestRefused `Ended`
  */
 function refuseAnotherPlan(known: readonly OperationRow[], run: string, n: number): void {
   if (n > MAX_PLANS)
-    throw new Refusal('Ended', `a run has at most ${MAX_PLANS} plans; asked for is number ${n}`);
+    throw new Refusal('Ended', `a run can have at most ${MAX_PLANS} plans, but plan ${n} was requested`);
   if (n === 1) return;
   const id = operationId(run, { kind: 'plan', n: n - 1 });
   const state = known.find((each) => each.id === id)?.record.state;
   if (state === 'lost' || state === 'revoked') return;
   throw new Refusal(
     'Ended',
-    `plan ${n} is made only after plan ${n - 1} was lost; that ${state === undefined ? 'was never made' : `is ${state}`}`,
+    `plan ${n} is allowed only after plan ${n - 1} was lost, but that plan ${state === undefined ? 'was never created' : `is ${state}`}`,
   );
 }
 
-/** The fence: tasks before it have passed. Of an apply, the permit must be for the plan as it is stored now. */
+/**
+ * The fence. The preceding run tasks must have passed, and an apply's permit must match the plan that is currently
+ * stored.
+ */
 async function begin({ store }: ServerContext, { id, run, kind, caller, request }: Asked): Promise<Answer> {
   allowOperation(caller, id);
   const { nonce, runner, engine, lineage, serial } = await readJson(request, {
@@ -216,7 +222,7 @@ async function begin({ store }: ServerContext, { id, run, kind, caller, request 
     maxBytes: MAX_SMALL_BYTES,
   });
   const made = kind === 'apply' ? await madePlan(store, run) : undefined;
-  // An engine that is another program than the plan's is as if the plan were another.
+  // A different engine binary than the plan's is treated as a different plan.
   const isOther = made !== undefined && made.engine.digest !== engine.digest;
   const gates = gatesBefore((await pinnedRun(store, run)).pin, kind);
   const state = await store.operations.begin(id, {
@@ -230,11 +236,11 @@ async function begin({ store }: ServerContext, { id, run, kind, caller, request 
   return json({ record: recordOf(state) });
 }
 
-/** A plan writes while it goes on: what comes later is from a runner that was given up. */
+/** A plan may write artifacts only while it is running. A later write comes from an abandoned runner. */
 async function putArtefact({ store }: ServerContext, asked: AskedOfRun): Promise<Answer> {
   const { id, run, kind, caller, pin, workspace, parts, request } = asked;
   allowOperationOrWorker(caller, id, pin);
-  if (kind !== 'plan') throw new Refusal('Forbidden', 'an apply writes no artefacts');
+  if (kind !== 'plan') throw new Refusal('Forbidden', 'an apply cannot write artifacts');
   const { record } = (await store.operations.operation(id)).operation;
   if (record.state !== 'started')
     throw new Refusal(record.state === 'revoked' ? 'Revoked' : 'Ended', `operation ${id} is ${record.state}`);
@@ -258,7 +264,7 @@ function refuseForeign(result: OperationResult, id: string, kind: string): void 
   if (result.operation !== id || result.kind !== kind)
     throw new Refusal(
       'BadRequest',
-      `the result is of ${result.kind} ${result.operation}, not of ${kind} ${id}`,
+      `the result belongs to ${result.kind} ${result.operation}, not to ${kind} ${id}`,
     );
 }
 
@@ -272,7 +278,7 @@ async function revoke(
     return json({ record: recordOf(await store.operations.revoke(id, order.reason)) });
   const { proof, found } = order;
   if (found !== undefined) refuseForeign(found, id, kind);
-  // Release is a person's word, and the bridge has it from the live object.
+  // A release is a user's manual request, and only the bridge reads it from the live object.
   if (proof.kind === 'released') allow(caller, 'bridge');
   const release = proof.kind === 'released' ? { release: { reason: proof.reason } } : {};
   const state = await store.operations.lose(id, { proof, ...(found !== undefined && { found }), ...release });
@@ -296,7 +302,7 @@ async function readLog({ store, reviewPerson }: ServerContext, asked: AskedOfRun
     allowMost(caller, id, pin);
   }
   const stream = LOG_STREAMS.find((each) => each === parts[0]);
-  if (stream === undefined) throw new Refusal('BadRequest', `streams are ${LOG_STREAMS.join(' and ')}`);
+  if (stream === undefined) throw new Refusal('BadRequest', `the valid streams are ${LOG_STREAMS.join(' and ')}`);
   const offset = Number(query.get('offset') ?? 0);
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new Refusal('BadRequest', 'offset must be a number of bytes');
