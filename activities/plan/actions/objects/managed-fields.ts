@@ -50,9 +50,9 @@ function maskOfFields(fields: Record<string, unknown>): Mask {
 
 /** A field that an apply removed. */
 export interface TakenField {
-  /** As a person writes it: `spec.replicas`, `spec.template.spec.containers[name="web"].env`. */
+  /** A readable path, such as `spec.replicas` or `spec.template.spec.containers[name="web"].env`. */
   path: string;
-  /** What the server has put in its place; undefined = nothing. */
+  /** The value that the server put in its place, if any. */
   now: unknown;
 }
 
