@@ -1,6 +1,6 @@
 /**
- * The frame around every action activity: one call is one attempt. It gives signs of life, bounds times, turns cancel
- * and shutdown into the handler's signal, and leaves counting to the {@link Series}.
+ * The attempt runner, which wraps every action activity. One call is one attempt. It sends heartbeats, enforces
+ * timeouts, turns cancellation and shutdown into the handler's signal, and leaves retry counting to the {@link Series}.
  */
 import { activityInfo } from '@temporalio/activity';
 import type {
@@ -22,10 +22,10 @@ import { cutMessage, resumeSeries, tryAgain } from './series.js';
 import type { Series } from './series.js';
 import { NotYetVouched, tryVouchedAgain } from './vouching.js';
 
-/** Longest time of one attempt to capture or to settle; the server waits a minute. */
+/** Timeout for one capture or settle attempt. Temporal's own timeout is one minute. */
 export const HELPER_TIMEOUT_MS = 45_000;
 
-/** Carries out the effect of a task, or its undo. One call is one attempt. */
+/** Executes a task, or its undo. One call is one attempt. */
 export async function runAction(
   task: ActionTask,
   handler: Handler,
@@ -40,8 +40,8 @@ export async function runAction(
 }
 
 /**
- * Settles a task: retried until it is done or the workflow's bound is reached, since what is left behind matters more
- * than how often it was tried.
+ * Settles a task. It is retried until it succeeds or reaches the workflow's limit, because what is left behind matters
+ * more than the number of attempts.
  */
 export async function settleAction(
   task: ActionTask,
@@ -63,7 +63,10 @@ export async function settleAction(
   });
 }
 
-/** Tries again: at once where pods are waited for, and not for ever where nothing can be found out about a Job. */
+/**
+ * Retries a settle: immediately while waiting for pods, and only a limited number of times if the Job's state cannot be
+ * determined.
+ */
 function settleLater(
   result: Extract<AttemptResult, { kind: 'retry' }>,
   series: Series,
@@ -84,7 +87,7 @@ function settleLater(
     {
       kind: 'failed',
       reason,
-      message: `whether it has stopped could not be found out: ${result.message}`,
+      message: `could not determine whether it has stopped: ${result.message}`,
       outputs: { ...outputs, stopUnconfirmed: outputs?.stopUnconfirmed ?? [`Job of action "${task.name}"`] },
       effect: 'Unknown',
     },
@@ -92,7 +95,7 @@ function settleLater(
   );
 }
 
-/** Records the state before the effect of a task. */
+/** Records the prior state before a task's effect. */
 export async function captureAction(
   task: ActionTask,
   handler: Handler,
@@ -105,7 +108,7 @@ export async function captureAction(
   });
 }
 
-/** Finds the clusters of an action per cluster. */
+/** Finds the target clusters of a per-cluster action. */
 export async function targetsAction(
   task: ActionTask,
   handler: Handler,
@@ -122,7 +125,7 @@ export async function targetsAction(
   return { ...outcome, clusters: outcome.clusters.map((target) => deps.vouching.cluster(task, target)) };
 }
 
-/** Does what comes before an effect and has none itself; `when` is evaluated first. */
+/** Runs a step that precedes the effect and has no effect of its own. Evaluates `when` first. */
 async function prepareEffect<T extends { kind: string }>(
   task: ActionTask,
   deps: AttemptDeps,
@@ -151,10 +154,10 @@ async function prepareEffect<T extends { kind: string }>(
 }
 
 /**
- * How an activity without an effect ends when it did not achieve its purpose.
+ * Builds the outcome of a preparatory activity that did not complete.
  *
- * @param cut message when it was interrupted
- * @throws ApplicationFailure when it has to be tried again
+ * @param interruptedMessage the message to use if it was interrupted
+ * @throws ApplicationFailure if it must be retried
  */
 export function notBegun(result: AttemptResult, pulse: Pulse, cut: string): NotBegun {
   switch (result.kind) {
@@ -169,7 +172,7 @@ export function notBegun(result: AttemptResult, pulse: Pulse, cut: string): NotB
       }
       throw tryAgain('Interrupted', cut);
     case 'succeeded':
-      throw new Error('a preparation ended as if it were an action');
+      throw new Error('a preparatory step unexpectedly returned an action result');
   }
 }
 
@@ -211,7 +214,7 @@ async function attempt(
   }
 }
 
-/** How an action goes is news for its execution; whoever looks for a fault sees it in the log too. */
+/** An action's result is reported in its execution's status. It is also logged at debug level for troubleshooting. */
 async function carryOut(
   handler: Handler,
   method: 'act' | 'settle',
@@ -227,17 +230,17 @@ async function carryOut(
   return result;
 }
 
-/** What cannot be looked at may have happened: a failure to settle never means that there was no effect. */
+/** An effect that cannot be checked may have happened, so a failure to settle never means that there was no effect. */
 const notFoundOut = (result: AttemptResult): AttemptResult =>
   result.kind === 'failed'
     ? {
         ...result,
-        message: `whether it had its effect could not be found out: ${result.message}`,
+        message: `could not determine whether it took effect: ${result.message}`,
         effect: 'Unknown',
       }
     : result;
 
-/** Policies are cached for seconds: what they refuse is tried once more with policies read anew. */
+/** Policies are cached for a few seconds, so a rejection is retried once with freshly read policies. */
 async function byFreshPolicies<T extends { kind: string; reason?: string; effect?: string }>(
   { policies }: AttemptDeps,
   work: () => Promise<T>,
@@ -249,9 +252,9 @@ async function byFreshPolicies<T extends { kind: string; reason?: string; effect
   return work();
 }
 
-/** What an exception in an attempt means; one that was overtaken is tried again. */
+/** Converts an error thrown in an attempt into a result. A stale attempt is retried. */
 export function readError(error: unknown, task: ActionTask, pulse: Pulse, deps: AttemptDeps): AttemptResult {
-  // The current attempt goes on with it; this one is not counted.
+  // The current attempt continues the work. This one is not counted.
   if (error instanceof StaleAttempt) throw tryAgain('StaleAttempt', error.message, 1);
   if (error instanceof NotYetVouched) {
     if (activityInfo().attempt === 1) deps.notes.send({ at: task.at, message: error.message });
@@ -260,11 +263,11 @@ export function readError(error: unknown, task: ActionTask, pulse: Pulse, deps: 
   return fromException(error, task, pulse, deps.log);
 }
 
-/** The pulse of an attempt of a series: each beat carries what the next attempt has to know. */
+/** Starts the monitor for an attempt. Each heartbeat carries the progress that the next attempt needs. */
 export const pulseOf = (series: Series, timeoutMs: number, { heartbeats }: AttemptDeps): Pulse =>
   startPulse({ timeoutMs, details: () => ({ ...series.progress }), heartbeats });
 
-/** What earlier attempts of the series leave to this one. */
+/** The state that this attempt inherits from earlier attempts. */
 export const inherited = (series: Series): Inherited => ({
   round: series.progress.round,
   attempt: series.attempt,
@@ -273,6 +276,6 @@ export const inherited = (series: Series): Inherited => ({
   remember: (memo) => series.remember(memo),
 });
 
-/** Why the signal was aborted, once it is. */
+/** The abort reason, or undefined if the signal is not aborted. */
 const abortReason = (pulse: Pulse): AbortReason | undefined =>
   pulse.signal.aborted ? (pulse.signal.reason as AbortReason) : undefined;

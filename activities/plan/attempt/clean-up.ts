@@ -12,15 +12,15 @@ import { prepare } from './prepare.js';
 import type { AttemptDeps } from './prepare.js';
 import { resumeSeries } from './series.js';
 
-/** Longest wait until a hook's object is gone (S1.22). */
+/** Maximum wait for a hook's object to be deleted (S1.22). */
 const GONE_MS = 120_000;
 
 type Done = Extract<CleanupOutcome, { kind: 'done' }>;
 
 /**
- * Deletes what a hook leaves behind (S1.22). Before: whatever has the names that the action is
- * about to create, so that it can. After: what this very action has created, by uid. Repeated until it is gone or its
- * bounds are reached; what is gone already is success.
+ * Cleans up a hook's objects (S1.22). Before the hook, it deletes any objects with the names that the action is about
+ * to create. After the hook, it deletes the objects that this action created, by UID. It is retried until they are gone
+ * or its limits are reached. An object that is already gone counts as success.
  */
 export async function cleanUpAction(
   task: CleanupTask,
@@ -31,7 +31,7 @@ export async function cleanUpAction(
   const pulse = pulseOf(series, HELPER_TIMEOUT_MS, deps);
   let result: AttemptResult | Done;
   try {
-    // The hook's condition is evaluated only before it: afterwards, the caller knows that it held.
+    // The hook's `when` is evaluated only before the hook. Afterward, the caller knows that it was true.
     const method = task.moment === 'before' ? 'capture' : 'settle';
     const prepared = await prepare(task, method, pulse, inherited(series), deps);
     result = 'attempt' in prepared ? await cleanUp(task, prepared.attempt, handler) : prepared;
@@ -84,20 +84,20 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
   };
 }
 
-/** What an action has created, last first. */
+/** The objects that an action created, in reverse order. */
 function madeBy({ created = [], jobRef }: ActionOutputs = {}): Leftover[] {
   const job: ObjectReference[] =
     jobRef === undefined ? [] : [{ ...jobRef, apiVersion: 'batch/v1', kind: 'Job' }];
   return [...job, ...created].reverse().flatMap((reference) => {
     const key = keyIn(reference);
-    // Without a uid it could be somebody else's by now.
+    // Without a UID, the name may refer to a different object by now.
     return key === undefined || reference.uid === undefined ? [] : [{ key, uid: reference.uid }];
   });
 }
 
 /**
- * Label value by which the Jobs of a hook are found again, whose names differ from run to run: plan and place of the
- * action.
+ * The label value that identifies a hook's Jobs, whose names differ between runs. It is a hash of the plan and the
+ * action's position.
  */
 export function hookId({ run, at, name }: Pick<Attempt['task'], 'run' | 'at' | 'name'>): string {
   const { namespace, name: plan } = run.plan;

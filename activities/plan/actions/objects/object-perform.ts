@@ -13,27 +13,26 @@ import { readPrior } from './object-capture.js';
 import type { ObjectEffect } from './object-effect.js';
 import { afterError } from './object-errors.js';
 
-/** What was carried out so far, and how it ended. */
+/** The tasks executed so far, and how execution ended. */
 export interface Performed {
   effects: Extract<ObjectEffect, { kind: 'done' }>[];
   outputs: ActionOutputs;
-  /** Notes for a person, joined; undefined when there are none. */
+  /** Notes for the user, joined. Undefined if there are none. */
   notes: string | undefined;
-  /** Set when not everything could be carried out. */
+  /** Set if execution stopped before all tasks were done. */
   stopped?: AttemptResult;
-  /** Prior state, where it was captured. */
+  /** The prior state, if it was captured. */
   state: PriorState | undefined;
 }
 
 type Done = Extract<ObjectEffect, { kind: 'done' }>;
 
-/** Carries tasks out in order, up to the first that fails. */
+/** Executes tasks in order, stopping at the first failure. */
 export async function performAll(
   tasks: ObjectTask[],
   attempt: Attempt,
   options: {
     outputsOf: OutputsOf;
-    /** Carries out one task. */
     perform: (task: ObjectTask, attempt: Attempt) => Promise<ObjectEffect>;
   },
 ): Promise<Performed> {
@@ -78,8 +77,8 @@ export async function performAll(
 }
 
 /**
- * Carries out single tasks. What it returns for one that was not done says what may have happened in the whole action:
- * `isAfterOthers` is whether tasks before it were done.
+ * Returns a function that executes one task. If the task fails, the result's effect covers the whole action, so
+ * `isAfterOthers` indicates whether earlier tasks were done.
  */
 function performOne(
   attempt: Attempt,
@@ -112,7 +111,7 @@ function performOne(
   };
 }
 
-/** Adds to the recorded state how objects are after the effects: what an undo compares with. */
+/** Records the objects' state after the writes. An undo compares against it. */
 async function keepAfter(
   attempt: Attempt,
   state: PriorState | undefined,
@@ -128,7 +127,7 @@ async function keepAfter(
   if (after.length > 0) await attempt.priors.addAfter(forwardOwner(attempt), prior, after);
 }
 
-/** Records objects, or their absence, before tasks are carried out. */
+/** Records the objects, or their absence, before the tasks are executed. */
 export async function captureAll(tasks: ObjectTask[], attempt: Attempt): Promise<CaptureOutcome> {
   if (tasks.every((task) => task.operation === 'Create')) return { kind: 'none' };
   const documents = await readPrior(tasks, attempt);
@@ -141,7 +140,7 @@ export async function captureAll(tasks: ObjectTask[], attempt: Attempt): Promise
     : { kind: 'failed', reason: recorded.reason, message: recorded.message };
 }
 
-/** Adds to a result what was done before it. */
+/** Adds the tasks that were already done to a failure result. */
 function complete(
   stopped: AttemptResult,
   effects: Performed['effects'],
@@ -153,7 +152,7 @@ function complete(
   const names = effects.map(({ reference }) => describeKey({ kind: '', ...reference }));
   const message = [
     stopped.message,
-    `done before it: ${effects.length} of ${total} (${names.slice(0, 10).join(', ')}${names.length > 10 ? ', …' : ''})`,
+    `already done: ${effects.length} of ${total} (${names.slice(0, 10).join(', ')}${names.length > 10 ? ', …' : ''})`,
   ];
   return {
     ...stopped,

@@ -9,7 +9,9 @@ import type { AfterDocument } from '../../objects/prior.js';
 import { forwardOwner, isUnsealed } from './object-action.js';
 import type { OutputsOf } from './object-action.js';
 
-/** Says whether tasks were carried out, by the marks of their objects. Nothing runs, so nothing is stopped. */
+/**
+ * Determines from the objects' marks whether the tasks were executed. Nothing is running, so there is nothing to stop.
+ */
 export async function settleAll(
   tasks: ObjectTask[],
   attempt: Attempt,
@@ -49,7 +51,7 @@ export async function settleAll(
     }
     if (current === undefined || !isMarkedBy(current, attempt.key)) {
       open.push(describeKey(key));
-      // A replace that deletes first may have come no further.
+      // A Replace that deletes first may have stopped right after the delete.
       lost ||=
         operation !== 'Create' && current === undefined && prior !== undefined && prior.object !== null;
       continue;
@@ -66,7 +68,7 @@ export async function settleAll(
 
   const outputs = { ...outputsOf(references, created), ...(ref !== undefined && { priorRef: ref }) };
   if (open.length === 0) {
-    return { kind: 'succeeded', outputs, message: 'the effect is there, although its answer was lost' };
+    return { kind: 'succeeded', outputs, message: 'the write took effect, although its response was lost' };
   }
   return {
     kind: 'failed',

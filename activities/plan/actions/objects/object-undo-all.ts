@@ -12,19 +12,18 @@ import { afterError } from './object-errors.js';
 import { deleteCreated, restoreObject } from './object-undo.js';
 import type { UndoContext, UndoEffect } from './object-undo.js';
 
-/** What undoing needs besides the attempt. */
 export interface UndoOptions {
   bounds: EffectBounds;
-  /** Renders what the action was to do; asked only when it ended without saying what it did. */
+  /** Renders the forward action's tasks. Called only if the action ended without reporting what it did. */
   forwardTasks: () => Promise<ObjectTask[]>;
   beforeDelete?: (object: KubeObject) => Promise<string | undefined>;
-  /** Called with an object as it was before, which an undo is about to bring back; what it returns stands in the way. */
+  /** Called with the prior object before an undo restores it. Returning an effect blocks the restore. */
   beforeRestore?: (object: KubeObject) => Promise<UndoEffect | undefined>;
 }
 
 type Step = () => Promise<UndoEffect>;
 
-/** Undoes what the forward run did, last object first, up to the first that cannot be undone. */
+/** Undoes the forward run in reverse order, stopping at the first object that cannot be undone. */
 export async function undoAll(attempt: Attempt, options: UndoOptions): Promise<AttemptResult> {
   const recorded = await recordedState(attempt);
   if (!recorded.ok) return refused(recorded);
@@ -49,29 +48,32 @@ export async function undoAll(attempt: Attempt, options: UndoOptions): Promise<A
     return {
       kind: 'skipped',
       reason: 'NothingToUndo',
-      message: 'the action left nothing that is to be undone',
+      message: 'the action left nothing to undo',
     };
   }
   return undoInTurn(steps.reverse(), attempt);
 }
 
-/** Whether the forward run says itself what it did. */
+/** If the forward run succeeded, its outputs list everything it did. */
 const isCertain = ({ task: { forward } }: Attempt): boolean => forward?.phase === 'Succeeded';
 
-/** What was recorded before the effect; undefined where there is nothing, and none is needed. */
+/** Loads the state recorded before the effect. The state is undefined if none was recorded and none is needed. */
 export async function recordedState(
   attempt: Attempt,
 ): Promise<{ ok: true; state: PriorState | undefined } | { ok: false; reason: string; message: string }> {
   const { task, priors } = attempt;
   const ref = task.prior ?? task.forward?.outputs?.priorRef;
   if (ref === undefined && isCertain(attempt)) return { ok: true, state: undefined };
-  // The reference is the run's own, or the status's that the bridge keeps: it is vouched for.
+  // The reference is authenticated: it comes from the run itself, or from the status that the bridge maintains.
   const keyId = task.run.target?.sealKey ?? task.run.seal?.split('.', 1)[0];
   const found = await priors.find(undoneOwner(attempt), ref, { byDigest: true, keyId });
   return found.ok ? { ok: true, state: found.state } : found;
 }
 
-/** What the forward run has made: as it says, and where it could not say all, what carries its mark. */
+/**
+ * Lists the objects that the forward run created: those it reported and, if its report may be incomplete, those with
+ * its mark.
+ */
 async function createdObjects(
   recorded: PriorState | undefined,
   { attempt, forwardKey }: UndoContext,
@@ -83,7 +85,7 @@ async function createdObjects(
   });
   if (isCertain(attempt)) return created;
   const isKnown = (key: ObjectKey): boolean => created.some((one) => isSameKey(one.key, key));
-  // What a lost attempt made carries its mark; what is recorded as absent may be such an object.
+  // Objects created by a lost attempt have its mark. Any object recorded as absent is a candidate.
   const candidates = (recorded?.documents ?? [])
     .filter(({ object }) => object === null)
     .map(({ key }) => key);
@@ -101,7 +103,7 @@ async function createdObjects(
   return created;
 }
 
-/** Brings objects back as they were recorded. */
+/** Builds the steps that restore objects to their recorded state. */
 function restores(
   recorded: PriorState | undefined,
   context: UndoContext,
@@ -117,7 +119,7 @@ function restores(
   });
 }
 
-/** Takes steps one after the other, up to the first that fails. */
+/** Runs the steps in sequence, stopping at the first failure. */
 async function undoInTurn(steps: readonly Step[], attempt: Attempt): Promise<AttemptResult> {
   const messages: string[] = [];
   let undone = 0;

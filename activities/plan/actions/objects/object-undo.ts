@@ -1,6 +1,6 @@
 /**
- * The automatic inverse for one object: what the action made is deleted, what it changed is put back, and never
- * anything that others have written since (S3.16, S5.47). Each can be repeated.
+ * The automatic undo for one object. It deletes what the action created and restores what it changed, but never
+ * overwrites later changes by others (S3.16, S5.47). Every step is idempotent.
  */
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
@@ -20,29 +20,28 @@ import type { RestoreConflict } from './restore.js';
 import { intended, writtenFields } from './written-fields.js';
 import type { Recorded } from './written-fields.js';
 
-/** How the undo for one object ended. `KubeError`s are thrown. */
+/** The result of undoing one object. `KubeError`s are thrown instead. */
 export type UndoEffect =
   | { kind: 'undone'; message: string }
-  /** Nothing of the action is left to undo. */
+  /** There is nothing left to undo. */
   | { kind: 'already'; message: string }
   | { kind: 'failed'; reason: string; message: string }
   | { kind: 'retry'; reason: string; message: string };
 
-/** What the undo of an object is done with. */
 export interface UndoContext {
   attempt: Attempt;
-  /** Key of the forward action in any round, to recognise its marks. */
+  /** The forward action's key, from any round. Used to recognize its marks. */
   forwardKey: string;
   finalizerWaitMs: number;
-  /** Called with an object that is about to be deleted; what it returns is said of the deletion. */
+  /** Called before an object is deleted. The returned text is added to the result message. */
   beforeDelete?: ((object: KubeObject) => Promise<string | undefined>) | undefined;
 }
 
 const WRITE_TRIES = 5;
 
 /**
- * Deletes an object that the action made; one that took its name since is left alone, unless an undo has put it in the
- * place of the action's own, which a later action of the run had deleted.
+ * Deletes an object that the action created. A different object with the same name is left alone, unless an undo
+ * recreated it after a later action of the run deleted the original.
  */
 export async function deleteCreated(
   created: { key: ObjectKey; uid: string },
@@ -85,7 +84,7 @@ export async function deleteCreated(
         kind: 'already',
         message:
           result.replacedBy === undefined
-            ? `${describeKey(key)} is gone already`
+            ? `${describeKey(key)} is already gone`
             : replacedMessage(key, result.replacedBy),
       };
     case 'terminating':
@@ -93,15 +92,15 @@ export async function deleteCreated(
   }
 }
 
-/** Whether an object is the action's own, created again by an undo. */
+/** Whether an object belongs to the action and was recreated by an undo. */
 const isPutBack = (object: KubeObject, { forwardKey }: UndoContext): boolean =>
   isMarkedBy(object, forwardKey) && isMarkWrittenBy(object, FIELD_MANAGER);
 
 /**
- * Puts an object back to its recorded state.
+ * Restores an object to its recorded state.
  *
- * @param after what the action left behind; undefined when the action ended without a word: then the object is compared
- *   with what was to be written, and nothing is done where the action's mark is missing
+ * @param after the state the action left; undefined if the action ended without a result. In that case the object is
+ *   compared with the intended write, and is left unchanged if it lacks the action's mark.
  */
 export async function restoreObject(
   prior: Recorded,
@@ -119,7 +118,7 @@ export async function restoreObject(
       return {
         kind: 'failed',
         reason: 'Conflict',
-        message: `${describeKey(key)}, which the action changed, was deleted by someone else since, so nothing can be restored; create it again, or leave it`,
+        message: `${describeKey(key)}, which the action changed, has since been deleted by another client, so it cannot be restored; recreate it if it is still needed`,
       };
     }
     if (after === undefined && !isMarkedBy(current, context.forwardKey)) {
@@ -128,12 +127,12 @@ export async function restoreObject(
     const plan = planObjectRestore(prior, after, current, context.forwardKey);
     switch (plan.kind) {
       case 'nothing':
-        return { kind: 'already', message: `${describeKey(key)} has its earlier values already` };
+        return { kind: 'already', message: `${describeKey(key)} already has its previous values` };
       case 'conflict':
         return {
           kind: 'failed',
           reason: 'Conflict',
-          message: `${describeKey(key)} was changed by someone else since: ${describe(plan.conflicts, key.kind === 'Secret')}. Nothing was restored; set these fields by hand to what they shall be, then revert again`,
+          message: `${describeKey(key)} has since been changed by another client: ${describe(plan.conflicts, key.kind === 'Secret')}. Nothing was restored; set these fields to the intended values manually, then revert again`,
         };
       case 'patch':
         break;
@@ -152,12 +151,11 @@ export async function restoreObject(
   }
 }
 
-/** How an object is put back. */
 export type ObjectRestore =
   | Exclude<ReturnType<typeof planRestore>, { kind: 'change' }>
   | { kind: 'patch'; type: 'merge' | 'json'; patch: unknown };
 
-/** The restore of one object as a patch that holds only for the state that was read. */
+/** Plans the restore of one object as a patch that applies only to the version that was read. */
 export function planObjectRestore(
   prior: Recorded,
   after: AfterDocument | undefined,
@@ -173,7 +171,7 @@ export function planObjectRestore(
   });
   if (plan.kind === 'conflict') return plan;
   const values = plan.kind === 'change' ? (plan.desired as KubeObject) : comparable(current);
-  // The marks are those of before, or another action's, which has written since.
+  // Restores the previous marks, unless another action has written its own since.
   const desired = withMarksOf(values, isMarkedBy(current, forwardKey) ? prior.object : current);
   const now = withoutServerFields(current);
   const { resourceVersion, uid } = current.metadata;
@@ -196,11 +194,11 @@ export function planObjectRestore(
   };
 }
 
-/** A Replace that deletes and creates leaves nothing behind when it is cut in between. */
+/** A Replace that deletes and then creates leaves no object if it is interrupted in between. */
 const removesFirst = (prior: Recorded): boolean =>
   prior.operation === 'Replace' && prior.key.kind === 'Subscription';
 
-/** The object of a Delete is there: still, again, or as somebody else's. */
+/** Undoes a Delete when an object with that name exists: the original, a restored copy, or another client's object. */
 async function bringBack(prior: Recorded, current: KubeObject, context: UndoContext): Promise<UndoEffect> {
   const { key } = prior;
   const { attempt } = context;
@@ -225,12 +223,12 @@ async function bringBack(prior: Recorded, current: KubeObject, context: UndoCont
     return { kind: 'already', message: `${describeKey(key)} was not deleted` };
   }
   if (isWithin(comparable(recreatable(prior.object)), comparable(current))) {
-    return { kind: 'already', message: `${describeKey(key)} is there again` };
+    return { kind: 'already', message: `${describeKey(key)} has already been recreated` };
   }
   return {
     kind: 'failed',
     reason: 'Conflict',
-    message: `${describeKey(key)}, which the action deleted, was created by someone else since and differs from what it was; delete it to have the earlier one restored, or leave it`,
+    message: `${describeKey(key)}, which the action deleted, has since been recreated by another client with different content; delete it to have the original restored, or keep it`,
   };
 }
 
@@ -247,18 +245,18 @@ async function recreate(prior: Recorded, context: UndoContext): Promise<UndoEffe
     return {
       kind: 'retry',
       reason: 'Conflict',
-      message: `${describeKey(prior.key)} appeared while it was to be created again`,
+      message: `${describeKey(prior.key)} was created by another client while the undo was recreating it`,
     };
   }
-  const content = prior.key.kind === 'Namespace' ? '; what it held is not restored' : '';
+  const content = prior.key.kind === 'Namespace' ? '; its contents are not restored' : '';
   return { kind: 'undone', message: `${describeKey(prior.key)} created again${content}` };
 }
 
-/** An object as it can be created once more. */
+/** Strips an object so that it can be created again. */
 export function recreatable(object: KubeObject): KubeObject {
   const body = withoutServerFields(object);
   if (object.kind !== 'Job' || !isObject(body.spec) || body.spec.manualSelector === true) return body;
-  // The Job controller generates these; they belong to the old uid.
+  // These are generated for each Job and refer to the old UID.
   const { selector: _, ...spec } = body.spec;
   const template = isObject(spec.template) ? spec.template : {};
   const metadata = isObject(template.metadata) ? template.metadata : {};
@@ -274,7 +272,7 @@ const comparable = (object: KubeObject): KubeObject => withoutMarks(withoutServe
 
 const NAMED_CONFLICTS = 5;
 
-/** Values of a Secret stay out of messages. */
+/** Describes conflicts. Secret values never appear in messages. */
 function describe(conflicts: RestoreConflict[], hidden: boolean): string {
   const show = hidden ? () => 'a hidden value' : shown;
   const named = conflicts
@@ -285,7 +283,7 @@ function describe(conflicts: RestoreConflict[], hidden: boolean): string {
     )
     .join('; ');
   return conflicts.length > NAMED_CONFLICTS
-    ? `${named}; and ${conflicts.length - NAMED_CONFLICTS} fields more`
+    ? `${named}; and ${conflicts.length - NAMED_CONFLICTS} more fields`
     : named;
 }
 

@@ -6,8 +6,8 @@ import type { RenderScope } from '../../../../api/plan/template/render.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
 
 /**
- * The operation of an action, rendered; absent means Create, as in the original. Names are read exactly as they are
- * written.
+ * Renders an action's operation. The default is Create, as in bcs-drplan-controller. Names must match exactly,
+ * including case.
  */
 export function operationOf(
   type: ActionType,
@@ -21,6 +21,6 @@ export function operationOf(
     : {
         ok: false,
         reason: 'InvalidOperation',
-        message: `operation "${operation}" is not known; allowed are ${allowed.join(', ')}`,
+        message: `unknown operation "${operation}"; must be one of ${allowed.join(', ')}`,
       };
 }

@@ -1,14 +1,14 @@
-/** Who owns which field of an object, as a server-side apply reports it. */
+/** Parses field ownership conflicts reported by server-side apply. */
 import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
 import { KubeError } from '../../../../kube/error.js';
 
-/** A field that somebody else manages. */
+/** A field owned by another manager. */
 export interface OwnershipConflict {
   manager: string;
   field: string;
 }
 
-/** The conflicts of a server-side apply, by manager and field; undefined for any other error. */
+/** Extracts the conflicts from a server-side apply error. Returns undefined for any other error. */
 export function ownershipConflicts(error: unknown): OwnershipConflict[] | undefined {
   if (!(error instanceof KubeError) || error.code !== 409) return undefined;
   const causes = (error.details?.causes ?? []).filter((cause) => cause.reason === 'FieldManagerConflict');
@@ -19,7 +19,7 @@ export function ownershipConflicts(error: unknown): OwnershipConflict[] | undefi
   }));
 }
 
-/** Fields that every action writes, each with values of its own. */
+/** Fields that every action writes with its own values. */
 const MARKS: ReadonlySet<string> = new Set([
   ...[LABELS.execution, LABELS.action, LABELS.subscription].map((label) => `metadata.labels.${label}`),
   ...[ANNOTATIONS.key, ANNOTATIONS.cluster, ANNOTATIONS.clusterId].map(
@@ -28,16 +28,17 @@ const MARKS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The conflicts that count: those with anybody but this action, other actions of ours included. `drover` does not
- * count, as earlier releases applied and undos put back under it; nor do marks, which go to whoever writes last.
+ * Keeps the conflicts with any manager other than this action, including other Drover actions. Ignores the manager
+ * `drover`, which older releases used for applies and which undos use. Also ignores marks, which belong to the last
+ * writer.
  */
 export const withOthers = (conflicts: readonly OwnershipConflict[], own: string): OwnershipConflict[] =>
   conflicts.filter(({ manager, field }) => manager !== FIELD_MANAGER && manager !== own && !MARKS.has(field));
 
-/** At most this many fields of one manager are named. */
+/** Maximum number of fields listed per manager. */
 const NAMED_FIELDS = 8;
 
-/** Managers with their fields, for a message. */
+/** Formats conflicts for a message, grouped by manager. */
 export function describeConflicts(conflicts: readonly OwnershipConflict[]): string {
   const byManager = new Map<string, string[]>();
   for (const { manager, field } of conflicts) {
@@ -48,7 +49,7 @@ export function describeConflicts(conflicts: readonly OwnershipConflict[]): stri
     .join('; ');
 }
 
-/** The first of many, and how many more there are. */
+/** Lists the first names and counts the rest. */
 export function listed(names: readonly string[], most: number): string {
   const more = names.length > most ? ` and ${names.length - most} more` : '';
   return `${names.slice(0, most).join(', ')}${more}`;

@@ -1,45 +1,44 @@
 /**
- * Puts back what an action changed, and nothing else: only fields that it changed, and only while they hold its values
- * (S3.16). Pure: values in, values out. Maps are compared key by key, lists as a whole.
+ * Pure functions that restore only the fields an action changed, and only while those fields still hold the action's
+ * values (S3.16). Maps are compared key by key, lists as a whole.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
 
-/** A JSON value, or undefined for its absence. */
+/** A JSON value, or undefined if absent. */
 type Value = unknown;
 
-/** Which fields an action wrote: a whole subtree, or the keys of a map. */
+/** The fields that an action wrote: `true` for a whole subtree, or a mask per map key. */
 export type Mask = true | { [key: string]: Mask };
 
-/** A field that somebody else has changed since. */
+/** A field that another client has changed since the action. */
 export interface RestoreConflict {
-  /** As a person writes it: `spec.replicas`, `metadata.labels["app.kubernetes.io/name"]`. */
+  /** A readable path, such as `spec.replicas` or `metadata.labels["app.kubernetes.io/name"]`. */
   field: string;
-  /** What the action had set; undefined = it had removed the field. */
+  /** The value that the action set, or undefined if it removed the field. */
   expected: Value;
   found: Value;
-  /** What the field held before the action. */
+  /** The value before the action. */
   prior: Value;
 }
 
-/** What has to be done. */
 export type RestorePlan =
   | { kind: 'nothing' }
-  /** `desired` is what shall stand there. */
+  /** `desired` is the value to write. */
   | { kind: 'change'; desired: Value }
   | { kind: 'conflict'; conflicts: RestoreConflict[] };
 
-/** What there was, what the action left behind, and what there is. */
+/** An object's state before the action, after the action, and now. */
 export interface States {
   prior: Value;
   after: Value;
   current: Value;
-  /** Fields that the action wrote; absent = all. */
+  /** The fields that the action wrote. Absent means all fields. */
   mask?: Mask | undefined;
   /**
-   * Whether nobody but the action wrote between `prior` and `after`. Then what differs outside the mask is what the
-   * server has made of the action's write, and goes back too, as long as it still stands. Else it was made by others,
-   * and is kept.
+   * Whether only the action wrote between `prior` and `after`. If so, differences outside the mask are side effects of
+   * the action's write, and are restored too if they are unchanged since. Otherwise they were made by others and are
+   * kept.
    */
   exact?: boolean | undefined;
 }
@@ -54,13 +53,13 @@ export function planRestore(states: States): RestorePlan {
   return { kind: 'change', desired };
 }
 
-/** The fields that a written body names: its maps are followed, everything else is one field. */
+/** The mask of the fields that a body specifies. Maps are traversed, and any other value is one field. */
 export function maskOf(body: Value): Mask {
   if (!isObject(body) || Object.keys(body).length === 0) return true;
   return Object.fromEntries(Object.entries(body).map(([key, value]) => [key, maskOf(value)]));
 }
 
-/** The fields of two masks together. */
+/** The union of two masks. */
 export function joinMasks(a: Mask, b: Mask): Mask {
   if (a === true || b === true) return true;
   const joined: { [key: string]: Mask } = { ...a };
@@ -71,7 +70,7 @@ export function joinMasks(a: Mask, b: Mask): Mask {
   return joined;
 }
 
-/** The value that a JSON merge patch (RFC 7396) makes of another. */
+/** Applies a JSON merge patch (RFC 7396). */
 export function applyMergePatch(target: Value, patch: Value): Value {
   if (!isObject(patch)) return patch;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
@@ -100,7 +99,8 @@ export type JsonPatchOperation =
   | { op: 'remove'; path: string };
 
 /**
- * The JSON patch that turns one map into another: for what a merge patch cannot say, which takes a null for a removal.
+ * Creates the JSON patch that turns one map into another. Needed for null values, which a merge patch treats as
+ * removals.
  */
 export function jsonPatchOf(
   from: Record<string, unknown>,
@@ -117,11 +117,11 @@ export function jsonPatchOf(
   });
 }
 
-/** Whether a merge patch turns one value into another: not where the other has a null that the first has not. */
+/** Whether a merge patch can turn `from` into `to`. It cannot if `to` has a null that `from` lacks. */
 export function isMergeable(from: Value, to: Value): boolean {
   if (isDeepStrictEqual(from, to)) return true;
   if (!isObject(to)) return !holdsNull(to);
-  // Put over what is no map, a patch stands as it is, without its nulls.
+  // A patch over a non-map value replaces it, but drops its own nulls.
   if (!isObject(from)) return !holdsNull(to);
   return Object.entries(to).every(([key, value]) => isMergeable(at(from, key), value));
 }
@@ -132,7 +132,7 @@ function holdsNull(value: Value): boolean {
   return isObject(value) && Object.values(value).some(holdsNull);
 }
 
-/** A field path as a person writes it. */
+/** Formats a field path for display. */
 export function fieldPath(path: readonly string[]): string {
   return path.reduce((text, key) => {
     if (!/^[A-Za-z_][A-Za-z0-9_-]*$/.test(key)) return `${text}[${JSON.stringify(key)}]`;
@@ -144,11 +144,11 @@ interface Place {
   prior: Value;
   after: Value;
   current: Value;
-  /** Undefined: the action did not write it. */
+  /** Undefined if the action did not write this field. */
   mask: Mask | undefined;
 }
 
-/** What shall stand at a place. */
+/** Computes the value to restore at one path. */
 function restore(
   { prior, after, current, mask }: Place,
   path: readonly string[],
@@ -163,7 +163,7 @@ function restore(
     if (isDeepStrictEqual(current, prior)) return current;
   }
   if (!areMaps) {
-    // A field that the action did not write is put back where possible, and is never a reason to stop.
+    // A field that the action did not write is restored if possible, but never causes a conflict.
     if (mask !== undefined) {
       context.conflicts.push({ field: fieldPath(path), expected: after, found: current, prior });
     }
@@ -177,7 +177,7 @@ function restore(
     if (value !== undefined) result[key] = value;
   }
   if (Object.keys(result).length > 0) return result;
-  // A map that the action brought in goes with its last key: an empty selector is not the same as none.
+  // A map that the action added is removed with its last key, because an empty selector differs from no selector.
   if (prior === undefined) return after === undefined ? current : undefined;
   return current === undefined ? undefined : result;
 }

@@ -10,17 +10,16 @@ import type { ObjectEffect } from './object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { lookUp } from '../../objects/objects.js';
 
-/** Longest wait; it takes the API server less than a second, or several with more than one of them. */
+/** Maximum wait. One API server takes less than a second, and multiple replicas take a few seconds. */
 const SERVED_MS = 30_000;
-/** An attempt ends this long before its deadline, so that it can still say what it waited for. */
+/** An attempt stops this long before its deadline, so that it can still report what it was waiting for. */
 const MARGIN_MS = 1500;
 const POLL_MS = 100;
 
 /**
- * Waits, after a definition was written, until the API server serves what it defines: the next object, or the next action,
- * may be of that kind.
+ * After a CRD is written, waits until the API server serves its kind, because the next object or action may need it.
  *
- * @returns how the task ends when that takes too long or cannot be; undefined when there is nothing (more) to wait for
+ * @returns the task's result if the wait times out or the kind cannot be served; otherwise undefined
  */
 export async function awaitServed(
   task: ObjectTask,
@@ -39,7 +38,7 @@ export async function awaitServed(
       return {
         kind: 'failed',
         reason: 'NotServed',
-        message: `${describeKey(key)} is written, but its kind cannot be served: ${refusal}; delete what has the name, or choose another one`,
+        message: `${describeKey(key)} was written, but its kind cannot be served: ${refusal}; delete the CRD that uses the name, or choose a different name`,
         effect: 'Done',
       };
     }
@@ -47,7 +46,7 @@ export async function awaitServed(
       return {
         kind: 'retry',
         reason: 'NotServed',
-        message: `${describeKey(key)} is written, but after ${formatDuration(Date.now() - started)} the API server does not serve ${left.map(({ apiVersion, kind }) => `${kind} of ${apiVersion}`).join(', ')}`,
+        message: `${describeKey(key)} was written, but after ${formatDuration(Date.now() - started)} the API server does not serve ${left.map(({ apiVersion, kind }) => `${kind} of ${apiVersion}`).join(', ')}`,
         effect: 'Done',
       };
     }
@@ -82,7 +81,7 @@ async function notServed(kinds: Kind[], { kube }: Attempt): Promise<Kind[]> {
   for (const one of kinds) {
     try {
       const served = await kube.resolve(one.apiVersion, one.kind, { anew: true });
-      // Another definition may serve a kind of the same name.
+      // A different CRD may serve a kind with the same name.
       if (served.plural !== one.plural) left.push(one);
     } catch (error) {
       if (!isKindNotFound(error)) throw error;
@@ -92,7 +91,7 @@ async function notServed(kinds: Kind[], { kube }: Attempt): Promise<Kind[]> {
   return left;
 }
 
-/** Why the API server will not serve a definition as it is. */
+/** Returns the message of a CRD's NamesAccepted condition if it is False. */
 function refusalIn(definition: KubeObject | undefined): string | undefined {
   const status = isObject(definition?.status) ? definition.status : {};
   const conditions = Array.isArray(status.conditions) ? (status.conditions as unknown[]) : [];

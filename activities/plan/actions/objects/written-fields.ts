@@ -1,4 +1,4 @@
-/** What an action was to write, as far as its undo has to know it. Pure. */
+/** Pure functions that reconstruct an action's intended write for its undo. */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { recordedFields } from './managed-fields.js';
@@ -7,10 +7,10 @@ import type { PriorDocument } from '../../objects/prior.js';
 import { applyMergePatch, joinMasks, maskOf } from './restore.js';
 import type { Mask } from './restore.js';
 
-/** What was recorded of an object that was there. */
+/** The record of an object that existed before the action. */
 export type Recorded = PriorDocument & { object: KubeObject };
 
-/** Which fields an operation names or may have removed; undefined = all. */
+/** The fields that an operation specifies or may have removed. Undefined means all fields. */
 export function writtenFields(prior: Recorded): Mask | undefined {
   switch (prior.operation) {
     case 'Patch':
@@ -26,8 +26,8 @@ export function writtenFields(prior: Recorded): Mask | undefined {
 }
 
 /**
- * What the action was to leave behind, for when nobody saw the result. Where that depends on more than what is written,
- * the present state is taken for it: the object carries the action's mark.
+ * The state that the action should have produced, for when its result was never observed. Values that depend on more
+ * than the request body are taken from the current object, which is safe because it has the action's mark.
  */
 export function intended(prior: Recorded, current: KubeObject): KubeObject {
   switch (prior.operation) {
@@ -51,7 +51,7 @@ export function intended(prior: Recorded, current: KubeObject): KubeObject {
 
 const bodyOf = (prior: Recorded): Record<string, unknown> => patchBody(asStored(prior.intent));
 
-/** The server keeps the `stringData` of a Secret in `data`. */
+/** The server stores a Secret's `stringData` in `data`. */
 function asStored(object: KubeObject): KubeObject {
   const { stringData, ...rest } = object;
   if (object.apiVersion !== 'v1' || object.kind !== 'Secret' || !isObject(stringData)) return object;
@@ -65,24 +65,24 @@ function asStored(object: KubeObject): KubeObject {
   };
 }
 
-/** Directives of a strategic merge patch that speak of a list beside them: `$setElementOrder/containers`. */
+/** Strategic merge patch directives that refer to a sibling list, such as `$setElementOrder/containers`. */
 const OF_A_LIST = /^\$(?:setElementOrder|deleteFromPrimitiveList)\/(.*)$/s;
 
-/** As {@link maskOf}, with the directives of a strategic merge patch, which no other patch has. */
+/** Like {@link maskOf}, but also handles strategic merge patch directives. */
 function maskOfPatch(body: unknown): Mask {
   if (!isObject(body) || Object.keys(body).length === 0) return true;
   const mask: { [key: string]: Mask } = {};
   for (const [key, value] of Object.entries(body)) {
     const list = OF_A_LIST.exec(key)?.[1];
     if (list !== undefined) mask[list] = true;
-    // Any other directive is about the whole map.
+    // Any other directive applies to the whole map.
     else if (key.startsWith('$')) return true;
     else mask[key] = maskOfPatch(value);
   }
   return mask;
 }
 
-/** A map with what a body writes into it. */
+/** Applies a body's fields to a map. */
 function written(target: unknown, body: unknown, current: unknown): unknown {
   if (Array.isArray(body)) return current;
   if (!isObject(body)) return body;
@@ -99,7 +99,7 @@ function written(target: unknown, body: unknown, current: unknown): unknown {
   return result;
 }
 
-/** A map in which fields that were owned and are no longer named have their present values. */
+/** Sets the fields that were owned but are no longer specified to their current values. */
 function taken(target: unknown, owned: Mask, body: unknown, current: unknown): unknown {
   if (owned === true) return body === undefined ? current : target;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};

@@ -1,4 +1,4 @@
-/** The DRPlacementControl of an action, as the plan's account reads, asks and watches it (P15.2). */
+/** Reads, patches and watches an action's DRPlacementControl as the plan's service account (P15.2). */
 import { formatDuration } from '../../../../api/core/duration.js';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { specFor, stateOf, type Move, type MoveState, type Until } from '../../../../api/placement/move.js';
@@ -9,33 +9,33 @@ import { describeKey, type ObjectKey } from '../../../../kube/object.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
 import type { Attempt } from '../../attempt/handler.js';
 
-/** Left of an attempt's time, so that it ends by itself and can say what it saw last. */
+/** A watch stops this long before the attempt's deadline, so that it can report the last observed state. */
 const LAST_WORDS_MS = 200;
 
-/** How a watch has ended, and the object as it was last seen. */
+/** The result of a watch, with the last observed object. */
 export type Watched = { control: DRPlacementControl } & (
   | { kind: 'done' }
   | { kind: 'interrupted' }
   | { kind: 'failed'; reason: string; message: string }
 );
 
-/** The DRPlacementControl of an action. */
+/** A handle to an action's DRPlacementControl. */
 export interface Control {
   key: ObjectKey & { namespace: string };
   /** For messages. */
   name: string;
   read(): Promise<DRPlacementControl | undefined>;
-  /** Whether this round has asked already. */
+  /** Whether this round has already requested the move. */
   hasAsked(control: DRPlacementControl): boolean;
   /** Writes a move into the spec. */
   ask(control: DRPlacementControl, move: Move, options?: { dryRun?: boolean }): Promise<DRPlacementControl>;
-  /** Watches from a version on, until it is judged done or failed, or the attempt ends. */
+  /** Watches from the given version until `evaluate` returns done or failed, or the attempt ends. */
   watch(from: DRPlacementControl, judge: (control: DRPlacementControl) => MoveState): Promise<Watched>;
   /** Watches a move. */
   follow(from: DRPlacementControl, move: Move, until: Until): Promise<Watched>;
 }
 
-/** Opens it. Nothing is read yet. */
+/** Creates the handle without reading the object. */
 export function openControl(attempt: Attempt, watches: WatchPool): Control {
   const { action, kube, scope, signal, task } = attempt;
   const key = {
@@ -80,7 +80,7 @@ export function openControl(attempt: Attempt, watches: WatchPool): Control {
       control,
       kind: 'failed',
       reason: 'Timeout',
-      message: `${name} is not done after ${formatDuration(task.timeoutMs)}, and goes on by itself: ${seen}`,
+      message: `${name} is not done after ${formatDuration(task.timeoutMs)} and continues in the background: ${seen}`,
     };
   }
 
@@ -91,7 +91,7 @@ export function openControl(attempt: Attempt, watches: WatchPool): Control {
     read: () => kube.get<DRPlacementControl>(key, { signal }),
     hasAsked: ({ metadata }: DRPlacementControl): boolean =>
       metadata.annotations?.[ANNOTATIONS.key] === attempt.key,
-    // Not by resourceVersion: status changes with every sync, and the newest wish is the one that counts.
+    // No resourceVersion precondition: status changes on every sync, and the latest request should win.
     ask(
       { metadata: { uid } }: DRPlacementControl,
       move: Move,

@@ -1,4 +1,7 @@
-/** Actions Failover and Relocate: ask a DRPlacementControl once, and watch it (P15). The move itself is that object's business. */
+/**
+ * Failover and Relocate actions request a move from a DRPlacementControl once and then watch it (P15). The
+ * DRPlacementControl's own workflow performs the move.
+ */
 import { parseDuration } from '../../../../api/core/duration.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
 import { conditionOf, homeOf, isAtRest } from '../../../../api/placement/control.js';
@@ -23,7 +26,7 @@ import { captureAll } from '../objects/object-perform.js';
 import { recordedState } from '../objects/object-undo-all.js';
 import { openControl, type Control, type Watched } from './control.js';
 
-/** An attempt, with what it asks for. */
+/** An attempt and the move that it requests. */
 interface Moving {
   attempt: Attempt;
   object: Control;
@@ -32,7 +35,6 @@ interface Moving {
 
 const NOT_IN_A_DRILL = 'a Drill does not relocate';
 
-/** Makes the handler of one of the two types. */
 export function createPlacementHandler(
   action: PlacementAction,
   watches: WatchPool,
@@ -66,7 +68,10 @@ const isRehearsedRelocate = ({ action, dryRun }: Move): boolean => action === 'R
 const isThereAlready = (control: DRPlacementControl, move: Move): boolean =>
   isAtRest(control) && homeOf(control) === move.cluster && !move.dryRun;
 
-/** Why it is not asked. A failover is always asked: the placement knows what it may interrupt (P9). */
+/**
+ * Returns why the move must not be requested. A failover is requested even while another move is in progress, because
+ * the placement workflow decides what it may interrupt (P9).
+ */
 function refusalOf({ attempt, object, move }: Moving, control: DRPlacementControl): Refusal | undefined {
   const message = attempt.policy.refuseObject({ ...object.key, metadata: object.key }, 'Patch');
   if (message !== undefined) return { reason: 'PolicyRefused', message };
@@ -74,11 +79,11 @@ function refusalOf({ attempt, object, move }: Moving, control: DRPlacementContro
   const busy = `${object.name} is busy with ${wordsOf(moveOf(control.spec))}: ${progressing?.message ?? ''}`;
   if (move.action === 'Relocate' && progressing?.status === 'True')
     return { reason: 'PlacementBusy', message: busy };
-  // After a pause an edit counts as a person's decision (P13.4).
+  // While paused, an edit would be treated as a user's decision (P13.4).
   if (progressing?.reason === 'Paused')
     return {
       reason: 'WaitForUser',
-      message: `${object.name} waits for a person: ${progressing.message ?? ''}`,
+      message: `${object.name} is waiting for a user decision: ${progressing.message ?? ''}`,
     };
   return undefined;
 }
@@ -92,7 +97,7 @@ async function run(moving: Moving): Promise<AttemptResult> {
     const placement = { from: move.cluster, to: move.cluster, phase: control.status?.phase ?? '' };
     return {
       kind: 'succeeded',
-      message: `${object.name} is on ${move.cluster} already`,
+      message: `${object.name} is already on ${move.cluster}`,
       outputs: { placement },
     };
   }
@@ -112,7 +117,7 @@ function resultOf(moving: Moving, watched: Watched): AttemptResult {
       return {
         kind: 'succeeded',
         outputs,
-        message: `${moving.object.name} ${moving.move.dryRun ? 'is tested' : 'runs'} on ${moving.move.cluster}`,
+        message: `${moving.object.name} ${moving.move.dryRun ? 'is being tested' : 'is running'} on ${moving.move.cluster}`,
       };
     case 'interrupted':
       return { kind: 'interrupted', outputs, effect: 'Done' };
@@ -146,7 +151,7 @@ function outputsOf({ attempt, move }: Moving, control: DRPlacementControl): Acti
   };
 }
 
-/** Only the watching has ended (P15.3). A request that is not there may still be on its way. */
+/** Only the watch has ended (P15.3). A request that is not visible may still be in flight. */
 async function settle(moving: Moving): Promise<AttemptResult> {
   const { object } = moving;
   const control = await object.read();
@@ -154,19 +159,21 @@ async function settle(moving: Moving): Promise<AttemptResult> {
     return {
       kind: 'failed',
       reason: 'Interrupted',
-      message: `${object.name} shows no request of this action`,
+      message: `${object.name} shows no request from this action`,
       effect: 'Unknown',
     };
   return {
     kind: 'failed',
     reason: 'Interrupted',
-    message: `${object.name} was asked, and goes on by itself`,
+    message: `${object.name} received the request and continues in the background`,
     outputs: outputsOf(moving, control),
     effect: 'Done',
   };
 }
 
-/** Ends a test, or relocates to the home of before: never a failover, which would lose writes (P15.3). */
+/**
+ * Ends a test, or relocates to the previous primary cluster. Never fails over, because that would lose writes (P15.3).
+ */
 async function undo({ attempt, object }: Moving): Promise<AttemptResult> {
   const recorded = await recordedState(attempt);
   if (!recorded.ok) return refused({ reason: recorded.reason, message: recorded.message });
@@ -181,13 +188,13 @@ async function undo({ attempt, object }: Moving): Promise<AttemptResult> {
     message: `this action has not moved ${object.name}`,
   };
   if (before === undefined || intent === undefined) return nothing;
-  // As it was rendered then, Drill or not.
+  // Uses the move as it was rendered for the forward run, whether or not that was a Drill.
   const forward = { ...moveOf(intent.spec), dryRun: intent.spec.dryRun === true };
   const home = homeOf(before);
   if (home === undefined || home === forward.cluster || asksFor(before.spec, forward)) return nothing;
   let control = await object.read();
   if (control === undefined)
-    return refused({ reason: 'NotFound', message: `${object.name} does not exist any more` });
+    return refused({ reason: 'NotFound', message: `${object.name} no longer exists` });
   const back: Move = forward.dryRun
     ? lastMoveOf(before)
     : { action: 'Relocate', cluster: home, dryRun: false };
@@ -211,7 +218,7 @@ function mayGoBack(control: DRPlacementControl, forward: Move): MoveState {
     return {
       kind: 'failed',
       reason: 'Superseded',
-      message: `somebody has asked for ${wordsOf(asked)} since`,
+      message: `${wordsOf(asked)} has been requested since`,
     };
   if (forward.dryRun || conditionOf(control, 'PeerReady')?.status === 'True') return { kind: 'done' };
   return {
@@ -228,7 +235,7 @@ async function look(moving: Moving): Promise<Finding> {
   const control = await object.read();
   if (control === undefined) return untried(`${object.name} does not exist yet`);
   if (isThereAlready(control, move) || asksFor(control.spec, move))
-    return ok(`${object.name} is on ${move.cluster} already, or on its way`);
+    return ok(`${object.name} is already on ${move.cluster}, or is moving there`);
   const refusal = refusalOf(moving, control);
   if (refusal !== undefined) return problem(refusal);
   await object.ask(control, move, { dryRun: true });
@@ -237,7 +244,7 @@ async function look(moving: Moving): Promise<Finding> {
     .find((condition) => condition?.status !== 'True');
   return lacking === undefined
     ? ok(
-        `${object.name} would take ${wordsOf(move)}; last sync ${control.status?.lastGroupSyncTime ?? 'not known'}`,
+        `${object.name} would accept ${wordsOf(move)}; last sync ${control.status?.lastGroupSyncTime ?? 'not known'}`,
       )
     : {
         level: 'warning',

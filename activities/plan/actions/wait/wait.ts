@@ -11,11 +11,11 @@ import type { WatchPool } from '../../objects/watch-pool.js';
 import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
 import { cutText, printable } from '../../../../api/core/text.js';
 
-/** Characters of a value that stand in a message. */
+/** Maximum number of characters of a value quoted in a message. */
 const QUOTED_CHARACTERS = 120;
 const LAST_WORDS_MS = 200;
 
-/** Waits for objects. A wait for a time is a timer of the workflow and never comes here. */
+/** Handles waits for objects. A wait for a duration is a workflow timer and never reaches this handler. */
 export function createWaitHandler(watches: WatchPool): Handler {
   return {
     run: (attempt) => run(attempt, watches),
@@ -25,13 +25,13 @@ export function createWaitHandler(watches: WatchPool): Handler {
       Promise.resolve({
         kind: 'failed',
         reason: 'Interrupted',
-        message: 'the wait was cut short; it changes nothing',
+        message: 'the wait was interrupted; it changes nothing',
         effect: 'None',
       }),
   };
 }
 
-/** Judges an object, null while there is none. */
+/** Evaluates an object, which is null while it does not exist. */
 type Judge = (object: KubeObject | null) => ConditionResult;
 
 async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult> {
@@ -42,14 +42,14 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
     return {
       kind: 'failed',
       reason: 'InvalidAction',
-      message: 'the action has no "wait.for" with a condition or a jsonPath; write what it shall wait for',
+      message: 'the action has no "wait.for" with a condition or a jsonPath; specify what to wait for',
       effect: 'None',
     };
   }
   const { key, judge, shown } = wanted;
   const { failWhen } = wait;
-  // A cluster that does not answer at all is reported and tried again; once it has answered, an outage is only waited
-  // out.
+  // If the cluster does not respond to the first read, the error is reported and retried. Later outages are simply
+  // waited out.
   let last = judge((await kube.get(key, { signal })) ?? null);
   let present = false;
   const look = (found: KubeObject | undefined): 'met' | 'failed' | undefined => {
@@ -59,7 +59,7 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
     if (failWhen !== undefined && judgeObject(failWhen, found ?? null).holds) return 'failed';
     return undefined;
   };
-  // Ends by itself, so that it can say what it saw last.
+  // Stops just before the deadline, so that it can report the last observed state.
   const timeoutMs = attempt.deadline - Date.now() - LAST_WORDS_MS;
   const owner = { kube, id: `${attempt.identity} ${kube.server}` };
   try {
@@ -70,7 +70,7 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
         return {
           kind: 'failed',
           reason: 'FailWhen',
-          message: `${describeKey(key)} is as it must not be: ${shorten(failWhen ?? '')} (while waiting for: ${shown})`,
+          message: `${describeKey(key)} matches failWhen: ${shorten(failWhen ?? '')} (while waiting for: ${shown})`,
           effect: 'None',
         };
       case undefined:
@@ -82,14 +82,14 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
   return {
     kind: 'failed',
     reason: 'Timeout',
-    message: `${describeKey(key)} was not as it should be within ${formatDuration(task.timeoutMs)}: ${shown}${seen(present, last)}`,
+    message: `${describeKey(key)} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${seen(present, last)}`,
     effect: 'None',
   };
 }
 
-/** ` (it is not there; …)`, or nothing. */
+/** Returns a suffix such as ` (it does not exist; …)`, or an empty string. */
 function seen(present: boolean, { why }: ConditionResult): string {
-  const parts = [present ? undefined : 'it is not there', why].filter((part) => part !== undefined);
+  const parts = [present ? undefined : 'it does not exist', why].filter((part) => part !== undefined);
   return parts.length === 0 ? '' : ` (${parts.join('; ')})`;
 }
 
