@@ -9,10 +9,9 @@ import { SnapshotError } from './snapshots.js';
 import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
 
 /**
- * What has to be known before workflow code carries a step out itself: whether `when` lets it run, and its texts with
- * every placeholder filled in.
+ * Prepares a step that workflow code executes itself: evaluates `when` and renders the step's placeholders.
  *
- * @throws KubeError when the snapshot cannot be read now; ApplicationFailure while nobody vouches for the task
+ * @throws KubeError if the snapshot is temporarily unreadable; ApplicationFailure while the task cannot be verified yet
  */
 export async function decideStep(
   given: ActionTask,
@@ -38,7 +37,7 @@ export async function decideStep(
 
 function decideApproval({ name, approval }: Action, scope: RenderScope): Decision {
   if (approval === undefined) {
-    return { kind: 'failed', reason: 'InvalidAction', message: `action "${name}" has no block "approval"` };
+    return { kind: 'failed', reason: 'InvalidAction', message: `action "${name}" has no "approval" block` };
   }
   const timeoutMs = parseDuration(approval.timeout ?? '');
   return {

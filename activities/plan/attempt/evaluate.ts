@@ -9,9 +9,9 @@ import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
 import type { EvaluateOutcome, EvaluateTask } from '../../../workflows/plan/contract-tasks.js';
 
 /**
- * Evaluates a stage's `when` over parameters, modes and the phases of the other stages (S4.7).
+ * Evaluates a stage's `when` against parameters, modes and the phases of the other stages (S4.7).
  *
- * @throws ApplicationFailure while nobody vouches for the run; KubeError when the snapshot cannot be read now
+ * @throws ApplicationFailure while the run cannot be verified yet; KubeError if the snapshot is temporarily unreadable
  */
 export async function evaluateStage(
   task: EvaluateTask,
@@ -36,7 +36,7 @@ export async function evaluateStage(
   }
 }
 
-/** What the condition is over; what does not travel is in the snapshot. */
+/** The condition's inputs. Values that are not in the task are read from the snapshot. */
 async function valuesOf(
   { run, params, phases, packedPhases }: EvaluateTask,
   snapshots: SnapshotStore,

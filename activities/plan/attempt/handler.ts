@@ -11,69 +11,72 @@ import type { Finding } from '../../core/finding.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import type { PriorStore } from '../objects/prior.js';
 
-/** What one attempt of an action has to work with. */
+/** The context that a handler receives for one attempt of an action. */
 export interface Attempt {
   task: ActionTask;
-  /** The action that is executed: for an undo with a custom rollback, the rollback. */
+  /** The action to execute. For an undo with a custom rollback, this is the rollback. */
   action: Action;
-  /** Whether this undoes by a custom rollback, which is {@link Attempt.action}, rather than by the automatic inverse. */
+  /** Whether this is an undo by a custom rollback ({@link Attempt.action}) rather than an automatic undo. */
   custom?: boolean;
   /** Values for placeholders. */
   scope: RenderScope;
-  /** For what is written for one cluster: the name that the action gives all of it together, and the cluster. */
+  /** For a per-cluster write: the Subscription name given in the action, and the cluster. */
   member?: { subscription: string; cluster: string; clusterId: string };
-  /** Field manager of the action: what it writes of objects is its own under this name. */
+  /** The action's field manager, which owns the fields that it writes. */
   manager: string;
-  /** Idempotency key of this round; the same for every lost or ambiguous attempt of it. */
+  /** The idempotency key of this round. It stays the same across lost or ambiguous attempts. */
   key: string;
   round: number;
-  /** Aborted by cancel, by the timeout of the attempt, and by the worker's shutdown; `reason` is an {@link AbortReason}. */
+  /** Aborted on cancellation, attempt timeout and worker shutdown. `reason` is an {@link AbortReason}. */
   signal: AbortSignal;
-  /** Milliseconds since the epoch at which this attempt times out. */
+  /** When this attempt times out, in Unix milliseconds. */
   deadline: number;
-  /** The cluster to act on, as the identity that the action acts with: that of the run, or the action's `target`. */
+  /** Client for the cluster to act on, with the run's identity or that of the action's `target`. */
   kube: KubeClient;
-  /** Whom {@link Attempt.kube} acts as, for messages. */
+  /** The identity of {@link Attempt.kube}, for messages. */
   identity: string;
-  /** The cluster, as the controller: only for what belongs to the run itself (secrets of the plan). */
+  /**
+   * Client for the management cluster, with the controller's identity. Only for resources of the run itself, such as
+   * the plan's Secrets.
+   */
   home: KubeClient;
-  /** The state of objects before and after actions. */
+  /** Stores the state of objects before and after actions. */
   priors: PriorStore;
-  /** Whether an earlier attempt, or round, may have done a part already. */
+  /** Whether an earlier attempt or round may already have done part of the work. */
   isRepeated: boolean;
   log: Logger;
-  /** Preflight: definitions that earlier actions would have made by then. */
+  /** Preflight only: the CRDs that earlier actions would have created by this point. */
   defined?: readonly KubeObject[];
-  /** What plans of the run's namespace may do; {@link Attempt.kube} keeps to it by itself. */
+  /** The policy for the run's namespace. {@link Attempt.kube} enforces it automatically. */
   policy: Policy;
   /**
-   * Call just before each effect: throws {@link StaleAttempt} when this process was stopped for so long that another
-   * attempt may have taken over (S3.10). Handlers let it pass through.
+   * Call immediately before each effect. Throws {@link StaleAttempt} if this process stalled for so long that another
+   * attempt may have taken over (S3.10). Handlers must let that error propagate.
    */
   beforeEffect(): void;
   /**
-   * Shows in status what this attempt waits for. For what a person can do something about: repeated words, words within
-   * two seconds of the last and more than twenty of an attempt are dropped.
+   * Reports in status what this attempt is waiting for. Use it for things that a user can act on. A message is dropped
+   * if it repeats the last one, follows it within two seconds, or exceeds twenty per attempt.
    */
   say(message: string): void;
   /**
-   * Keeps a small fact for later attempts of the same action, best effort: it is lost when the worker dies within
-   * about a second. Replaces what was kept before.
+   * Stores a small memo for later attempts of the same action, replacing the previous one. Best effort: it is lost if
+   * the worker dies within about a second.
    */
   remember(memo: Memo): void;
-  /** What an earlier attempt of this round kept. */
+  /** The memo stored by an earlier attempt of this round. */
   remembered: Memo | undefined;
 }
 
-/** A fact that one attempt leaves to the next: plain JSON, small, never a secret. */
+/** Data that one attempt passes to the next. It must be small, plain JSON, and never secret. */
 export type Memo = Record<string, string | number | boolean>;
 
-/** Reason of a `settle` that goes on as long as pods do: the bound on that is the handler's. */
+/** Retry reason for a `settle` that is still waiting for pods. The handler limits how long that lasts. */
 export const PODS_REMAIN = 'PodsRemain';
 
 /**
- * What became of pods: they are gone or terminal, are still waited for, or their time is over. `places` name what may
- * still run, `said` all of it in words.
+ * The state of a stopped Job's pods: gone or terminal (`quiet`), still being waited for (`waiting`), or past the wait
+ * limit (`unconfirmed`). `places` lists what may still be running.
  */
 export type PodsEnd =
   | { kind: 'quiet' }
@@ -84,71 +87,70 @@ export type PodsEnd =
 export interface Leftover {
   key: ObjectKey;
   uid?: string | undefined;
-  /** Waits for what outlives it: the pods of a Job that had not ended. */
+  /** Waits for the pods of a Job that had not finished, which outlive the Job. */
   outlived?: () => Promise<PodsEnd>;
 }
 
-/** How an attempt ended. The frame around it decides whether there is another one. */
+/** How an attempt ended. The attempt runner decides whether to retry. */
 export type AttemptResult =
   | { kind: 'succeeded'; outputs?: ActionOutputs; message?: string }
-  /** The effect was not needed: undo only. */
+  /** Undo only: there was nothing to do. */
   | { kind: 'skipped'; reason: string; message: string }
   | (PermanentFailure & { outputs?: ActionOutputs })
-  /** The signal was aborted before the end was known; the frame says why, and whether there is another attempt. */
+  /** The signal was aborted before the result was known. The attempt runner determines why, and whether to retry. */
   | {
       kind: 'interrupted';
       outputs?: ActionOutputs;
       effect: 'Done' | 'None' | 'Unknown';
       message?: string;
-      /** The effect may go on by itself and could not be stopped: after a cancel, `settle` follows. */
+      /** The effect could not be stopped and may continue. After a cancellation, `settle` runs next. */
       unsettled?: boolean;
-      /** After a timeout too `settle` follows, and no other attempt. */
+      /** `settle` also runs after a timeout, instead of another attempt. */
       isFinal?: boolean;
     }
   | (RetryableFailure & { outputs?: ActionOutputs });
 
-/** What an action would write to the Kubernetes API, in order, or why that cannot be said. */
+/** The writes that an action would send to the Kubernetes API, in order, or why they cannot be determined. */
 export type Writes = { ok: true; tasks: ObjectTask[]; warning?: string } | ({ ok: false } & Refusal);
 
-/** How a preflight looks. */
 export interface LookOptions {
-  /** Whether the workers' own lists of hosts may differ from those that are known here. */
+  /** Whether the workers' egress lists may differ from those known here. */
   listsUnknown: boolean;
 }
 
-/** What an action type can do. Every method obeys `attempt.signal` and stops its waiting when it is aborted. */
+/** The implementation of an action type. Every method must stop waiting when `attempt.signal` is aborted. */
 export interface Handler {
-  /** Brings the effect about, or finds it by its key. */
+  /** Performs the effect, or finds it by its key if it already exists. */
   run(attempt: Attempt): Promise<AttemptResult>;
   /**
-   * Undoes what `task.forward` recorded, where no custom rollback is given. Idempotent: what is already undone is a
-   * success, and nothing to undo is `skipped`.
+   * Undoes what `task.forward` recorded, when there is no custom rollback. It is idempotent: work that is already
+   * undone counts as success, and the result is `skipped` if there is nothing to undo.
    */
   undo(attempt: Attempt): Promise<AttemptResult>;
   /**
-   * Finds the effect by its key after an attempt that ended without an outcome, stops what still runs, and says what
-   * became of it.
+   * After an attempt that ended without an outcome, finds the effect by its key, stops anything still running, and
+   * reports the result.
    */
   settle(attempt: Attempt): Promise<AttemptResult>;
-  /** Clusters of an action per cluster. Absent where nothing is carried out per cluster. */
+  /** Finds the clusters of a per-cluster action. Absent for types without a per-cluster mode. */
   targets?(attempt: Attempt): Promise<TargetsOutcome>;
-  /** Records the state before the effect. Absent where nothing can be restored. */
+  /** Records the state before the effect. Absent if nothing can be restored. */
   capture?(attempt: Attempt): Promise<CaptureOutcome>;
   /**
-   * Renders what {@link Handler.run} would write, without any effect. Absent where nothing is written to the Kubernetes
-   * API.
+   * Renders what {@link Handler.run} would write, without any effect. Absent for types that do not write to the
+   * Kubernetes API.
    */
   writes?(attempt: Attempt): Promise<Writes>;
   /**
-   * Says for a preflight what can be said without doing anything. Absent where {@link Handler.writes} says it, and where
-   * nothing is changed.
+   * Runs a preflight check without side effects. Absent for types that use {@link Handler.writes} instead, or that
+   * change nothing.
    */
   look?(attempt: Attempt, options: LookOptions): Promise<Finding>;
-  /** What is in the way of a hook that is about to be created. Absent where nothing is created. */
+  /** Lists the objects that would block a hook from being created. Absent for types that create nothing. */
   leftovers?(attempt: Attempt): Promise<Leftover[] | Extract<AttemptResult, { kind: 'failed' }>>;
 }
 
-/** A handler whose writes a preflight tries. */
+/** A handler whose writes are dry-run during preflight. */
 export type WritingHandler = Handler & Required<Pick<Handler, 'writes'>>;
-/** A handler that a preflight asks. */
+/** A handler with its own preflight check. */
 export type LookingHandler = Handler & Required<Pick<Handler, 'look'>>;

@@ -3,13 +3,13 @@ import type { Client } from '@temporalio/client';
 import { PLAN_SIGNALS } from '../../../workflows/plan/contract.js';
 import type { AttemptNote } from '../../../workflows/plan/contract-tasks.js';
 
-/** Tells the workflow of the current activity something to show while the activity goes on. */
+/** Sends progress messages from a running activity to its workflow. */
 export interface Notes {
-  /** Best effort: what does not arrive is not shown, and nothing depends on it. Never throws, returns at once. */
+  /** Best effort: a lost note is simply not shown, and nothing depends on it. Returns immediately and never throws. */
   send(note: AttemptNote): void;
 }
 
-/** No note is worth holding up an attempt. */
+/** A note must never delay an attempt. */
 const DEADLINE_MS = 2_000;
 
 /** Sends notes as signals. */

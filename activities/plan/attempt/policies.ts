@@ -6,23 +6,23 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
-/** The policies for namespaces, as they are now. */
+/** Provides the current policy for a namespace. */
 export interface Policies {
   /**
-   * While the API server does not answer, the policies read last still hold: a failover must not wait only to read the
-   * same ones again.
+   * While the API server is unavailable, the last policies read stay in effect. A failover must not wait just to read
+   * the same policies again.
    *
-   * @throws KubeError when they could not be read at all: then nothing is done
+   * @throws KubeError if the policies could not be read at all, in which case the action does nothing
    */
   of(namespace: string): Promise<Policy>;
-  /** Reads them anew the next time: nothing is refused by policies that may have changed since. */
+  /** Forces a fresh read next time, so that nothing is rejected based on outdated policies. */
   forget(): void;
 }
 
-/** A change of a policy counts after this time at the latest. */
+/** Maximum time before a policy change takes effect. */
 const FRESH_MS = 5000;
 
-/** Policies read with the controller's own rights. */
+/** Reads policies with the controller's own permissions. */
 export function createPolicies(kube: KubeClient): Policies {
   let reading: { at: number; specs: Promise<DRPolicySpec[]> } | undefined;
   let last: DRPolicySpec[] | undefined;
@@ -32,7 +32,7 @@ export function createPolicies(kube: KubeClient): Policies {
       last = items.map(({ spec }) => spec);
       return last;
     } catch (error) {
-      // An installation whose definitions are older has no policies.
+      // An installation with older CRDs has no DRPolicy kind.
       if (error instanceof KubeError && error.reason === 'KindNotFound') return [];
       if (last !== undefined && isRetryable(error)) return last;
       throw error;
@@ -56,8 +56,8 @@ export function createPolicies(kube: KubeClient): Policies {
 }
 
 /**
- * A client that sends nothing that the policy refuses, whatever asks it to. The kinds count, not the operations: a step
- * of an allowed operation, such as an undo, is allowed with it.
+ * Wraps a client so that it rejects any write that the policy forbids, whoever the caller is. Only kinds are checked,
+ * not operations, so the steps of an allowed operation, such as its undo, are allowed too.
  */
 export function guarded(kube: KubeClient, policy: Policy): KubeClient {
   const check = (object: Record<string, unknown>): void => {

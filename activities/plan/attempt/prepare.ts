@@ -32,14 +32,14 @@ import type { PriorStore } from '../objects/prior.js';
 import { NotVouched } from './vouching.js';
 import type { Vouching } from './vouching.js';
 
-/** What every attempt is made with. */
+/** Dependencies shared by all attempts. */
 export interface AttemptDeps {
-  /** The cluster, as the controller. */
+  /** Kubernetes client with the controller's own identity. */
   kube: KubeClient;
   snapshots: SnapshotStore;
   targets: Targets;
   log: Logger;
-  /** Whether a plan without a service account acts with the controller's identity. */
+  /** Whether a plan without a service account runs with the controller's identity. */
   controllerIdentity: boolean;
   confirmIdentity: ConfirmIdentity;
   policies: Policies;
@@ -49,28 +49,28 @@ export interface AttemptDeps {
   priors: PriorStore;
 }
 
-/** What earlier attempts leave to this one. */
+/** The state that an attempt inherits from earlier attempts. */
 export interface Inherited {
   round: number;
-  /** Number of this attempt, from 1. */
+  /** The number of this attempt, starting at 1. */
   attempt: number;
-  /** Attempts of the series that have failed. */
+  /** The number of failed attempts in the series. */
   failures: number;
   memo?: Memo;
   remember(memo: Memo): void;
 }
 
-/** Which of a handler's methods is meant; for an undo with a custom rollback `act` is that rollback's run. */
+/** The handler method to call. For an undo with a custom rollback, `act` runs that rollback. */
 export type Method = 'act' | 'settle' | 'capture';
 
 type Final = Extract<AttemptResult, { kind: 'failed' | 'skipped' }>;
 
 /**
- * Puts together what one attempt works with: the action, its values, its identity. Evaluates `when` first, except for
- * `settle`, which follows an attempt that had begun.
+ * Assembles the context of one attempt: the action, its values and its identity. Evaluates `when` first, except for
+ * `settle`, which follows an attempt that had already started.
  *
- * @returns the attempt, or how the action ends without one
- * @throws NotVouched, NotYetVouched where nobody vouches for the task
+ * @returns the attempt, or the action's final result if it must not run
+ * @throws SealRejected or SealNotYetVerified if the task cannot be verified
  */
 export async function prepare(
   given: ActionTask,
@@ -144,11 +144,11 @@ export async function prepare(
   return { attempt };
 }
 
-/** Most messages of one attempt, and the least time between two: each one adds to a history. */
+/** Limits on the number and rate of progress messages per attempt. Each one adds to the workflow history. */
 const MAX_NOTES = 20;
 const WORDS_APART_MS = 2_000;
 
-/** Shows what a running attempt waits for, where it is news. */
+/** Creates the function that reports what an attempt is waiting for. It drops duplicates and applies the rate limit. */
 function sayer(task: ActionTask, failures: number, notes: Notes): Attempt['say'] {
   let last: { message: string; at: number } | undefined;
   let words = 0;
@@ -171,8 +171,8 @@ const policyRefused = (message: string): Final => ({
 });
 
 /**
- * The action that a task carries out, its rollback where the task undoes by one, the values for its placeholders, and the
- * field manager of both; and the task with everything by name that it carries by position.
+ * Resolves a task's action (or its rollback, for a custom undo), the placeholder values and the field manager. Also
+ * returns the task with its packed, positional data expanded to names.
  */
 export async function readAction(
   given: ActionTask,
@@ -189,7 +189,7 @@ export async function readAction(
 
 async function managerOf(body: ActionBody, task: ActionTask, snapshots: SnapshotStore): Promise<string> {
   if (!managesFields(body.action)) return FIELD_MANAGER;
-  // A run that an earlier release has begun carries bodies without it.
+  // In runs started by an older release, the body has no manager.
   const { manager: digest = '' } = body.manager === undefined ? await readBody(task, snapshots) : body;
   return fieldManager({ planName: task.run.plan.name, actionName: body.action.name, digest });
 }
@@ -198,13 +198,13 @@ async function readBody(task: ActionTask, snapshots: SnapshotStore): Promise<Act
   return resolveBody(await snapshots.read(task.run.snapshot), task.at);
 }
 
-/** How an action ends because of its `when`; undefined when it goes on. */
+/** Evaluates an action's `when`. Returns the action's final result, or undefined if it should run. */
 export function judge(expression: string, task: ActionTask, scope: RenderScope): Final | undefined {
   const unmet = judgeWhen(expression, task, scope);
   return unmet?.kind === 'failed' ? { ...unmet, effect: 'None' } : unmet;
 }
 
-/** Calls the method of the handler that the task asks for. */
+/** Calls the handler method that the task requires. */
 export function dispatch(
   handler: Handler,
   method: 'act' | 'settle',
@@ -217,8 +217,8 @@ export function dispatch(
 }
 
 /**
- * What an exception means for an attempt: bad input and refusals are final, troubles of the Kubernetes API as
- * {@link fromKubeError} says, an abort is an interruption, and whatever is left is a fault of this program.
+ * Converts an exception into an attempt result. Invalid input and rejections are permanent, Kubernetes API errors are
+ * classified by {@link fromKubeError}, an abort is an interruption, and anything else is a bug in Drover.
  */
 export function fromException(error: unknown, task: ActionTask, pulse: Pulse, log: Logger): AttemptResult {
   const effect = pulse.effectBegan ? 'Unknown' : 'None';
@@ -238,7 +238,7 @@ export function fromException(error: unknown, task: ActionTask, pulse: Pulse, lo
   const { namespace, name, plan } = task.run;
   log.error(
     { err: error, execution: `${namespace}/${name}`, plan: plan.name, action: task.name },
-    'unexpected error in an action; this is a fault of the program',
+    'unexpected error in an action; this is a bug in Drover',
   );
   return {
     kind: 'retry',

@@ -12,61 +12,62 @@ import type { Notes } from './notes.js';
 type Effect = 'Done' | 'None' | 'Unknown';
 type Result<Kind extends AttemptResult['kind']> = Extract<AttemptResult, { kind: Kind }>;
 
-/** What the attempts of one activity leave to each other, as heartbeat details. */
+/** The state that one activity's attempts pass to each other as heartbeat details. */
 interface Progress {
-  /** Attempts that ended in a failure. A lost attempt is none (S3.4). */
+  /** The number of failed attempts. A lost attempt does not count (S3.4). */
   failures: number;
   round: number;
-  /** All attempts up to this one have left no doubt about the effect of the round; absent means none has. */
+  /** The last attempt up to which the round's effect is known for certain. Absent if there is none. */
   clearTo?: number;
   /** The strongest effect that a failed attempt may have had. */
   effect?: Effect;
-  /** How the last failed attempt ended. */
+  /** The result of the last failed attempt. */
   last?: { reason: string; message: string };
   outputs?: ActionOutputs;
-  /** What the handler remembers within a round. */
+  /** The handler's memo for the current round. */
   memo?: Memo;
 }
 
-/** A shorter wait is not shown: it is over before anybody could read it. */
+/** Shorter retry delays are not reported, because they end before a user could read the message. */
 const TOLD_WAIT_MS = 1_000;
-/** After this many failures, waits are no longer shown: each note adds to a history. */
+/** After this many failures, retries are no longer reported, because each note adds to the workflow history. */
 const TOLD_FAILURES = 100;
-/** An attempt given up for a shutdown or a pause is taken up again at once. */
+/** An attempt abandoned for a shutdown or pause is retried immediately. */
 const AT_ONCE_MS = 1;
 const MAX_MESSAGE = 1500;
 
 /**
- * The series of attempts that one activity makes: counts failures and rounds, and turns the result of an attempt into
- * the outcome of the action or into a failure that Temporal retries.
+ * The series of attempts of one activity. It counts failures and rounds, and converts an attempt's result into either
+ * the action's outcome or a failure that Temporal retries.
  */
 export interface Series {
-  /** Number of this attempt, from 1. */
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number;
   readonly progress: Readonly<Progress>;
-  /** Milliseconds that are left of `totalTimeout`; Infinity without one. */
+  /** Milliseconds remaining of `totalTimeout`, or Infinity if it is not set. */
   timeLeft(): number;
   remember(memo: Memo): void;
   /**
-   * How an attempt ended, given why its signal was aborted, if it was.
+   * Converts an attempt's result into the action's outcome, given the abort reason, if any.
    *
-   * @throws ApplicationFailure when there is another attempt
+   * @throws ApplicationFailure if the action should be retried
    */
   conclude(result: AttemptResult, aborted: AbortReason | undefined): ActionOutcome;
-  /** The outcome when no time is left. */
+  /** The outcome when `totalTimeout` has expired. */
   totalTimeout(): ActionOutcome;
 }
 
 /**
- * Takes up the series where the last attempt has left it. Must be called inside an activity.
+ * Resumes the series from the previous attempt's heartbeat details. Must be called inside an activity.
  *
- * @param notes shows what the action waits for between two attempts
+ * @param notes reports what the action is waiting for between attempts
  */
 export function resumeSeries(task: ActionTask, notes: Notes): Series {
   const info = activityInfo();
   const handed = task.takenOver?.progress as Progress | undefined;
   const kept = (info.heartbeatDetails as Progress | undefined) ?? handed;
-  // Temporal counts from 1 again after a fallback. The last attempt at the site is taken for lost: it may have had its effect.
+  // Temporal restarts its attempt count at 1 after a fallback. The last attempt at the site is treated as lost, because
+  // it may have taken effect.
   const atSite = task.takenOver === undefined ? 0 : Math.max(handed?.failures ?? 0, handed?.clearTo ?? 0) + 1;
   const attempt = atSite + info.attempt;
   const progress: Progress = kept === undefined ? { failures: 0, round: task.round } : { ...kept };
@@ -92,18 +93,18 @@ export function resumeSeries(task: ActionTask, notes: Notes): Series {
   };
 }
 
-/** A series as one attempt has found it. */
+/** The state of a series as one attempt sees it. */
 interface State {
   task: ActionTask;
   retry: Readonly<Retry>;
   notes: Notes;
-  /** Number of this attempt, from 1. */
+  /** The number of this attempt, starting at 1. */
   attempt: number;
-  /** Changed in place. */
+  /** Mutated in place. */
   progress: Progress;
-  /** An attempt was lost, or given up without being counted, and may have had its effect. */
+  /** Whether an earlier attempt was lost, or abandoned without being counted, and may have taken effect. */
   lost: boolean;
-  /** Milliseconds since the epoch at which `totalTimeout` is used up; Infinity without one. */
+  /** When `totalTimeout` expires, in Unix milliseconds. Infinity if it is not set. */
   until: number;
 }
 
@@ -149,15 +150,15 @@ function failed(
 
 function cancelled(state: State, result: Result<'retry' | 'interrupted'>): ActionOutcome {
   const { progress, lost } = state;
-  // What an earlier attempt has left behind and this one has not seen is found by `settle`.
+  // `settle` finds anything that an earlier attempt left and this one has not seen.
   const mayBeLeft = result.outputs === undefined && (lost || (progress.effect ?? 'None') !== 'None');
-  if (mayBeLeft) throw new CancelledFailure(result.message ?? 'cancelled while it ran');
+  if (mayBeLeft) throw new CancelledFailure(result.message ?? 'cancelled while running');
   return failed(
     state,
     {
       ...result,
       reason: 'Cancelled',
-      message: `cancelled while it ran${result.message === undefined ? '' : `: ${result.message}`}`,
+      message: `cancelled while running${result.message === undefined ? '' : `: ${result.message}`}`,
       effect: effectOf(result),
     },
     progress.failures,
@@ -174,14 +175,14 @@ function totalTimeout(state: State): ActionOutcome {
     state,
     {
       reason: 'TotalTimeout',
-      message: `totalTimeout ${limit} is used up ${when}${because}`,
+      message: `totalTimeout ${limit} expired ${when}${because}`,
       effect: 'None',
     },
     Math.max(0, failures - 1),
   );
 }
 
-/** Counts a failed attempt, and ends the series when nothing is left of the limit or of the time. */
+/** Counts a failed attempt, and ends the series if the retry limit or the total timeout is reached. */
 function count(state: State, result: Result<'retry'>): ActionOutcome {
   const { progress, retry, until } = state;
   progress.failures += 1;
@@ -209,7 +210,7 @@ function count(state: State, result: Result<'retry'>): ActionOutcome {
   throw giveUp(state, result.reason, result.message, delay);
 }
 
-/** Between two attempts, nothing else shows what went wrong, and when it goes on. */
+/** Reports the failure and the next retry time, which nothing else shows between attempts. */
 function tellWait({ progress, retry, notes, task }: State, message: string, delay: number): void {
   const { failures } = progress;
   if (delay < TOLD_WAIT_MS || failures > TOLD_FAILURES) return;
@@ -217,15 +218,15 @@ function tellWait({ progress, retry, notes, task }: State, message: string, dela
   notes.send({
     at: task.at,
     message: cutMessage(
-      `attempt ${failures} of ${retry.limit + 1} failed, the next one comes at ${next}: ${message}`,
+      `attempt ${failures} of ${retry.limit + 1} failed, retrying at ${next}: ${message}`,
     ),
     retryCount: failures,
   });
 }
 
 /**
- * Whether nothing of the round can still come about, so that the next attempt may be a new effect. A refusal, which may
- * come from something in front of the receiver, says so only when no attempt before it was lost, given up, or Unclear.
+ * Whether the round can no longer take effect, so that the next attempt may start a new one. A rejection may come from
+ * a proxy in front of the receiver, so it proves this only if no earlier attempt was lost, abandoned or Unclear.
  */
 function isClearAfter({ progress, attempt }: State, { round }: Result<'retry'>): boolean {
   switch (round) {
@@ -238,7 +239,7 @@ function isClearAfter({ progress, attempt }: State, { round }: Result<'retry'>):
   }
 }
 
-/** The last heartbeat before a failure reaches the server together with it, so the next attempt finds the count. */
+/** The last heartbeat is delivered together with the failure, so the next attempt receives the current count. */
 function giveUp({ progress }: State, reason: string, message: string, afterMs: number): ApplicationFailure {
   heartbeat({ ...progress });
   return tryAgain(reason, message, afterMs);
@@ -253,7 +254,7 @@ function interrupted(
   switch (aborted) {
     case 'cancelled':
       // Ends the activity without an outcome, so that the workflow settles it.
-      if (result.unsettled === true) throw new CancelledFailure(result.message ?? 'cancelled while it ran');
+      if (result.unsettled === true) throw new CancelledFailure(result.message ?? 'cancelled while running');
       return cancelled(state, result);
     case 'timeout':
       if (result.isFinal === true && result.unsettled === true) {
@@ -268,7 +269,7 @@ function interrupted(
         ...result,
         kind: 'retry',
         reason: 'Timeout',
-        message: result.message ?? `no end within its timeout of ${formatDuration(task.timeoutMs)}`,
+        message: result.message ?? `did not finish within its timeout of ${formatDuration(task.timeoutMs)}`,
         round: result.effect === 'None' ? 'Refused' : 'Unclear',
       });
     case 'shutdown':
@@ -279,25 +280,28 @@ function interrupted(
       throw giveUp(
         state,
         reason,
-        'this attempt was given up; another one goes on with the same effect',
+        'this attempt was abandoned; the next attempt resumes the same effect',
         AT_ONCE_MS,
       );
     }
   }
 }
 
-/** The failure that makes Temporal start another attempt after `afterMs`, or after the wait that the activity was given. */
+/**
+ * Creates the failure that makes Temporal retry after `afterMs`, or by default after the delay from the activity's
+ * retry policy.
+ */
 export function tryAgain(reason: string, message: string, afterMs?: number): ApplicationFailure {
   return ApplicationFailure.create({
     type: reason,
     message: cutMessage(message),
-    // An action that fails is news for its execution, not for the worker's log.
+    // A failed action is reported in its execution, not in the worker's log.
     ...(reason !== 'InternalError' && { category: 'BENIGN' }),
     ...(afterMs !== undefined && { nextRetryDelay: Math.max(AT_ONCE_MS, afterMs) }),
   });
 }
 
-/** Bounds a message: it travels through histories and into a status. */
+/** Truncates a message, because it is stored in workflow histories and in status. */
 export const cutMessage = (text: string): string =>
   text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`;
 
@@ -311,7 +315,7 @@ function stronger(a: Effect, b: Effect): Effect {
   return a === 'Unknown' || b === 'Unknown' ? 'Unknown' : 'None';
 }
 
-/** The wait that the retry policy gives after so many failures. */
+/** The retry policy's delay after the given number of failures. */
 function policyDelay(retry: Readonly<Retry>, failures: number): number {
   const delay = retry.intervalMs * retry.backoffMultiplier ** (failures - 1);
   return Math.min(delay, Math.max(retry.maxIntervalMs, retry.intervalMs));

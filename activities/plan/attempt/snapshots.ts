@@ -8,26 +8,24 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { SnapshotRef } from '../../../workflows/plan/contract.js';
 
-/** What runs execute, read from the cluster and kept while it is used. */
+/** Reads run snapshots from the cluster and caches them. */
 export interface SnapshotStore {
   /**
-   * The snapshot of a run.
-   *
-   * @throws {@link SnapshotError} when a part is missing, may not be read or does not match the digest; KubeError when the
-   * API gives no answer
+   * @throws {@link SnapshotError} if a part is missing, forbidden or does not match the digest; KubeError if the API
+   *   server does not respond
    */
   read(ref: SnapshotRef): Promise<Snapshot>;
 }
 
-/** A snapshot that is gone, tampered with or out of reach: trying again does not help. */
+/** The snapshot is missing, tampered with or forbidden. Retrying does not help. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError';
 }
 
-/** A snapshot may take several megabytes, and few runs are that large at once. */
+/** A snapshot can take several megabytes, and few runs of that size are active at once. */
 const KEPT = 16;
 
-/** Reads snapshots with the controller's own identity: they belong to the run, not to the action. */
+/** Reads snapshots with the controller's own identity, because they belong to the run rather than to the action. */
 export function createSnapshotStore(home: KubeClient): SnapshotStore {
   const cache = new LRUCache<string, Promise<Snapshot>>({ max: KEPT });
 
@@ -45,12 +43,12 @@ export function createSnapshotStore(home: KubeClient): SnapshotStore {
           .catch((error: unknown) => {
             if (!(error instanceof KubeError) || error.code !== 403) throw error;
             throw new SnapshotError(
-              `what this run executes cannot be read: ${error.message}; grant the worker "get" on controllerrevisions.apps in namespace ${ref.namespace}`,
+              `cannot read this run's snapshot: ${error.message}; grant the worker "get" on controllerrevisions.apps in namespace ${ref.namespace}`,
             );
           });
         if (part === undefined) {
           throw new SnapshotError(
-            `ControllerRevision ${ref.namespace}/${name}, which keeps what this run executes, is gone; start a new execution`,
+            `ControllerRevision ${ref.namespace}/${name}, which holds this run's snapshot, is gone; start a new execution`,
           );
         }
         return part.data;

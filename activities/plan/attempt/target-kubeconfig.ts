@@ -1,22 +1,22 @@
 import { parse } from 'yaml';
 
-/** A cluster and how to get into it, as a kubeconfig says it; PEM and tokens in clear. */
+/** A cluster and its credentials from a kubeconfig. PEM data and tokens are decoded plaintext. */
 export interface TargetCluster {
-  /** Name of the cluster in the kubeconfig. */
+  /** The cluster's name in the kubeconfig. */
   name: string;
-  /** https URL without a slash at its end. */
+  /** An https URL without a trailing slash. */
   server: URL;
   tls: { ca?: string; cert?: string; key?: string; servername?: string };
   token?: string;
 }
 
-/** The cluster, or what is wrong with the kubeconfig; never quotes a value that may be secret. */
+/** The cluster, or a problem with the kubeconfig. The problem never quotes a value that may be secret. */
 export type TargetKubeconfig = { ok: true; cluster: TargetCluster } | { ok: false; problem: string };
 
-/** A kubeconfig is a few KiB; authorities and certificates do not make it more than this. */
+/** A kubeconfig is a few KiB. Even with CAs and certificates, it stays below this limit. */
 const MAX_CHARACTERS = 256 * 1024;
 
-/** Fields that may stand in a cluster and in a user, and why those that are known elsewhere may not. */
+/** The fields allowed in a cluster and in a user, followed by the reasons why other well-known fields are rejected. */
 const CLUSTER_FIELDS = new Set([
   'server',
   'certificate-authority-data',
@@ -25,20 +25,20 @@ const CLUSTER_FIELDS = new Set([
   'extensions',
 ]);
 const USER_FIELDS = new Set(['token', 'client-certificate-data', 'client-key-data', 'extensions']);
-const FILE = "names a file of the worker's machine; put the content itself into the kubeconfig";
-const IMPERSONATION = 'acts as somebody else; give that account credentials of its own';
+const FILE = 'refers to a file on the worker\'s machine; embed the content in the kubeconfig';
+const IMPERSONATION = 'impersonates another user; give that account its own credentials';
 const REFUSED: Record<string, string> = {
   'certificate-authority': `${FILE}, as certificate-authority-data`,
   'client-certificate': `${FILE}, as client-certificate-data`,
   'client-key': `${FILE}, as client-key-data`,
   tokenFile: `${FILE}, as token`,
   'insecure-skip-tls-verify':
-    'leaves the server unchecked, so that anyone on the way gets the credentials; set certificate-authority-data',
+    'skips server verification, so the credentials could be intercepted; set certificate-authority-data',
   'proxy-url': 'sends the credentials through a proxy; reach the API server directly',
   exec: 'runs a program on the worker; use a token or a client certificate',
   'auth-provider': 'needs a plugin; use a token or a client certificate',
-  username: 'is no longer a way into Kubernetes; use a token or a client certificate',
-  password: 'is no longer a way into Kubernetes; use a token or a client certificate',
+  username: 'is no longer supported by Kubernetes; use a token or a client certificate',
+  password: 'is no longer supported by Kubernetes; use a token or a client certificate',
   as: IMPERSONATION,
   'as-uid': IMPERSONATION,
   'as-groups': IMPERSONATION,
@@ -46,12 +46,12 @@ const REFUSED: Record<string, string> = {
 };
 
 /**
- * Reads the current context of a kubeconfig that comes from somebody else: inline data only, no field that would run a
- * program, read a file, use a proxy or impersonate (S3.54). What other contexts say is never used.
+ * Reads the current context of an untrusted kubeconfig. Only inline data is accepted. Fields that would run a program,
+ * read a file, use a proxy or impersonate are rejected (S3.54). Other contexts are ignored.
  */
 export function readTargetKubeconfig(text: string): TargetKubeconfig {
   if (text.length > MAX_CHARACTERS)
-    return bad(`has ${text.length} characters; allowed are ${MAX_CHARACTERS}`);
+    return bad(`has ${text.length} characters; at most ${MAX_CHARACTERS} are allowed`);
   let config: unknown;
   try {
     config = parse(text, { maxAliasCount: 0 }) as unknown;
@@ -59,7 +59,7 @@ export function readTargetKubeconfig(text: string): TargetKubeconfig {
     // The parser's own message quotes the text.
     return bad('is not valid YAML; put a whole kubeconfig file into the Secret');
   }
-  if (!isRecord(config)) return bad('is no kubeconfig; put a whole kubeconfig file into the Secret');
+  if (!isRecord(config)) return bad('is not a kubeconfig; put a whole kubeconfig file into the Secret');
   const current = config['current-context'];
   if (typeof current !== 'string' || current === '') {
     return bad('has no current-context; set it to the context to use');
@@ -69,11 +69,11 @@ export function readTargetKubeconfig(text: string): TargetKubeconfig {
   const name = context.cluster;
   const cluster = entry(config.clusters, name, 'cluster');
   if (typeof name !== 'string' || cluster === undefined) {
-    return bad(`has no cluster ${quote(name)}, which context ${quote(current)} names`);
+    return bad(`has no cluster ${quote(name)}, which context ${quote(current)} refers to`);
   }
   const user = entry(config.users, context.user, 'user');
   if (user === undefined)
-    return bad(`has no user ${quote(context.user)}, which context ${quote(current)} names`);
+    return bad(`has no user ${quote(context.user)}, which context ${quote(current)} refers to`);
 
   const refused =
     refuse(cluster, CLUSTER_FIELDS, `cluster ${quote(name)}`) ??
@@ -90,14 +90,14 @@ export function readTargetKubeconfig(text: string): TargetKubeconfig {
     'client-certificate-data': cert,
     'client-key-data': key,
   })) {
-    if (value === null) return bad(`${field} is not the base64 of a PEM block`);
+    if (value === null) return bad(`${field} is not a base64-encoded PEM block`);
   }
   const { token } = user;
   if (token !== undefined && (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token.trim()))) {
     return bad(`user ${quote(context.user)}: token is not a bearer token`);
   }
   if ((cert === undefined) !== (key === undefined)) {
-    return bad(`user ${quote(context.user)}: client-certificate-data and client-key-data go together`);
+    return bad(`user ${quote(context.user)}: client-certificate-data and client-key-data must be set together`);
   }
   if (token === undefined && cert === undefined) {
     return bad(`user ${quote(context.user)} has no credentials; give it a token or a client certificate`);
@@ -127,7 +127,7 @@ const isRecord = (value: unknown): value is Record<string, unknown> =>
 const quote = (value: unknown): string =>
   typeof value === 'string' ? JSON.stringify(value.slice(0, 200)) : '(none)';
 
-/** The body of the entry of that name: `contexts`, `clusters` and `users` are lists of `{name, <kind>}`. */
+/** Finds a named entry's body. `contexts`, `clusters` and `users` are lists of `{name, <kind>}`. */
 function entry(list: unknown, name: unknown, kind: string): Record<string, unknown> | undefined {
   if (!Array.isArray(list) || typeof name !== 'string') return undefined;
   const found = (list as unknown[]).find((item) => isRecord(item) && item.name === name);
@@ -141,10 +141,10 @@ function refuse(
   where: string,
 ): string | undefined {
   for (const [field, value] of Object.entries(body)) {
-    // Tools write fields they do not use as empty ones.
+    // Tools write unused fields as empty values.
     if (allowed.has(field) || value === null || value === '' || value === false) continue;
     const why = Object.hasOwn(REFUSED, field) ? REFUSED[field] : undefined;
-    return `${where}: ${field} is not allowed${why === undefined ? '' : `: it ${why}`}; allowed are ${[...allowed].join(', ')}`;
+    return `${where}: ${field} is not allowed${why === undefined ? '' : `: it ${why}`}; allowed fields are ${[...allowed].join(', ')}`;
   }
   return undefined;
 }
@@ -158,13 +158,13 @@ function readServer(value: unknown): URL | string {
     return `${quote(value)} is not a URL`;
   }
   if (url.protocol !== 'https:')
-    return `${quote(value)} is not https: the credentials could be read on the way`;
-  if (url.username !== '' || url.password !== '') return 'carries a user name or a password; use a token';
+    return `${quote(value)} is not https: the credentials could be intercepted`;
+  if (url.username !== '' || url.password !== '') return 'contains a user name or password; use a token';
   if (url.search !== '' || url.hash !== '') return `${quote(value)} has a query or a fragment`;
   return url;
 }
 
-/** The decoded PEM; undefined when there is none, null when it is none. */
+/** Returns the decoded PEM, undefined if the value is absent, or null if it is not valid PEM. */
 function pem(value: unknown): string | undefined | null {
   if (value === undefined || value === null || value === '') return undefined;
   if (typeof value !== 'string') return null;

@@ -19,25 +19,25 @@ import type { SecretReader } from '../../core/secrets.js';
 import { readTargetKubeconfig } from './target-kubeconfig.js';
 import type { TargetCluster } from './target-kubeconfig.js';
 
-/** Another cluster, ready to be acted on. */
+/** A connection to another cluster. */
 export interface Target {
   kube: KubeClient;
-  /** Address of its API server. */
+  /** The URL of its API server. */
   server: URL;
-  /** Whom the action acts as there, for messages. */
+  /** The action's identity on that cluster, for messages. */
   identity: string;
 }
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
-/** Finds the other clusters that actions name. */
+/** Connects to the other clusters that actions target. */
 export interface Targets {
   /**
-   * The cluster of a target. The Secret is read anew each time, as the action's own identity; connections are kept as
-   * long as it stays the same.
+   * Connects to a target cluster. The Secret is read on every call with the action's identity, and connections are
+   * reused while it is unchanged.
    *
-   * @returns the cluster, or the failures `SecretNotFound`, `InvalidKubeconfig` and `EgressRefused`
-   * @throws RenderError for placeholders; KubeError when the Secret cannot be read
+   * @returns the cluster, or the failure `SecretNotFound`, `InvalidKubeconfig` or `EgressRefused`
+   * @throws RenderError for bad placeholders; KubeError if the Secret cannot be read
    */
   open(target: ActionTarget, scope: RenderScope, reader: SecretReader): Promise<Target | Failed>;
 }
@@ -47,19 +47,15 @@ interface Opened {
   agent: Agent;
 }
 
-/** Clusters that connections are kept for; the one that was not used for longest goes first. */
+/** Size of the LRU cache of cluster connections. */
 const MAX_CLUSTERS = 64;
 const DEFAULT_KEY = 'kubeconfig';
 
-/**
- * Targets under one egress policy.
- *
- * @param traceRequest shows requests to them in the trace of their action (default: in none)
- */
+/** @param traceRequest records requests to target clusters in their action's trace; by default they are not traced */
 export function createTargets(egress: EgressPolicy, traceRequest?: TraceRequest): Targets {
   const known = new LRUCache<string, Opened>({
     max: MAX_CLUSTERS,
-    // Requests under way end in peace.
+    // Lets in-flight requests finish.
     dispose: ({ agent }) => void agent.close().catch(() => undefined),
   });
   return {
@@ -67,7 +63,7 @@ export function createTargets(egress: EgressPolicy, traceRequest?: TraceRequest)
       const name = renderString(kubeconfigSecretRef.name, scope);
       const key = kubeconfigSecretRef.key ?? DEFAULT_KEY;
       const where = `Secret ${reader.namespace}/${name}`;
-      const read = await readSecretKey({ name, key }, 'which target.kubeconfigSecretRef names', reader);
+      const read = await readSecretKey({ name, key }, 'referenced by target.kubeconfigSecretRef', reader);
       if ('kind' in read) return read;
       const id = createHash('sha256')
         .update(JSON.stringify([reader.namespace, name, key, read.version]))
@@ -95,9 +91,9 @@ function connect(
   { egress, traceRequest }: { egress: EgressPolicy; traceRequest: TraceRequest | undefined },
 ): Opened {
   const agent = new Agent({
-    // The address is checked on each connection: a name may come to mean something else.
+    // The address is checked on every connection, because a name may resolve differently later.
     connect: egress.connector({ insecure: false, onConnect: () => undefined, tls: cluster.tls }),
-    // A watch and its requests beside each other; more would not make an action faster.
+    // Enough for a watch and concurrent requests. More would not speed up an action.
     connections: 16,
   });
   const headers: Record<string, string> = {};

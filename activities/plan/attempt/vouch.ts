@@ -3,9 +3,10 @@ import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
 import type { Vouching } from './vouching.js';
 
 /**
- * Whether an answer that a stage received comes from the bridge: whoever reaches only Temporal cannot approve anything.
+ * Verifies that an approval answer received by a stage came from the bridge, so that access to Temporal alone is not
+ * enough to approve anything.
  *
- * @throws ApplicationFailure while nobody vouches for the run or the answer, and that may change
+ * @throws ApplicationFailure while the run or the answer cannot be verified yet
  */
 export async function vouchFor({ run, stage, answer }: VouchTask, vouching: Vouching): Promise<VouchOutcome> {
   try {

@@ -1,5 +1,6 @@
 /**
- * What a worker does only where bridge or worker vouch for it, and what it vouches for itself (docs/operate/security.md#seals).
+ * Verifies that tasks were sealed by the bridge or a worker, and seals the worker's own results
+ * (docs/operate/security.md#seals).
  */
 import { activityInfo } from '@temporalio/activity';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
@@ -22,10 +23,10 @@ import {
 import type { Vouched } from '../../../workflows/plan/sealed.js';
 import { tryAgain } from './series.js';
 
-/** Nobody vouches for a task yet: it is tried again, without being counted, until somebody does or it is given up. */
+/** The task cannot be verified yet. It is retried, without counting as a failure, until it is verified or abandoned. */
 export class NotYetVouched extends Error {
   override readonly name = 'NotYetVouched';
-  /** Stable, CamelCase. */
+  /** A stable CamelCase reason. */
   readonly reason: string;
   constructor(reason: string, message: string) {
     super(message);
@@ -33,60 +34,56 @@ export class NotYetVouched extends Error {
   }
 }
 
-/** Nobody vouches for a task, and nobody will. */
+/** The task failed verification permanently. */
 export class NotVouched extends Error {
   override readonly name = 'NotVouched';
 }
 
 /**
- * Checks what is vouched for, and vouches. Every check must be called inside an activity: Temporal states which
- * workflow it belongs to.
+ * Verifies seals and creates them. Every check must be called inside an activity, because it relies on Temporal to
+ * identify the calling workflow.
  */
 export interface Vouching {
   /**
-   * The task as it is to be carried out.
+   * Verifies a task and returns it in the form in which it must be executed.
    *
    * @throws {@link NotVouched}, {@link NotYetVouched}
    */
   task<T extends ActionTask>(task: T): Promise<T>;
   /**
-   * Makes sure that a task is about the action that it was given, or that was found for it.
+   * Verifies that a task matches the action body that it carries or that was looked up for it.
    *
    * @throws {@link NotVouched}
    */
   action(task: ActionTask, body: ActionBody): void;
   /**
-   * Makes sure of a run that asks as the stage of this index.
+   * Verifies a run, for a caller that claims to be the stage with this index.
    *
    * @throws {@link NotVouched}, {@link NotYetVouched}
    */
   run(run: RunIdentity, stage: number): Promise<void>;
   /**
-   * Makes sure of an answer to an approval of a run.
+   * Verifies an answer to one of a run's approvals.
    *
    * @throws {@link NotVouched}, {@link NotYetVouched}
    */
   answer(run: RunIdentity, answer: ApprovalAnswer): Promise<void>;
-  /** The outcome of a task with a seal of what it has left behind. */
+  /** Adds a seal over the task's effects to its outcome. */
   outcome(task: ActionTask, outcome: ActionOutcome): ActionOutcome;
-  /** A cluster that was found for a task, sealed. */
+  /** Seals a target cluster that was found for a task. */
   cluster(task: ActionTask, target: ClusterTarget): ClusterTarget;
 }
 
-/** Waits between tries of what may be vouched for later: its pending retries are bounded in number. */
+/** Retry delays for a task that may become verifiable later. The longer delay limits the number of retries. */
 const PATIENCE_MS = { first: 2_000, later: 60_000, firstTries: 5 };
 
-/** The failure by which Temporal tries again later. */
+/** Creates the failure that makes Temporal retry later. */
 export function tryVouchedAgain({ reason, message }: NotYetVouched): ReturnType<typeof tryAgain> {
   const { first, later, firstTries } = PATIENCE_MS;
   return tryAgain(reason, message, activityInfo().attempt <= firstTries ? first : later);
 }
 
-/**
- * Vouching by seals.
- *
- * @param options.acceptUnsealedUntil until then runs that were begun by a release without seals go on
- */
+/** @param options.acceptUnsealedUntil until this time, runs started by a release without seals may continue */
 export function createVouching(options: {
   sealer: Sealer;
   acceptUnsealedUntil?: Date | undefined;
@@ -119,7 +116,7 @@ export function createVouching(options: {
     async answer(run, answer) {
       const found = await sealer.verify('answer', sealedAnswer(run.uid, answer), answer.seal);
       if (found.kind === 'unknownKey') pass(found, run);
-      if (found.kind === 'wrong') throw new NotVouched('the bridge has not sent this answer');
+      if (found.kind === 'wrong') throw new NotVouched('this answer was not sent by the bridge');
     },
     outcome: (task, outcome) => {
       const trace = outcome.phase === 'Skipped' ? undefined : traceOf(outcome.outputs);

@@ -1,11 +1,11 @@
 import { isObject } from '../../../api/core/json.js';
 
-/** How a label selector answers for one set of labels. */
+/** The result of evaluating a label selector against one set of labels. */
 export type Selection = { ok: true; matches: boolean } | { ok: false; message: string };
 
 /**
- * Evaluates a Kubernetes label selector as the API does: all `matchLabels` and all `matchExpressions` must hold; `{}`
- * matches everything. `NotIn` holds where the label is missing.
+ * Evaluates a label selector as Kubernetes does. All `matchLabels` and `matchExpressions` must match, and `{}` matches
+ * everything. `NotIn` matches if the label is missing.
  */
 export function evaluateSelector(selector: unknown, labels: Record<string, string>): Selection {
   if (!isObject(selector))
@@ -16,7 +16,7 @@ export function evaluateSelector(selector: unknown, labels: Record<string, strin
   if (unknown !== undefined) {
     return {
       ok: false,
-      message: `it has the field "${unknown}"; allowed are matchLabels and matchExpressions`,
+      message: `it has the field "${unknown}"; only matchLabels and matchExpressions are allowed`,
     };
   }
   const { matchLabels = {}, matchExpressions = [] } = selector;
@@ -26,7 +26,7 @@ export function evaluateSelector(selector: unknown, labels: Record<string, strin
   let matches = true;
   for (const [label, value] of Object.entries(matchLabels)) {
     if (typeof value !== 'string')
-      return { ok: false, message: `matchLabels.${label} is not a text; quote it` };
+      return { ok: false, message: `matchLabels.${label} is not a string; quote it` };
     matches &&= labelOf(labels, label) === value;
   }
   for (const expression of matchExpressions as unknown[]) {
@@ -37,7 +37,7 @@ export function evaluateSelector(selector: unknown, labels: Record<string, strin
   return { ok: true, matches };
 }
 
-/** Whether the expression holds, or what is wrong with it. */
+/** Returns whether the expression matches, or a validation error. */
 function evaluateExpression(expression: unknown, labels: Record<string, string>): boolean | string {
   if (!isObject(expression) || typeof expression.key !== 'string' || expression.key === '') {
     return 'an expression has no key';
@@ -45,7 +45,7 @@ function evaluateExpression(expression: unknown, labels: Record<string, string>)
   const { key, operator } = expression;
   const values = expression.values ?? [];
   if (!Array.isArray(values) || !values.every((value) => typeof value === 'string')) {
-    return `values of the expression on "${key}" are not a list of texts`;
+    return `values of the expression on "${key}" are not a list of strings`;
   }
   const found = labelOf(labels, key);
   switch (operator) {
@@ -58,7 +58,7 @@ function evaluateExpression(expression: unknown, labels: Record<string, string>)
       if (values.length > 0) return `${operator} on "${key}" takes no values`;
       return (found !== undefined) === (operator === 'Exists');
     default:
-      return `operator ${JSON.stringify(operator)} on "${key}" is not known; allowed are In, NotIn, Exists and DoesNotExist`;
+      return `unknown operator ${JSON.stringify(operator)} on "${key}"; must be one of In, NotIn, Exists, DoesNotExist`;
   }
 }
 

@@ -1,13 +1,16 @@
-/** Marks by which an action finds again what it made, and tells it from what is not its own (S3.7, S3.9). */
+/**
+ * Marks are the labels and annotations that let an action find the objects it created and distinguish them from others
+ * (S3.7, S3.9).
+ */
 import { ANNOTATIONS, LABELS } from '../../../api/core/group.js';
 import { labelValue, positionLabel } from '../../../api/plan/naming.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { Attempt } from '../attempt/handler.js';
 
-/** Who an action is, as far as its marks go. */
+/** The parts of an attempt that determine its marks. */
 export type Marker = Pick<Attempt, 'key' | 'member'> & { task: Pick<Attempt['task'], 'run' | 'at'> };
 
-/** A copy of the object that carries the marks of the action. */
+/** Returns a copy of the object with the action's marks. */
 export function withMarks(object: KubeObject, marker: Marker): KubeObject {
   const { metadata } = object;
   const { member } = marker;
@@ -36,13 +39,13 @@ export function withMarks(object: KubeObject, marker: Marker): KubeObject {
 const MARK_LABELS = [LABELS.execution, LABELS.action, LABELS.subscription] as const;
 const MARK_ANNOTATIONS = [ANNOTATIONS.key, ANNOTATIONS.cluster, ANNOTATIONS.clusterId] as const;
 
-/** The object without marks of any action, and without maps that become empty by it. */
+/** Removes all actions' marks, and any label or annotation map that becomes empty as a result. */
 export function withoutMarks(object: KubeObject): KubeObject {
   const { labels, annotations } = object.metadata;
   return withMaps(object, without(labels, MARK_LABELS), without(annotations, MARK_ANNOTATIONS));
 }
 
-/** An object without marks, with those that another one has. */
+/** Copies another object's marks onto an unmarked object. */
 export function withMarksOf(object: KubeObject, other: KubeObject): KubeObject {
   const { labels, annotations } = object.metadata;
   return withMaps(
@@ -73,8 +76,8 @@ const joined = (map: Texts, marks: Record<string, string>): Texts =>
   Object.keys(marks).length === 0 ? map : { ...map, ...marks };
 
 /**
- * Whether an object was made or last written by the action that the key belongs to, in any round: a definite failure
- * of one document raises the round, and what the earlier round made is still the action's own.
+ * Whether the action with this key created or last wrote the object, in any round. A definite failure of one document
+ * starts a new round, but objects from the earlier round still belong to the action.
  */
 export function isMarkedBy(object: KubeObject, key: string): boolean {
   const found = object.metadata.annotations?.[ANNOTATIONS.key];

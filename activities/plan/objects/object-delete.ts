@@ -6,31 +6,29 @@ import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { waitUntilGone } from './object-wait.js';
 import { lookUp } from './objects.js';
 
-/** How a delete ended. */
 export type Deletion =
   | { kind: 'deleted' }
-  /** It was not there, or another object has taken its name since. */
+  /** The object did not exist, or a different object now has its name. */
   | { kind: 'absent'; replacedBy?: KubeObject }
-  /** `final`: the whole time for finalizers is over. */
+  /** `final` is true once the full finalizer timeout has expired. */
   | { kind: 'terminating'; message: string; final: boolean };
 
-/** What a delete needs. */
 export interface DeletionOptions {
   signal: AbortSignal;
-  /** Longest wait for finalizers, counted from the server's deletion timestamp, in milliseconds. */
+  /** Timeout when waiting for finalizers, measured from the object's deletionTimestamp. */
   finalizerWaitMs: number;
-  /** Milliseconds since the epoch after which nothing is waited for. */
+  /** When to stop waiting, in Unix milliseconds. */
   deadline: number;
   /** Called just before the object is deleted. */
   beforeEffect: () => void;
 }
 
-/** An attempt ends this long before its deadline, so that it can still say what happened. */
+/** An attempt stops this long before its deadline, so that it can still report what happened. */
 const MARGIN_MS = 1500;
 
 /**
- * Deletes one very object and waits until it is gone. With a uid, an object that was created later under the same name
- * is left alone; NotFound is success. Dependents go in the background: the API's default for Jobs would orphan Pods.
+ * Deletes an object and waits until it is gone. If a UID is given, a newer object with the same name is left alone.
+ * NotFound counts as success. Uses background propagation, because the API's default for Jobs would orphan their pods.
  */
 export async function deleteObject(
   kube: KubeClient,
@@ -52,13 +50,13 @@ export async function deleteObject(
       const existed = await kube.delete(key, { uid, propagationPolicy: 'Background', signal });
       if (!existed) return { kind: 'deleted' };
     } catch (error) {
-      // The uid no longer matched: somebody deleted and created the object between the two calls.
+      // The UID no longer matched: another client recreated the object between the two calls.
       const now = isConflict(error) ? await kube.get(key, { signal }) : undefined;
       if (!isConflict(error) || now?.metadata.uid === uid) throw error;
       return { kind: 'absent', ...(now !== undefined && { replacedBy: now }) };
     }
   }
-  // The server has written when the delete began, and its clock says how long ago that is.
+  // The server set the deletion timestamp, so elapsed time is measured with the server's clock.
   const waitedMs = (): number => kube.now() - since;
   const timeoutMs = Math.min(options.finalizerWaitMs - waitedMs(), options.deadline - MARGIN_MS - Date.now());
   const result = await waitUntilGone(kube, { key, uid }, { signal, timeoutMs });
@@ -75,12 +73,12 @@ function terminating(key: ObjectKey, left: KubeObject, waitedMs: number): string
   const finalizers = left.metadata.finalizers ?? [];
   const why =
     finalizers.length === 0
-      ? 'its grace period or its dependents are not over'
+      ? 'waiting for its grace period or its dependents'
       : `finalizers: ${finalizers.join(', ')}`;
-  return `the delete of ${describeKey(key)} was accepted, but after ${formatDuration(waitedMs)} it is still Terminating, ${why}; see that the controller that owns them runs, then retry the action`;
+  return `the deletion of ${describeKey(key)} was accepted, but after ${formatDuration(waitedMs)} it is still Terminating, ${why}; check that the responsible controller is running, then retry the action`;
 }
 
-/** What is said of an object that took the name of a deleted one. */
+/** The message for an object that has taken the name of a deleted one. */
 export function replacedMessage(key: ObjectKey, by: KubeObject): string {
-  return `${describeKey(key)} was created anew by someone else at ${by.metadata.creationTimestamp ?? 'an unknown time'} (uid ${by.metadata.uid ?? 'unknown'}) and is left alone`;
+  return `${describeKey(key)} was recreated by another client at ${by.metadata.creationTimestamp ?? 'an unknown time'} (uid ${by.metadata.uid ?? 'unknown'}) and is left alone`;
 }

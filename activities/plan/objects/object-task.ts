@@ -2,20 +2,19 @@ import type { FieldValidation } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { PriorDocument } from './prior.js';
 
-/** What is done with an object. */
 export type ObjectOperation = 'Create' | 'Apply' | 'Patch' | 'Replace' | 'Delete';
 
-/** One object and what to do with it. */
+/** One object and the operation to perform on it. */
 export interface ObjectTask {
   operation: ObjectOperation;
-  /** As it was rendered, with its namespace; without our marks. */
+  /** The rendered object with its namespace, without Drover's marks. */
   object: KubeObject;
-  /** Apply: false makes a conflict of ownership an error. */
+  /** Apply only. If false, an ownership conflict is an error. */
   force?: boolean | undefined;
-  /** Patch: how lists are merged; default `merge`, which replaces them. */
+  /** Patch only. Determines how lists are merged. The default, `merge`, replaces them. */
   patchType?: 'merge' | 'strategic' | undefined;
-  /** What is done about fields that the kind does not have; default Strict: refused. */
+  /** How unknown fields are handled. The default, Strict, rejects them. */
   fieldValidation?: FieldValidation | undefined;
-  /** Recorded before the effect, where there is something to restore. */
+  /** The state recorded before the effect, if there is something to restore. */
   prior?: PriorDocument | undefined;
 }

@@ -2,13 +2,13 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { observe } from './observe.js';
 
-/** How a wait for an object's removal ended. */
+/** The result of waiting for an object to be deleted. */
 export type Gone = { gone: true } | { gone: false; left: KubeObject };
 
 /**
- * Waits until the object of this uid is gone; another one of the same name does not count.
+ * Waits until the object with this UID is gone. A different object with the same name is ignored.
  *
- * @throws the reason of the signal
+ * @throws the signal's reason if it is aborted
  */
 export async function waitUntilGone(
   kube: KubeClient,
@@ -27,7 +27,7 @@ export async function waitUntilGone(
     options,
   );
   if (gone === true) return { gone: true };
-  // The time may have been up before the first answer came.
+  // The timeout may have expired before the first response.
   left ??= await kube.get(key, { signal: options.signal });
   return left?.metadata.uid === uid ? { gone: false, left } : { gone: true };
 }

@@ -1,4 +1,4 @@
-/** Small things about objects that all handlers of Kubernetes objects share. */
+/** Helpers shared by all handlers of Kubernetes objects. */
 import { isObject } from '../../../api/core/json.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -17,7 +17,7 @@ const SERVER_METADATA = new Set([
   'uid',
 ]);
 
-/** An object as somebody could have written it: without status and without what the server fills in. */
+/** Removes status and server-populated metadata from an object. */
 export function withoutServerFields(object: KubeObject): KubeObject {
   const { status: _, ...rest } = object;
   const metadata = Object.fromEntries(
@@ -26,16 +26,15 @@ export function withoutServerFields(object: KubeObject): KubeObject {
   return { ...rest, metadata: metadata as unknown as KubeObject['metadata'] };
 }
 
-/** Whether two keys name the same object. */
 export const isSameKey = (a: ObjectKey, b: ObjectKey): boolean =>
   a.apiVersion === b.apiVersion && a.kind === b.kind && a.namespace === b.namespace && a.name === b.name;
 
-/** A reference for outputs. */
+/** Builds an object reference for an action's outputs. */
 export function referenceTo(key: ObjectKey, uid?: string): ObjectReference {
   return { ...pickKey(key), ...(uid !== undefined && { uid }) };
 }
 
-/** The key in a reference that was recorded; undefined when the record is incomplete. */
+/** Extracts the key from a recorded reference. Returns undefined if the reference is incomplete. */
 export function keyIn(reference: ObjectReference): ObjectKey | undefined {
   const { apiVersion, kind } = reference;
   return apiVersion === undefined || kind === undefined
@@ -47,14 +46,14 @@ function pickKey({ apiVersion, kind, name, namespace }: ObjectKey): ObjectKey {
   return { apiVersion, kind, name, ...(namespace !== undefined && { namespace }) };
 }
 
-/** Whether everything in `part` stands in `whole` too; lists must be equal. */
+/** Whether `whole` contains everything in `part`. Lists must be equal. */
 export function isWithin(part: unknown, whole: unknown): boolean {
   if (!isObject(part)) return JSON.stringify(part) === JSON.stringify(whole);
   if (!isObject(whole)) return false;
   return Object.entries(part).every(([key, value]) => isWithin(value, whole[key]));
 }
 
-/** The object, or undefined when it is not there; of a kind that is not served (any more) there is none. */
+/** Gets an object. Returns undefined if it does not exist or its kind is not served. */
 export async function lookUp(
   kube: KubeClient,
   key: ObjectKey,

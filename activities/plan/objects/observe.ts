@@ -5,36 +5,34 @@ import { listAndWatch } from '../../../kube/list-and-watch.js';
 import { startTimer } from '../../../kube/long-timer.js';
 import type { KubeObject } from '../../../kube/object.js';
 
-/** A set of objects to keep an eye on. */
+/** A set of objects to watch. */
 export interface Selection {
   apiVersion: string;
   kind: string;
   namespace?: string | undefined;
-  /** Only the object of this name. */
+  /** Restricts the selection to the object with this name. */
   name?: string | undefined;
   labelSelector?: string | undefined;
 }
 
-/** How long and how often to look. */
 export interface ObserveOptions {
   signal: AbortSignal;
-  /** Longest wait in milliseconds. */
   timeoutMs: number;
-  /** Also checks again after this time without a change, in milliseconds (default: never). */
+  /** Also runs the check after this long without a change. By default it never does. */
   recheckMs?: number | undefined;
 }
 
-/** Wait before a watch that broke off, or a poll where watching is not allowed, is tried again. */
+/** Delay before restarting a failed watch, and the polling interval if watching is forbidden. */
 const PAUSE_MS = 1000;
 
 /**
- * Waits by watch until `check` finds what it looks for among the objects of several selections; it is called with the
- * first state and then after every change.
+ * Watches several selections until `check` returns a value. `check` is called with the initial state and after every
+ * change.
  *
- * A single object that may be read but not watched is polled once a second. A broken watch is taken up again.
+ * A single object that may be read but not watched is polled once a second. A failed watch is restarted.
  *
- * @returns what `check` gave, or undefined when the time was up
- * @throws the reason of the signal, and {@link KubeError} for a selection that cannot be read at all
+ * @returns the value from `check`, or undefined on timeout
+ * @throws the signal's reason if it is aborted, and {@link KubeError} if a selection cannot be read at all
  */
 export async function observe<Name extends string, T>(
   kube: KubeClient,
@@ -90,10 +88,10 @@ export async function observe<Name extends string, T>(
 }
 
 /**
- * Reports the objects of a selection, first all, then after each change, until the signal ends it.
+ * Reports the objects of a selection initially and after each change, until the signal is aborted.
  *
- * @param report `changed` is the object that has changed; absent: any of them may have
- * @throws KubeError for a selection that cannot be read at all
+ * @param report receives all objects and the one that changed; if `changed` is absent, any of them may have changed
+ * @throws KubeError if the selection cannot be read at all
  */
 export async function feed(
   kube: KubeClient,
@@ -136,7 +134,7 @@ async function feedByWatch(
   });
   for await (const step of steps) {
     if (step.kind === 'read') {
-      // Items of a list come without their kind.
+      // List items have no apiVersion or kind.
       objects = new Map(step.state.items.map((item) => [idOf(item), { ...item, apiVersion, kind }]));
       report(objects);
     } else if (step.kind === 'event' && step.event.type !== 'BOOKMARK') {
@@ -148,7 +146,7 @@ async function feedByWatch(
   }
 }
 
-/** An object that may be read but not watched. */
+/** Polls an object that may be read but not watched. */
 async function feedByPolls(
   kube: KubeClient,
   selection: Selection,
