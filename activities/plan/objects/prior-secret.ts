@@ -1,4 +1,4 @@
-/** How the state of objects is written into a Secret: packed, and with the worker's seal (S3.18). */
+/** Encodes object state for storage in a Secret, compressed if large and sealed by the worker (S3.18). */
 import { createHash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { API_VERSION, LABELS, PRIOR_STATE_TYPE } from '../../../api/core/group.js';
@@ -7,48 +7,48 @@ import type { ActionAddress } from '../../../api/plan/snapshot/run.js';
 import type { Sealer, SealState } from '../../../api/core/seal.js';
 import type { KubeObject } from '../../../kube/object.js';
 
-/** Whose action it is: for an undo, the execution that is undone. */
+/** The action that the state belongs to. For an undo, this is the execution being undone. */
 export interface PriorOwner {
   namespace: string;
   execution: { name: string; uid: string };
   at: ActionAddress;
 }
 
-/** What is kept: objects before the action, and after it. */
+/** Which state is stored: before the action or after it. */
 export type Part = 'prior' | 'after';
 
-/** A part as it lies in a Secret. */
+/** A part as stored in a Secret. */
 export interface Kept {
   field: string;
   json: string;
   digest: string;
-  /** What its seal is worth; `wrong` where it has none. */
+  /** The result of verifying its seal. `wrong` if it has none. */
   sealState: SealState;
   hasSeal: boolean;
 }
 
-/** A Secret with a part of it. */
+/** A Secret that holds recorded state. */
 export interface PriorSecret extends KubeObject {
   data?: Record<string, string>;
 }
 
-/** A Secret holds at most 1 MiB; the rest is for what the action leaves behind, which has a Secret of its own if need be. */
+/** A Secret holds at most 1 MiB. The remainder is for the after state, which moves to its own Secret if necessary. */
 export const MAX_PRIOR_BYTES = 900 * 1024;
 const MAX_PLAIN_BYTES = 64 * 1024;
-/** Bounds what a tampered Secret can inflate to. */
+/** Limits how far a tampered Secret can expand when decompressed. */
 const MAX_INFLATED_BYTES = 64 * 1024 * 1024;
 
 const sealOf = (part: Part): string => `${part}.seal`;
 const inBase64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** What a seal of a part covers: whose, of which action, what. */
+/** The data covered by a part's seal: the execution, the action and the content digest. */
 const sealed = ({ execution, at }: PriorOwner, digest: string): unknown => ({
   uid: execution.uid,
   at,
   digest,
 });
 
-/** A Secret of an action, owned by its execution. */
+/** Builds an action's Secret, owned by its execution. */
 export const priorSecret = (owner: PriorOwner, name: string, data: Record<string, string>): PriorSecret => ({
   apiVersion: 'v1',
   kind: 'Secret',
@@ -63,14 +63,14 @@ export const priorSecret = (owner: PriorOwner, name: string, data: Record<string
 });
 
 /**
- * Whether a Secret says that it belongs to an execution. Whoever may make Secrets can say so. One that was restored from
- * a backup is owned by the copy of its execution, and still carries the uid of the original in its label.
+ * Whether a Secret claims to belong to an execution. Anyone who can create Secrets can forge this claim. A Secret
+ * restored from a backup is owned by the restored copy of its execution, but its label still has the previous UID.
  */
 export const isOwnedBy = ({ metadata }: PriorSecret, { execution }: PriorOwner): boolean =>
   metadata.labels?.[LABELS.execution] === execution.uid ||
   metadata.ownerReferences?.some((reference) => reference.uid === execution.uid) === true;
 
-/** A part in the form that it is kept in, and how many bytes of a Secret it takes. */
+/** Encodes a part for storage, and returns its size in the Secret. */
 export function pack(part: Part, json: string): { field: string; value: string; bytes: number } {
   const plain = Buffer.from(json);
   const isSmall = plain.length <= MAX_PLAIN_BYTES;
@@ -79,7 +79,7 @@ export function pack(part: Part, json: string): { field: string; value: string; 
   return { field, value: bytes.toString('base64'), bytes: bytes.length };
 }
 
-/** The entries of a packed part with its seal. */
+/** The Secret entries for a packed part and its seal. */
 export function sealedEntries(
   owner: PriorOwner,
   part: Part,
@@ -90,7 +90,7 @@ export function sealedEntries(
   return { [field]: value, [sealOf(part)]: inBase64(seal) };
 }
 
-/** Reads a part; undefined where there is none. */
+/** Reads a part and verifies its seal. Returns undefined if the part is absent. */
 export async function unpack(
   owner: PriorOwner,
   secret: PriorSecret,
@@ -116,11 +116,10 @@ function decode({ data }: PriorSecret, part: Part): { field: string; json: strin
   return { field: `${part}.json.gz`, json: json.toString('utf8') };
 }
 
-/** Bytes that a part takes in a Secret. */
 export function bytesOf({ data }: PriorSecret, part: Part): number {
   const text = data?.[`${part}.json`] ?? data?.[`${part}.json.gz`] ?? '';
   return (text.length * 3) / 4;
 }
 
-/** SHA-256 of what is kept, in hexadecimal digits. */
+/** The hex SHA-256 of the stored JSON. */
 export const digestOf = (json: string): string => createHash('sha256').update(json).digest('hex');

@@ -1,7 +1,7 @@
 /**
- * Keeps the state of objects before an action in a Secret owned by the execution: a revert needs no history, and what
- * is secret stays in a Secret (S3.15, S3.18, S5.18). Whoever may make Secrets must not decide with one
- * what an undo restores: nobody can guess the name, and the content is sealed.
+ * Stores the state of objects before an action in a Secret owned by the execution. A revert therefore needs no workflow
+ * history, and secret data stays in a Secret (S3.15, S3.18, S5.18). Permission to create Secrets must not allow anyone
+ * to control what an undo restores, so the name is unguessable and the content is sealed.
  */
 import { canonicalJson } from '../../../api/core/json.js';
 import { priorSecretName } from '../../../api/plan/naming.js';
@@ -25,13 +25,13 @@ import type { Kept, PriorOwner, PriorSecret } from './prior-secret.js';
 import type { AfterDocument, PriorDocument, PriorProblem, PriorState, PriorStore } from './prior.js';
 import { NotYetVouched } from '../attempt/vouching.js';
 
-/** Where prior state is kept: `kube` acts as the controller in the cluster of the execution. */
+/** `kube` uses the controller's identity in the execution's cluster. */
 interface Vault {
   kube: KubeClient;
   sealer: Sealer;
 }
 
-/** A store in the cluster of the execution. `kube` acts as the controller. */
+/** Creates a store in the execution's cluster. `kube` must use the controller's identity. */
 export function createPriorStore(vault: Vault): PriorStore {
   return {
     record: (owner, documents, { isRepeated }) => record(vault, owner, documents, isRepeated),
@@ -51,7 +51,7 @@ const keyOf = ({ namespace }: PriorOwner, name: string): ObjectKey => ({
 const read = ({ kube }: Vault, owner: PriorOwner, name: string): Promise<PriorSecret | undefined> =>
   kube.get<PriorSecret>(keyOf(owner, name));
 
-/** Names by each key, newest first. */
+/** The Secret name derived from each key in the keyring, newest first. */
 function namesOf({ sealer }: Vault, owner: PriorOwner): [string, ...string[]] {
   const { execution, at } = owner;
   const base = earlierName(owner);
@@ -59,7 +59,10 @@ function namesOf({ sealer }: Vault, owner: PriorOwner): [string, ...string[]] {
   return [`${base}-${newest}`, ...older.map((digits) => `${base}-${digits}`)];
 }
 
-/** What a worker has recorded under a name, why it cannot be trusted, or undefined. */
+/**
+ * Reads what a worker recorded under a name. Returns a problem if it cannot be trusted, or undefined if there is no
+ * such Secret.
+ */
 async function recorded(
   vault: Vault,
   owner: PriorOwner,
@@ -71,7 +74,7 @@ async function recorded(
   return kept?.sealState.kind === 'sealed' ? kept : forged(keyOf(owner, name));
 }
 
-/** How objects were after the action, as far as that is kept. */
+/** Reads the state after the action, if it was stored. */
 async function afterOf(vault: Vault, owner: PriorOwner, found: PriorSecret): Promise<Kept | undefined> {
   const { sealer } = vault;
   const { name } = found.metadata;
@@ -87,8 +90,8 @@ async function stateOf(
   prior: Kept,
 ): Promise<{ ok: true; state: PriorState } | PriorProblem> {
   const after = await afterOf(vault, owner, found);
-  // Of an earlier release, which kept none, or under a key that is gone: it says at most which fields go back to what is
-  // recorded, and that is vouched for.
+  // An after state may lack a seal (older releases stored none) or use a key that is gone. That is tolerated for an old
+  // record, because it only determines which fields are reset to the prior state, which is authenticated.
   const isUnknown = after !== undefined && (after.sealState.kind === 'unknownKey' || !after.hasSeal);
   const isOld = prior.sealState.kind !== 'sealed';
   if (after?.sealState.kind !== 'sealed' && after !== undefined && !(isUnknown && isOld))
@@ -102,7 +105,7 @@ async function stateOf(
   };
 }
 
-/** Looks for what a run that ended without a word has recorded. */
+/** Searches for the state recorded by a run that ended without a result. */
 async function search(
   vault: Vault,
   owner: PriorOwner,
@@ -120,17 +123,17 @@ async function search(
   if (keyId !== undefined && !sealer.knows(keyId)) {
     return missing(
       keyOf(owner, `${earlierName(owner)}-…`),
-      `is named by key "${keyId}", which is not in the ring`,
+      `has a name derived from key "${keyId}", which is not in the keyring`,
     );
   }
-  // An earlier release has kept it under a name that anybody can work out.
+  // Older releases stored it under a predictable name.
   const earlier = await read(vault, owner, earlierName(owner));
   return earlier === undefined || !isOwnedBy(earlier, owner)
     ? { ok: true, state: undefined }
     : forged(keyOf(owner, earlierName(owner)));
 }
 
-/** Records documents, unless an attempt before has done so: then what it has recorded counts. */
+/** Records the documents. If an earlier attempt has already done so, its record is used instead. */
 async function record(
   vault: Vault,
   owner: PriorOwner,
@@ -154,11 +157,11 @@ async function record(
     if (!isAlreadyExists(error)) throw error;
   }
   const known = await recorded(vault, owner, name);
-  if (known === undefined) return missing(keyOf(owner, name), 'is gone already');
+  if (known === undefined) return missing(keyOf(owner, name), 'is already gone');
   return 'ok' in known ? known : { ok: true, prior: refTo(name, known) };
 }
 
-/** Finds what a run says that it has recorded. */
+/** Loads the state that a run reports having recorded. */
 async function find(
   vault: Vault,
   owner: PriorOwner,
@@ -167,7 +170,7 @@ async function find(
 ): ReturnType<PriorStore['find']> {
   const key = keyOf(owner, ref.name);
   const base = earlierName(owner);
-  if (ref.name !== base && !ref.name.startsWith(`${base}-`)) return missing(key, "is another action's");
+  if (ref.name !== base && !ref.name.startsWith(`${base}-`)) return missing(key, "belongs to another action");
   const found = await read(vault, owner, ref.name);
   if (found === undefined) return missing(key, 'is gone');
   if (!isOwnedBy(found, owner)) return missing(key, 'belongs to something else');
@@ -175,17 +178,17 @@ async function find(
   if (prior === undefined) return missing(key, 'holds no state');
   const isSame = prior.digest === ref.digest;
   if (prior.sealState.kind === 'sealed')
-    return isSame ? stateOf(vault, owner, found, prior) : missing(key, 'was changed since');
+    return isSame ? stateOf(vault, owner, found, prior) : missing(key, 'has since been modified');
   if (byDigest && isSame) return stateOf(vault, owner, found, prior);
   if (prior.sealState.kind === 'unknownKey' && isSame) {
     const { keyId: id } = prior.sealState;
-    const message = `Secret ${owner.namespace}/${ref.name} is sealed under key "${id}", which is not in the ring of this worker; put the key back`;
+    const message = `Secret ${owner.namespace}/${ref.name} is sealed with key "${id}", which is not in this worker's keyring; restore the key`;
     throw new NotYetVouched('SealKeyUnknown', message);
   }
   return forged(key);
 }
 
-/** Adds how objects are after the action to what is known of others; where it finds no room, in a Secret of its own. */
+/** Merges the after state of these objects into the stored one. Uses a separate Secret if it does not fit. */
 async function addAfter(
   vault: Vault,
   owner: PriorOwner,
@@ -223,18 +226,18 @@ async function addAfter(
 
 const AFTER_SUFFIX = '-after';
 
-const kept = (): Promise<never> => Promise.reject(new Error('nothing is recorded in a trial'));
+const kept = (): Promise<never> => Promise.reject(new Error('nothing is recorded during preflight'));
 
-/** For preflight, which only tries what an action would do: nothing is recorded. */
+/** The store for preflight, which never records anything. */
 export const NO_PRIOR_STORE: PriorStore = { record: kept, find: kept, addAfter: kept };
 
-/** The name without the digits that nobody can guess: what an earlier release has kept is there. */
+/** The name without the unguessable suffix. Older releases stored the state under this name. */
 const earlierName = ({ execution, at }: PriorOwner): string =>
   priorSecretName({ executionName: execution.name, uid: execution.uid, at });
 
 const refTo = (name: string, { field, digest }: Kept): PriorRef => ({ name, key: field, digest });
 
-/** Why the state before an action could not be recorded; undefined when it could. */
+/** Returns a problem if the prior state is too large to record. */
 export function refuseSize(documents: PriorDocument[]): PriorProblem | undefined {
   const { bytes } = pack('prior', canonicalJson(documents));
   return bytes > MAX_PRIOR_BYTES ? tooLarge(bytes) : undefined;
@@ -243,20 +246,20 @@ export function refuseSize(documents: PriorDocument[]): PriorProblem | undefined
 const tooLarge = (bytes: number): PriorProblem => ({
   ok: false,
   reason: 'PriorStateTooLarge',
-  message: `the state before the action takes ${kib(bytes)} KiB compressed; at most ${kib(MAX_PRIOR_BYTES)} KiB can be kept in one Secret: split the manifest over several actions`,
+  message: `the state before the action is ${kib(bytes)} KiB compressed; at most ${kib(MAX_PRIOR_BYTES)} KiB fit in one Secret: split the manifest into several actions`,
 });
 
 const forged = ({ namespace, name }: ObjectKey): PriorProblem => ({
   ok: false,
   reason: 'PriorStateForged',
-  message: `what Secret ${namespace}/${name} says of the state before the action was not written by a worker, or was changed since, so it is not used; look who may write Secrets in this namespace, and undo the action by hand if need be`,
+  message: `the prior state in Secret ${namespace}/${name} was not written by a worker or has been modified, so it is not used; check who can write Secrets in this namespace, and undo the action manually if necessary`,
 });
 
 function missing(key: ObjectKey, what: string): PriorProblem {
   return {
     ok: false,
     reason: 'PriorStateMissing',
-    message: `the state before the action cannot be restored: Secret ${key.namespace}/${key.name}, where it was kept, ${what}; restore it from a backup, or undo the action by hand`,
+    message: `the state before the action cannot be restored: Secret ${key.namespace}/${key.name}, which stored it, ${what}; restore it from a backup, or undo the action manually`,
   };
 }
 

@@ -1,4 +1,4 @@
-/** The state of objects before and after an action, and who keeps it. */
+/** Types for the state of objects before and after an action, and for its store. */
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import type { PriorRef } from '../../../workflows/plan/contract-tasks.js';
 import type { PriorOwner } from './prior-secret.js';
@@ -7,27 +7,27 @@ import type { PriorOwner } from './prior-secret.js';
 export interface PriorDocument {
   key: ObjectKey;
   operation: string;
-  /** Null: it was not there. */
+  /** Null if the object did not exist. */
   object: KubeObject | null;
-  /** What the action writes, as it was rendered. */
+  /** The rendered object that the action writes. */
   intent: KubeObject;
-  /** Patch: that it is a strategic merge patch; absent = a JSON merge patch. */
+  /** Patch only. Absent means a JSON merge patch. */
   patchType?: 'strategic';
 }
 
 /** One object after an action, as the server stored it. */
 export interface AfterDocument {
   key: ObjectKey;
-  /** Null: the action removed it. */
+  /** Null if the action deleted the object. */
   object: KubeObject | null;
-  /** Nobody else has written between the record of the state before and the action. */
+  /** Set if no other write happened between recording the prior state and the action's write. */
   exact?: true;
 }
 
-/** What is known about the objects of an action. */
+/** The recorded state of an action's objects. */
 export interface PriorState {
   documents: PriorDocument[];
-  /** Absent objects were not reached, or the action ended without a word. */
+  /** An object is missing here if the action did not reach it, or ended without a result. */
   after: AfterDocument[];
 }
 
@@ -35,13 +35,14 @@ export interface PriorState {
 export type PriorProblem = { ok: false; reason: string; message: string };
 
 /**
- * Reads and writes prior state. Every method throws `NotYetVouched` where only a key that the ring lacks could decide.
+ * Reads and writes prior state. Every method throws `SealNotYetVerified` if verification needs a key that is not in the
+ * keyring.
  */
 export interface PriorStore {
   /**
-   * Records once: what a worker has recorded already is the truth and is left as it is.
+   * Records the state once. An existing record from a worker is authoritative and is not changed.
    *
-   * @param options.isRepeated an earlier attempt may have recorded it, under a name by an older key
+   * @param options.isRepeated an earlier attempt may have recorded it, under a name derived from an older key
    */
   record(
     owner: PriorOwner,
@@ -49,10 +50,10 @@ export interface PriorStore {
     options: { isRepeated: boolean },
   ): Promise<{ ok: true; prior: PriorRef } | PriorProblem>;
   /**
-   * What was recorded; undefined when nothing was.
+   * Loads the recorded state, which is undefined if nothing was recorded.
    *
-   * @param options.byDigest the reference is vouched for, as at an undo: then its digest does instead of a seal
-   * @param options.keyId key that was the newest when the run began: without it what was recorded may not be found
+   * @param options.byDigest the reference is authenticated, as in an undo, so its digest is accepted instead of a seal
+   * @param options.keyId the newest key when the run started; if that key is gone, the record may not be found
    */
   find(
     owner: PriorOwner,
@@ -60,8 +61,8 @@ export interface PriorStore {
     options: { byDigest: boolean; keyId?: string | undefined },
   ): Promise<{ ok: true; state: PriorState | undefined } | PriorProblem>;
   /**
-   * Adds what the action left behind; of an object that was added before, the later state counts. What does not fit is
-   * not kept: the undo then compares with what was written.
+   * Adds the state after the action. A later entry for an object replaces an earlier one. State that does not fit is
+   * dropped, and the undo then compares against the intended write.
    */
   addAfter(owner: PriorOwner, ref: PriorRef, after: AfterDocument[]): Promise<void>;
 }

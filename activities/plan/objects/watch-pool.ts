@@ -4,25 +4,25 @@ import { startTimer } from '../../../kube/long-timer.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { feed, observe } from './observe.js';
 
-/** Whose watch it is: two that may see different things never share one. */
+/** The identity behind a watch. Owners that may see different objects never share a watch. */
 export interface WatchOwner {
   kube: KubeClient;
-  /** Tells identity and cluster apart, such as the user name and the server's address. */
+  /** Identifies the identity and the cluster, for example by user name and server address. */
   id: string;
 }
 
-/** Watches that are shared by many waits for single objects. */
+/** Shares watches among many waits for single objects. */
 export interface WatchPool {
   /**
-   * Waits until `check` finds what it looks for in one object; it is called with the first state and after every change,
-   * with undefined while there is no such object.
+   * Waits until `check` returns a value for one object. `check` is called with the initial state and after every
+   * change, and receives undefined while the object does not exist.
    *
-   * A few waits have a watch each, which sees nothing but their object. Where one owner waits for more objects of a
-   * kind in a namespace, one watch of all of them serves these waits; an owner that may not watch them all keeps one
-   * each.
+   * The first few waits each get a watch on only their object. If one owner waits for more objects of a kind in a
+   * namespace, the additional waits share one watch on all of them. An owner that may not watch all of them keeps one
+   * watch per wait.
    *
-   * @returns what `check` gave, or undefined when the time was up
-   * @throws the reason of the signal, and KubeError for an object that cannot be read at all
+   * @returns the value from `check`, or undefined on timeout
+   * @throws the signal's reason if it is aborted, and KubeError if the object cannot be read at all
    */
   until<T>(
     owner: WatchOwner,
@@ -32,7 +32,7 @@ export interface WatchPool {
   ): Promise<T | undefined>;
 }
 
-/** This many waits for objects of a kind in a namespace have a watch each. */
+/** Number of waits per kind and namespace that get their own watch. */
 const SINGLE_WATCHES = 4;
 
 interface Group {
@@ -46,14 +46,13 @@ interface Shared {
   /** Undefined until the first list. */
   objects: ReadonlyMap<string, KubeObject> | undefined;
   isBroken: boolean;
-  /** Called with the name of what changed; undefined: anything may have. */
+  /** Called with the name of the changed object, or undefined if any may have changed. */
   listeners: Set<(name: string | undefined) => void>;
 }
 
-/** Watches of one process. */
 export function createWatchPool(): WatchPool {
   const groups = new Map<string, Group>();
-  // A shared watch outlives the wait that began it, and is no part of its trace.
+  // A shared watch outlives the wait that started it, so it is not part of that wait's trace.
   const apart = AsyncLocalStorage.snapshot();
 
   function join(group: Group, owner: WatchOwner, key: ObjectKey): Shared {
@@ -75,7 +74,7 @@ export function createWatchPool(): WatchPool {
       shared.objects = objects;
       for (const listener of [...shared.listeners]) listener(changed?.metadata.name);
     }).catch(() => {
-      // Its users go on with watches of their own.
+      // Its users fall back to their own watches.
       shared.isBroken = true;
       for (const listener of [...shared.listeners]) listener(undefined);
     });
@@ -120,7 +119,7 @@ export function createWatchPool(): WatchPool {
 
 const BROKEN = Symbol('the shared watch has ended');
 
-/** One object of a shared watch. */
+/** Waits for one object using a shared watch. */
 function follow<T>(
   shared: Shared,
   name: string,

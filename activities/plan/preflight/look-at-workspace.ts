@@ -6,7 +6,7 @@ import { untried } from '../../core/finding.js';
 import type { Finding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 
-/** What can be said of an action of type Terraform before there is a run: whether its workspace is there and can have one. */
+/** Preflight check for a Terraform action: whether its workspace exists and can accept a run. */
 export async function lookAtWorkspace({ action, scope, task, kube, identity }: Attempt): Promise<Finding> {
   const name = renderString(action.terraform?.workspaceRef.name ?? '', scope);
   const { namespace } = task.run;
@@ -15,13 +15,13 @@ export async function lookAtWorkspace({ action, scope, task, kube, identity }: A
   try {
     found = await kube.get<Workspace>({ apiVersion: TERRAFORM_API, kind: 'Workspace', namespace, name });
   } catch (error) {
-    // The bridge makes the run, not the account of the plan.
+    // The bridge creates the run, so the plan's service account does not need this permission.
     if (error instanceof KubeError && error.code === 403)
-      return untried(`${identity} may not see whether there is ${what}; a run does not need that`);
+      return untried(`${identity} is not permitted to read ${what}; a run does not need that permission`);
     throw error;
   }
   if (found === undefined) {
-    const message = `there is no ${what} that terraform.workspaceRef names; create it, or correct the name`;
+    const message = `${what}, referenced by terraform.workspaceRef, does not exist; create it, or correct the name`;
     return { level: 'problem', reason: 'WorkspaceNotFound', message };
   }
   const { metadata, spec, status } = found;
@@ -31,11 +31,11 @@ export async function lookAtWorkspace({ action, scope, task, kube, identity }: A
     return {
       level: 'problem',
       reason: 'PlanOnly',
-      message: `${what} has planOnly: nothing is applied there`,
+      message: `${what} has planOnly set, so nothing can be applied`,
     };
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status !== 'True') {
-    const why = ready === undefined ? 'nobody looks after it yet' : `${ready.reason}: ${ready.message}`;
+    const why = ready === undefined ? 'it has not been reconciled yet' : `${ready.reason}: ${ready.message}`;
     return { level: 'warning', reason: ready?.reason ?? 'NotReady', message: `${what} is not ready: ${why}` };
   }
   const asks = spec.autoApply === true ? '' : '; its plan will wait for an approval';

@@ -1,4 +1,7 @@
-/** The writes of one action, tried by server-side dry run, with what earlier actions of the run would have done by then. */
+/**
+ * Tests one action's writes with server-side dry runs, taking into account what earlier actions of the run would have
+ * done.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../api/core/json.js';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
@@ -21,17 +24,16 @@ import { isSameKey } from '../objects/objects.js';
 import { listed } from '../actions/objects/ownership.js';
 import { refuseSize } from '../objects/prior-store.js';
 
-/** What earlier actions of the same run would have done: later ones may count on it. */
+/** The predicted effects of earlier actions in the same run, which later actions may rely on. */
 export interface Foresight {
   made: { key: ObjectKey; by: string }[];
   gone: { key: ObjectKey; by: string }[];
   defined: { object: KubeObject; by: string }[];
   applied: { key: ObjectKey; by: string; body: unknown }[];
-  /** API servers that were asked whether they check fields. */
+  /** The API servers already checked for field validation support. */
   servers: Set<string>;
 }
 
-/** Nothing yet. */
 export const createForesight = (): Foresight => ({
   made: [],
   gone: [],
@@ -40,7 +42,7 @@ export const createForesight = (): Foresight => ({
   servers: new Set(),
 });
 
-/** Tries the writes of an action, and adds them to what is foreseen. */
+/** Dry-runs an action's writes and adds them to the predicted effects. */
 export async function tryWrites(
   tasks: readonly ObjectTask[],
   attempt: Attempt,
@@ -87,25 +89,28 @@ async function tryWrite(
     }
     const definer = foresight.defined.find(({ object }) => definitionOf(task.object, [object]) !== undefined);
     if (definer !== undefined) {
-      return [untried(`${describeKey(key)} is of a kind that ${definer.by} defines before it`)];
+      return [untried(`${describeKey(key)} is of a kind that ${definer.by} defines earlier`)];
     }
   }
   if (reason === 'NotFound') {
     const maker = foresight.made.find(
       (one) => isSameKey(one.key, key) || (one.key.kind === 'Namespace' && one.key.name === key.namespace),
     );
-    if (maker !== undefined) return [untried(`${describeKey(key)} needs what ${maker.by} makes before it`)];
+    if (maker !== undefined) return [untried(`${describeKey(key)} depends on an object that ${maker.by} creates earlier`)];
   }
   if (reason === 'AlreadyExists') {
     const remover = foresight.gone.find((one) => isSameKey(one.key, key));
     if (remover !== undefined) {
-      return [untried(`${describeKey(key)} is there until ${remover.by} deletes it`)];
+      return [untried(`${describeKey(key)} exists until ${remover.by} deletes it`)];
     }
   }
   return found;
 }
 
-/** Fields that an earlier action of the plan applies with another value: the cluster does not know of it yet. */
+/**
+ * Finds fields that an earlier action of the plan applies with a different value. A dry run cannot detect this, because
+ * that action has not run.
+ */
 function contests({ operation, object, force }: ObjectTask, { applied }: Foresight): Finding[] {
   if (operation !== 'Apply') return [];
   const key = keyOf(object);
@@ -123,19 +128,22 @@ function contests({ operation, object, force }: ObjectTask, { applied }: Foresig
       ? {
           level: 'problem',
           reason: 'Conflict',
-          message: `${describeKey(key)} would not be applied: ${by} before it sets ${fields}, and force is false`,
+          message: `${describeKey(key)} would not be applied: ${by} sets ${fields} earlier, and force is false`,
         }
       : {
           level: 'warning',
           reason: 'TakesOver',
-          message: `${describeKey(key)}: what ${by} before it sets is taken over: ${fields}`,
+          message: `${describeKey(key)}: takes ownership of fields that ${by} sets earlier: ${fields}`,
         };
   });
 }
 
 const MAX_FIELDS = 8;
 
-/** Fields that two bodies give different values; lists without names may be merged or not, and are left out. */
+/**
+ * Lists the fields that two bodies set to different values. Lists of unnamed items are skipped, because it is unknown
+ * whether they are merged.
+ */
 function contested(one: unknown, other: unknown, path: string): string[] {
   if (hasNames(one) && hasNames(other)) {
     return one.flatMap((item) => {
@@ -150,23 +158,23 @@ function contested(one: unknown, other: unknown, path: string): string[] {
   );
 }
 
-/** Whether the action would fail because the state before it could not be kept. */
+/** Reports a problem if the prior state would be too large to record. */
 async function findTooLarge(tasks: readonly ObjectTask[], attempt: Attempt): Promise<Finding | undefined> {
   if (tasks.every(({ operation }) => operation === 'Create')) return undefined;
   try {
     const { reason, message } = refuseSize(await readPrior(tasks, attempt)) ?? {};
     return reason === undefined || message === undefined ? undefined : { level: 'problem', reason, message };
   } catch (error) {
-    // What cannot be read has been reported already.
+    // Read errors have already been reported.
     if (attempt.signal.aborted || !(error instanceof KubeError)) throw error;
     return undefined;
   }
 }
 
-/** The first that knows of strict field validation. */
+/** The first Kubernetes version with strict field validation. */
 const CHECKS_FIELDS = { major: 1, minor: 25 };
 
-/** Whether an API server of this version refuses unknown fields when it is asked to. */
+/** Whether an API server of this version supports strict field validation. */
 export function checksFields({ major = '', minor = '' }: { major?: string; minor?: string }): boolean {
   const [one, two] = [Number.parseInt(major, 10), Number.parseInt(minor, 10)];
   if (Number.isNaN(one) || Number.isNaN(two)) return true;
@@ -191,10 +199,10 @@ export async function warnUnchecked(
       signal,
     });
     if (checksFields(version)) return undefined;
-    const message = `the API server ${kube.server} is ${version.gitVersion ?? 'older than v1.25'}, which does not check fields: one that is misspelt in a Create, Patch or Replace is dropped without a word; v1.25 and later refuse it`;
+    const message = `the API server ${kube.server} is ${version.gitVersion ?? 'older than v1.25'}, which does not validate fields: a misspelled field in a Create, Patch or Replace is silently dropped; v1.25 and later reject it`;
     return { level: 'warning', reason: 'NotChecked', message };
   } catch (error) {
-    // Some API servers do not let accounts read this; it is only a hint.
+    // Only a hint, and some API servers do not let service accounts read /version.
     if (signal.aborted || !(error instanceof KubeError)) throw error;
     return undefined;
   }

@@ -1,6 +1,6 @@
 /**
- * What every action of a plan would write, tried by server-side dry run as the account that will act. Renders by the
- * very code that carries the actions out. Nothing is stored, sent or started.
+ * Tests what every action of a plan would write, using server-side dry runs as the account that will run the plan.
+ * Rendering uses the same code that executes the actions. Nothing is stored, sent or started.
  */
 import { randomUUID } from 'node:crypto';
 import { pino } from 'pino';
@@ -38,42 +38,41 @@ export { ownPlaces } from '../../core/own-places.js';
 export { readPlace } from '../../core/places.js';
 export { createPolicies } from '../attempt/policies.js';
 
-/** What is tried, and as whom. */
 export interface PreflightOptions {
   snapshot: Snapshot;
-  /** Namespace of the executions. */
+  /** The namespace of the executions. */
   namespace: string;
-  /** The cluster, as the account that the actions act as. */
+  /** Kubernetes client with the identity that the actions will use. */
   kube: KubeClient;
-  /** That account, for messages. */
+  /** That identity, for messages. */
   identity: string;
-  /** What plans of that namespace may do. */
+  /** The policy for plans in that namespace. */
   policy: Policy;
-  /** Where actions may go. */
+  /** Restricts the hosts that actions may reach. */
   egress: EgressPolicy;
   /**
-   * Whether the workers' own lists may differ from that policy: then what it refuses, and a list could allow, only warns.
-   * Default false.
+   * Whether the workers' egress lists may differ from `egress`. If so, a rejection that an allow list could override is
+   * only a warning. Defaults to false.
    */
   listsUnknown?: boolean;
   signal: AbortSignal;
 }
 
-/** What was found about one action. */
+/** The preflight results for one action. */
 export interface ActionPreflight {
   stage: string;
   workflow: string;
   action: string;
   type: ActionType;
   findings: Finding[];
-  /** What would be written, without marks. */
+  /** The writes that the action would perform, without marks. */
   writes: { operation: string; object: KubeObject }[];
 }
 
-/** Time for one action. */
+/** Timeout for checking one action. */
 const ACTION_MS = 30_000;
 
-/** Tries all actions of a plan, in the order in which they are written. */
+/** Checks all actions of a plan in the order they are defined. */
 export async function preflight(options: PreflightOptions): Promise<ActionPreflight[]> {
   const { snapshot } = options;
   const results: ActionPreflight[] = [];
@@ -118,7 +117,7 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
   return results;
 }
 
-/** Values that an action uses and that hold a placeholder: it stays literal, which is hardly what was meant. */
+/** Warns about parameter values that contain a placeholder. It is not expanded, which is rarely what was intended. */
 function warnOfLiterals({ params }: ActionBody): Finding[] {
   return Object.entries(params).flatMap(([name, value]): Finding[] => {
     const found = placeholderIn(value);
@@ -169,7 +168,7 @@ function attemptOf(
     isRepeated: false,
     log: pino({ level: 'silent' }),
     beforeEffect() {
-      throw new Error('a preflight has no effect');
+      throw new Error('a preflight must not have side effects');
     },
     say: () => undefined,
     remember: () => undefined,
@@ -212,7 +211,7 @@ async function tryAction(
   }
 }
 
-/** Does what the type says of preflights. */
+/** Runs the kind of preflight that the action type declares. */
 async function tryHandler(
   attempt: Attempt,
   result: ActionPreflight,
@@ -234,8 +233,8 @@ async function tryHandler(
     findings.push(await handler.look(attempt, { listsUnknown }));
     return;
   }
-  if (handler.writes === undefined) throw new Error(`nothing says what an action of type ${type} would do`);
-  // Another cluster has other objects of the same names.
+  if (handler.writes === undefined) throw new Error(`action type ${type} has no preflight implementation`);
+  // Objects on a target cluster are unrelated to those with the same names here.
   const known = attempt.action.target === undefined ? foresight : createForesight();
   const writes = await handler.writes({ ...attempt, defined: known.defined.map(({ object }) => object) });
   if (!writes.ok) {
@@ -251,7 +250,7 @@ async function tryHandler(
   if (unchecked !== undefined) findings.push(unchecked);
 }
 
-/** Conditions on what is not known before the run do not count. */
+/** A condition that depends on values known only at run time does not skip the action. */
 function isSkipped({ action, scope, task }: Attempt): boolean {
   if (action.when === undefined) return false;
   const result = evaluateWhen(action.when, {
@@ -269,7 +268,7 @@ function explain(error: unknown, attempt: Attempt): Finding {
   if (error instanceof RenderError) {
     switch (error.reason) {
       case 'UndefinedParameter':
-        return untried(`${error.message}; or give it with -p`);
+        return untried(`${error.message}; or pass it with -p`);
       case 'UndefinedOutput':
         return untried('it uses outputs of earlier actions, which exist only in a run');
       default:
@@ -281,7 +280,7 @@ function explain(error: unknown, attempt: Attempt): Finding {
     return { level: 'problem', reason, message };
   }
   if (attempt.signal.aborted) {
-    return { level: 'problem', reason: 'Timeout', message: `no answer within ${ACTION_MS / 1000} s` };
+    return { level: 'problem', reason: 'Timeout', message: `no response within ${ACTION_MS / 1000} s` };
   }
   throw error;
 }
