@@ -25,7 +25,7 @@ import { tryAgain } from './series.js';
 
 /** The task cannot be verified yet. It is retried, without counting as a failure, until it is verified or abandoned. */
 export class NotYetVouched extends Error {
-  override readonly name = 'NotYetVouched';
+  override readonly name = 'SealNotYetVerified';
   /** A stable CamelCase reason. */
   readonly reason: string;
   constructor(reason: string, message: string) {
@@ -36,7 +36,7 @@ export class NotYetVouched extends Error {
 
 /** The task failed verification permanently. */
 export class NotVouched extends Error {
-  override readonly name = 'NotVouched';
+  override readonly name = 'SealRejected';
 }
 
 /**
