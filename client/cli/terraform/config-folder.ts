@@ -1,21 +1,21 @@
-/** A configuration in a folder of this machine. */
+/** Reads a Terraform configuration from a local directory. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
 import { CliError } from '../core/cli-error.js';
 
-/** As much as a Workspace or a run may hold. */
+/** The size limit for the inline files of a Workspace or a run. */
 const MAX_BYTES = 256 * 1024;
 const MAX_FILES = 1000;
 
 /**
- * Text of all files of a folder, by path. Hidden ones, `.terraform` and states are left out.
+ * Returns the text of every file in a directory, by path. Skips hidden files, `.terraform` and state files.
  *
- * @throws CliError where it is too much, or no text
+ * @throws CliError if the files exceed the limits or are not text
  */
 export async function readFolder(folder: string): Promise<Record<string, string>> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch((error: unknown) => {
-    throw new CliError(`${folder} cannot be read: ${errorMessage(error)}`, { cause: error });
+    throw new CliError(`cannot read ${folder}: ${errorMessage(error)}`, { cause: error });
   });
   const paths = entries
     .filter((entry) => entry.isFile())
@@ -29,19 +29,19 @@ export async function readFolder(folder: string): Promise<Record<string, string>
     .filter((path) => !/\.tfstate(\.|$)/.test(path))
     .sort();
   if (paths.length > MAX_FILES)
-    throw new CliError(`${folder} has ${paths.length} files; allowed are ${MAX_FILES}`);
+    throw new CliError(`${folder} has ${paths.length} files; the limit is ${MAX_FILES}`);
   let bytes = 0;
   const files: Record<string, string> = {};
   for (const path of paths) {
     bytes += (await stat(path)).size;
     if (bytes > MAX_BYTES)
-      throw new CliError(`the files of ${folder} are more than ${MAX_BYTES / 1024} KiB`, {
-        hints: ['leave out what the configuration does not need, or keep it in git or an archive'],
+      throw new CliError(`the files in ${folder} exceed ${MAX_BYTES / 1024} KiB`, {
+        hints: ['remove files that the configuration does not need, or use a git or archive source'],
       });
     files[relative(folder, path).split(sep).join('/')] = await readText(path);
   }
   if (!paths.some((path) => /\.(tf|tofu)(\.json)?$/.test(path)))
-    throw new CliError(`${folder} holds no configuration: no file ends with .tf or .tofu`);
+    throw new CliError(`${folder} contains no configuration: no .tf or .tofu files found`);
   return files;
 }
 
@@ -49,6 +49,6 @@ async function readText(path: string): Promise<string> {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(await readFile(path));
   } catch (error) {
-    throw new CliError(`${path} is no text in UTF-8`, { cause: error });
+    throw new CliError(`${path} is not valid UTF-8 text`, { cause: error });
   }
 }

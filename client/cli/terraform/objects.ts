@@ -1,4 +1,4 @@
-/** The objects of Terraform runs, as commands look for them. */
+/** Looks up objects of the Terraform kinds for CLI commands. */
 import { isCalled } from '../../../api/core/kind-descriptor.js';
 import { nearNames } from '../../../api/core/near.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
@@ -12,7 +12,7 @@ import type { ObjectKey } from '../../../kube/object.js';
 import { CliError, usageError } from '../core/cli-error.js';
 import { listAll } from '../core/list-all.js';
 
-/** Types of the kinds, by name. */
+/** Maps each kind to its object type. */
 export interface TfObjectOf {
   Workspace: Workspace;
   TerraformRun: TerraformRun;
@@ -21,10 +21,8 @@ export interface TfObjectOf {
   NotificationTarget: NotificationTarget;
 }
 
-/** A kind of Terraform runs. */
 export type TfKind = keyof TfObjectOf;
 
-/** All of them. */
 export const TF_KINDS = Object.keys(TERRAFORM_KIND_NAMES) as TfKind[];
 
 const typeOf = (kind: TfKind): { apiVersion: string; kind: TfKind } => {
@@ -32,27 +30,26 @@ const typeOf = (kind: TfKind): { apiVersion: string; kind: TfKind } => {
   return { apiVersion: `${group}/${version}`, kind };
 };
 
-/** Kind and apiVersion of a run, for a watch. */
+/** The kind and apiVersion of a run, for watches. */
 export const RUN_TYPE = typeOf('TerraformRun');
 
-/** Key of an object. */
 export const tfKey = (kind: TfKind, namespace: string, name: string): ObjectKey => ({
   ...typeOf(kind),
   namespace,
   name,
 });
 
-/** What a person calls one of a kind. */
+/** Returns the human-readable name of a kind. */
 export const tfWordOf = (kind: TfKind): string => TERRAFORM_KIND_NAMES[kind].word;
 
-/** The kind that a word of the command line means. */
+/** Resolves a kind name given on the command line. */
 export const tfKindOf = (word: string): TfKind | undefined =>
   TF_KINDS.find((kind) => isCalled(TERRAFORM_KIND_NAMES[kind], word));
 
 /**
- * The name in `NAME` or `KIND/NAME`.
+ * Parses `NAME` or `KIND/NAME`.
  *
- * @throws CliError when a kind is given that is none of these
+ * @throws CliError if the kind is not one of `kinds`
  */
 export function tfNameOf(text: string, kinds: readonly TfKind[]): { kind?: TfKind; name: string } {
   const slash = text.indexOf('/');
@@ -61,11 +58,11 @@ export function tfNameOf(text: string, kinds: readonly TfKind[]): { kind?: TfKin
   if (kind !== undefined && kinds.includes(kind)) return { kind, name: text.slice(slash + 1) };
   throw usageError(
     `"${text}" does not name a ${kinds.map(tfWordOf).join(' or ')}`,
-    `give a name, or ${kinds.map((each) => `${tfWordOf(each).replaceAll(' ', '')}/NAME`).join(' or ')}; a namespace goes after -n`,
+    `specify a name, or ${kinds.map((each) => `${tfWordOf(each).replaceAll(' ', '')}/NAME`).join(' or ')}; use -n for the namespace`,
   );
 }
 
-/** All objects of a kind, in a namespace or (undefined) in all, the newest first. */
+/** Lists the objects of a kind, newest first. An undefined namespace means all namespaces. */
 export async function listTf<K extends TfKind>(
   kube: KubeClient,
   kind: K,
@@ -76,14 +73,14 @@ export async function listTf<K extends TfKind>(
   return found.sort((a, b) => created(b).localeCompare(created(a)));
 }
 
-/** Where a command looks. */
+/** The cluster and namespace in which a command looks up objects. */
 export interface TfPlace {
   kube: KubeClient;
   namespace: string;
   say: (command: string) => string;
 }
 
-/** An object by name. @throws CliError that suggests near names when it is not there */
+/** Gets an object by name. @throws CliError with similar names as a hint if the object does not exist */
 export async function getTf<K extends TfKind>(
   { kube, namespace, say }: TfPlace,
   kind: K,
@@ -94,13 +91,13 @@ export async function getTf<K extends TfKind>(
   const names = (await listTf(kube, kind, namespace)).map(({ metadata }) => metadata.name);
   const near = nearNames(name, names);
   const { word, words } = TERRAFORM_KIND_NAMES[kind];
-  throw new CliError(`there is no ${word} "${name}" in namespace ${namespace}`, {
+  throw new CliError(`${word} "${name}" not found in namespace ${namespace}`, {
     hints: [
       near.length > 0
         ? `did you mean ${near.map((other) => `"${other}"`).join(', ')}?`
         : names.length === 0
-          ? `the namespace has no ${words} at all; choose another one with -n NAMESPACE`
-          : `see what is there: ${say(`tf get ${words.replaceAll(' ', '')}`)}`,
+          ? `the namespace has no ${words}; select another one with -n NAMESPACE`
+          : `list them: ${say(`tf get ${words.replaceAll(' ', '')}`)}`,
     ],
   });
 }

@@ -1,4 +1,4 @@
-/** What people ask for at a run or a workspace: an annotation, which admission judges and records (T1.8). */
+/** Sends a manual request for a run or workspace as an annotation, which admission validates and records (T1.8). */
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
 import type { Cluster } from '../core/cluster.js';
@@ -6,17 +6,16 @@ import { confirmIntent, type Intent } from '../core/confirm.js';
 import type { CommandContext } from '../core/context.js';
 import { tfKey, type TfKind, type TfObjectOf } from './objects.js';
 
-/** A request. */
 export interface TfRequest {
   kind: 'TerraformRun' | 'Workspace';
   name: string;
-  /** As the annotation is called, such as `approve`. */
+  /** The name of the annotation without its prefix, such as `approve`. */
   verb: string;
-  /** Its value. */
+  /** The value of the annotation. */
   text: string;
 }
 
-/** Shows what is asked for, asks the person, and asks for it. */
+/** Shows the request, asks the user for confirmation and then submits it. */
 export async function confirmRequest(
   context: CommandContext,
   cluster: Cluster,
@@ -38,13 +37,13 @@ export async function confirmRequest(
     { metadata: { annotations: { [annotation]: request.text } } },
     { kind: 'merge', fieldManager: FIELD_MANAGER },
   );
-  // Admission takes a request off and records it.
+  // Admission removes the annotation when it records the request.
   if (written.metadata.annotations?.[annotation] !== undefined) {
     terminal.note(
       terminal.noteStyle.warn(
-        'nothing verifies who asks in this cluster (no admission webhook): it counts only where the bridge runs with --unverified-approvals',
+        'this cluster has no admission webhook to verify the requester; the request takes effect only if the bridge runs with --unverified-approvals',
       ),
     );
   }
-  terminal.note(`asked for ${request.verb} of ${cluster.namespace}/${request.name}`);
+  terminal.note(`submitted ${request.verb} request for ${cluster.namespace}/${request.name}`);
 }

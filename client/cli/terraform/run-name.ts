@@ -1,8 +1,8 @@
 import { nameSuffix } from '../../shared/name-suffix.js';
 
-/** Leaves room for what the bridge adds to it, as of a reconcile run. */
+/** Leaves space for the suffixes that the bridge adds, for example for a reconcile run. */
 const MAX_HEAD = 40;
 
-/** A readable new name of a run: `<workspace>-x7k2p`. */
+/** Generates a run name such as `<workspace>-x7k2p`. */
 export const newRunName = (workspace: string): string =>
   `${workspace.slice(0, MAX_HEAD).replace(/[^a-z0-9]+$/, '')}-${nameSuffix()}`;

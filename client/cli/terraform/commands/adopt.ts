@@ -8,16 +8,16 @@ export function addTfAdopt(tf: Command, perform: Perform): void {
   const command = addServerOptions(
     tf
       .command('adopt')
-      .summary('take over the state of a former workspace')
+      .summary('adopt the state of a former workspace')
       .description(
-        'Copies the newest state of a former workspace into one that has no state. States are kept by uid, and a workspace gets a new uid when it is created again or restored from a backup.',
+        'Copy the latest state of a former workspace into a workspace that has no state. State is stored by uid, and a workspace gets a new uid when it is recreated or restored from a backup.',
       )
       .argument('<workspace>', 'name of the workspace')
-      .option('--from <uid>', 'uid of the former workspace (default: the last one of the same name)')
-      .option('--force', 'although a run or an engine still holds the former state')
+      .option('--from <uid>', 'uid of the former workspace (default: the most recent one with the same name)')
+      .option('--force', 'adopt the state even if a run or an engine still has it locked')
       .addOption(yesOption()),
   ).action((workspace: string, options: AdoptOptions, self: Command) =>
     perform(self, async (context) => (await import('../work/adopt.js')).adopt(context, workspace, options)),
   );
-  addExamples(command, [['tf adopt network', 'after the workspace was created again, and says FormerState']]);
+  addExamples(command, [['tf adopt network', 'adopt the state of a recreated workspace that reports FormerState']]);
 }

@@ -4,30 +4,30 @@ import type { AnswerOptions } from '../work/answer.js';
 
 const ANSWERS = {
   approve: {
-    summary: 'approve the plan that a run waits with',
-    effect: 'What is approved is the plan that is shown, by its digest: no other one.',
+    summary: 'approve the pending plan of a run',
+    effect: 'The approval applies only to the plan that is shown, identified by its digest.',
   },
-  reject: { summary: 'reject the plan that a run waits with', effect: 'The run is cancelled, Rejected.' },
+  reject: { summary: 'reject the pending plan of a run', effect: 'The run is canceled with reason Rejected.' },
 } as const;
 
-/** `drover tf approve|reject RUN`. Who answers is whoever the kubeconfig logs in as: the API server says so. */
+/** `drover tf approve|reject RUN`. The reviewer is the kubeconfig's user, as authenticated by the API server. */
 export function addTfAnswer(tf: Command, perform: Perform): void {
   for (const answer of ['approve', 'reject'] as const) {
     const { summary, effect } = ANSWERS[answer];
     const command = tf
       .command(answer)
       .summary(summary)
-      .description(`Answers a plan that waits for a person, as the user of the kubeconfig. ${effect}`)
+      .description(`Review a plan that is waiting for approval, as the current kubeconfig user. ${effect}`)
       .argument('<run>', 'name of the run')
-      .option('--digest <digits>', 'only if the plan has this digest: its first 12 digits or more')
-      .option('--comment <text>', 'what to say with it; kept in status');
+      .option('--digest <digits>', 'proceed only if the plan has this digest (at least its first 12 digits)')
+      .option('--comment <text>', 'comment to record in the status of the run');
     if (answer === 'approve') {
       command
         .option(
           '--ack <words>',
-          'WorkspaceChanged, InDoubt or both: you know that the workspace was changed since, or that what is made may exist already',
+          'WorkspaceChanged, InDoubt or both: acknowledge that the workspace changed after the plan, or that resources to be created may already exist',
         )
-        .option('--watch', 'follow the run to its end');
+        .option('--watch', 'watch the run until it finishes');
     }
     command
       .addOption(yesOption())
@@ -37,14 +37,14 @@ export function addTfAnswer(tf: Command, perform: Perform): void {
         ),
       );
     addExamples(command, [
-      [`tf ${answer} network-x7k2p --comment "as agreed"`, `look at the plan, and ${answer} it`],
+      [`tf ${answer} network-x7k2p --comment "as agreed"`, `review the plan and ${answer} it`],
       [
         `tf ${answer} network-x7k2p --digest 0123456789ab --yes`,
-        'without being asked, but for no other plan',
+        'skip the confirmation prompt, but only for this exact plan',
       ],
       [
         `kubectl annotate tfr network-x7k2p iac.drover.dev/${answer}="0123456789ab as agreed"`,
-        'the same without this command',
+        'do the same with kubectl',
       ],
     ]);
   }

@@ -7,26 +7,26 @@ import type { TriggersOptions } from '../work/triggers.js';
 export function addTfAround(tf: Command, perform: Perform): void {
   const triggers = tf
     .command('triggers')
-    .summary('runs that follow a run; switch one of them off or on')
+    .summary('list, disable or enable the triggers of a run')
     .description(
-      'Shows which workspaces a run starts runs of when it has been applied. One of them can be switched off, or on again, for this run, until its state is saved.',
+      'List the workspaces in which a run starts new runs after it is applied. You can disable or re-enable a trigger for this run until the run\'s state is saved.',
     )
     .argument('<run>', 'name of the run')
-    .option('--off <trigger>', 'do not fire this trigger after this run')
-    .addOption(new Option('--on <trigger>', 'fire it after all').conflicts('off'))
+    .option('--off <trigger>', 'disable this trigger for this run')
+    .addOption(new Option('--on <trigger>', 're-enable this trigger for this run').conflicts('off'))
     .addOption(yesOption())
     .addOption(outputOption())
     .action((run: string, options: TriggersOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/triggers.js')).triggers(context, run, options)),
     );
   addExamples(triggers, [
-    ['tf triggers network-x7k2p', 'what follows a run'],
-    ['tf triggers network-x7k2p --off network-to-app', 'this time without that one'],
+    ['tf triggers network-x7k2p', 'list the triggers of a run'],
+    ['tf triggers network-x7k2p --off network-to-app', 'skip one trigger for this run only'],
   ]);
   const deliveries = tf
     .command('deliveries')
-    .summary('who was told of a run, and what they answered')
-    .description('Shows the last ten deliveries of a run to targets of notifications.')
+    .summary('list the notifications of a run and their responses')
+    .description('List the last ten deliveries of a run to notification targets.')
     .argument('<run>', 'name of the run')
     .addOption(outputOption())
     .action((run: string, options: { output?: OutputFormat }, self: Command) =>
@@ -34,5 +34,5 @@ export function addTfAround(tf: Command, perform: Perform): void {
         (await import('../work/triggers.js')).deliveries(context, run, options.output),
       ),
     );
-  addExamples(deliveries, [['tf deliveries network-x7k2p', 'whether the hook was called']]);
+  addExamples(deliveries, [['tf deliveries network-x7k2p', 'check whether the webhook was called']]);
 }

@@ -6,9 +6,9 @@ import type { OutputFormat } from '../../core/output-format.js';
 export function addTfDescribe(tf: Command, perform: Perform): void {
   const command = tf
     .command('describe')
-    .summary('a workspace or a run: who holds it, what it would change, who must act, what is in doubt')
+    .summary('show details of a workspace or a run')
     .description(
-      'Shows a workspace or a run: who holds the state since when, counts and digest of the plan, who has to approve it, the verdict of each task, what is in doubt, and what to type next.',
+      'Show details of a workspace or a run: who has held the state lock since when, the change counts and digest of the plan, who must approve it, the result of each task, the resources in doubt, and suggested next commands.',
     )
     .argument('<name>', 'name of a run or a workspace, or KIND/NAME')
     .addOption(outputOption())
@@ -18,7 +18,7 @@ export function addTfDescribe(tf: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['tf describe network-x7k2p', 'a run'],
-    ['tf describe workspace/network', 'the workspace of that name'],
+    ['tf describe network-x7k2p', 'describe a run'],
+    ['tf describe workspace/network', 'describe a workspace'],
   ]);
 }

@@ -6,14 +6,14 @@ import type { OutputFormat } from '../../core/output-format.js';
 export function addEngines(program: Command, perform: Perform): void {
   const command = program
     .command('engines')
-    .summary('the programs that carry out Terraform runs: list, build')
+    .summary('list or build the engines that execute Terraform runs')
     .description(
-      'Looks after terraform and tofu on this machine. They are looked for in the programs and folders that DROVER_ENGINES lists, then on the PATH. Drover downloads none.',
+      'Manage the terraform and tofu binaries on this machine. Drover searches the files and directories listed in DROVER_ENGINES, then the PATH. It never downloads an engine binary.',
     );
   const list = command
     .command('list')
-    .summary('which engines this machine has')
-    .description('Lists the engines of this machine, in the order in which they are looked for.')
+    .summary('list the engines on this machine')
+    .description('List the engines on this machine, in search order.')
     .addOption(outputOption())
     .action((options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) =>
@@ -21,17 +21,17 @@ export function addEngines(program: Command, perform: Perform): void {
       ),
     );
   addExamples(list, [
-    ['engines list', 'what a workspace of version "latest" would get: the newest of its engine'],
+    ['engines list', 'list the engines; a workspace with version "latest" uses the newest of its engine'],
   ]);
   const build = command
     .command('build')
-    .summary('build OpenTofu from its source, once')
+    .summary('build OpenTofu from source')
     .description(
-      'Builds the version of OpenTofu that Drover is tested with into the cache, where "drover up" finds it. Needs Go 1.26 or newer and takes minutes the first time; after that it does nothing.',
+      'Build the OpenTofu version that Drover is tested with and store it in the cache, where "drover up" finds it. Requires Go 1.26 or newer. The first build takes several minutes; later calls do nothing.',
     )
     .action((_: unknown, self: Command) =>
       perform(self, async (context) => (await import('../work/engines.js')).buildEngine(context)),
     );
-  addExamples(build, [['engines build', 'an engine where none is installed']]);
-  addExamples(command, [['engines list', 'which terraform and tofu this machine has, and where']]);
+  addExamples(build, [['engines build', 'build an engine if none is installed']]);
+  addExamples(command, [['engines list', 'list the terraform and tofu binaries on this machine']]);
 }

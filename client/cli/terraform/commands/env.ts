@@ -7,18 +7,18 @@ import { addServerOptions } from './shared.js';
 export function addTfEnv(tf: Command, perform: Perform): void {
   const command = tf
     .command('env')
-    .summary("let an engine of your own work on a workspace's state")
+    .summary('configure a local engine to use the state of a workspace')
     .description(
-      'Prints what an engine on this machine needs to work on the state of a workspace, for "state rm", "import" or a look at night: variables with a token for an hour, and the backend block as a comment. The engine takes the lock of the workspace: runs wait meanwhile.',
+      'Print the settings that an engine on this machine needs to use the state of a workspace, for example for "state rm", "import" or troubleshooting: environment variables with a one-hour token, and the backend block as a comment. Runs wait while the engine holds the workspace lock.',
     )
     .argument('<workspace>', 'name of the workspace')
-    .option('--block', 'only the backend block, for a file beside the configuration')
+    .option('--block', 'print only the backend block, for a file in the configuration directory')
     .addOption(outputOption());
   addServerOptions(command).action((workspace: string, options: EnvOptions, self: Command) =>
     perform(self, async (context) => (await import('../work/env.js')).env(context, workspace, options)),
   );
   addExamples(command, [
-    ['tf env network --block > backend_override.tf', 'the block, into the folder of the configuration'],
-    ['tf env network --account me', 'the variables: eval "$(…)" sets them in a shell'],
+    ['tf env network --block > backend_override.tf', 'write the backend block to the configuration directory'],
+    ['tf env network --account me', 'print the variables; use eval "$(…)" to set them in a shell'],
   ]);
 }

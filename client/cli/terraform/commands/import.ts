@@ -6,18 +6,18 @@ import type { ImportOptions } from '../work/import.js';
 export function addTfImport(tf: Command, perform: Perform): void {
   const command = tf
     .command('import')
-    .summary('move workspaces, tasks, triggers, targets and states over from an IaC platform')
+    .summary('import workspaces, tasks, triggers, targets and states from an IaC platform')
     .description(
-      'Reads saved answers of the REST API of the platform that Terraform runs come from, and with --to writes objects and states from them. What it cannot carry over it lists: secrets, which no answer has, configurations, ended runs. Workspaces are written so that nothing is applied yet (planOnly). Changes nothing in a cluster. Ends with 1 when something has to be given yet.',
+      'Convert saved REST API responses from the IaC platform that you are migrating from. With --to, write the resulting manifests and states. Anything that cannot be imported is listed: secrets (which the responses omit), configurations and finished runs. Workspaces are written with planOnly, so nothing is applied yet. The cluster is not changed. Exits with 1 if required input is still missing.',
     )
-    .argument('<file...>', 'files of JSON, or folders of them')
-    .option('--to <dir>', 'write objects and states into this folder; nothing is overwritten')
+    .argument('<file...>', 'JSON files, or directories that contain them')
+    .option('--to <dir>', 'write manifests and states to this directory; existing files are never overwritten')
     .option(
       '--configurations <dir>',
-      'folder with a configuration for each workspace, in a folder of its name',
+      'directory with one configuration per workspace, each in a subdirectory named after it',
     )
-    .option('--service-account <name>', 'account that workspaces act as')
-    .option('--job-image <image>', 'image of Jobs, for workspaces that run in k8s')
+    .option('--service-account <name>', 'ServiceAccount that the workspaces run as')
+    .option('--job-image <image>', 'Job image for workspaces with execution mode k8s')
     .addOption(outputOption())
     .action((files: string[], options: ImportOptions, self: Command) =>
       perform(self, async (context) =>
@@ -25,10 +25,10 @@ export function addTfImport(tf: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['tf import answers/', 'what could be carried over, and what not'],
+    ['tf import answers/', 'show what can and cannot be imported'],
     [
       'tf import answers/ --to imported --configurations repos --service-account infra -n iac',
-      'write it, for a namespace',
+      'write the manifests and states for namespace iac',
     ],
   ]);
 }

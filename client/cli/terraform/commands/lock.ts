@@ -6,24 +6,24 @@ import type { LockOptions } from '../work/lock.js';
 export function addTfLock(tf: Command, perform: Perform): void {
   const lock = tf
     .command('lock')
-    .summary('lock a workspace: no run begins, plans included')
+    .summary('lock a workspace to block all runs, including plans')
     .description(
-      'Locks a workspace: nothing is granted, plans included, and no apply begins. What runs already goes on to its next step of that kind.',
+      'Lock a workspace. No run gets its turn, not even a plan, and no apply starts. A run in progress continues until it reaches the next such step.',
     )
     .argument('<workspace>', 'name of the workspace')
-    .option('--reason <text>', 'why; shown to whoever waits')
+    .option('--reason <text>', 'reason for the lock, shown on waiting runs')
     .addOption(yesOption())
     .action((workspace: string, options: LockOptions, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/lock.js')).setLock(context, true, workspace, options),
       ),
     );
-  addExamples(lock, [['tf lock network --reason "change freeze until Monday"', 'hold everything back']]);
+  addExamples(lock, [['tf lock network --reason "change freeze until Monday"', 'block all runs during a change freeze']]);
   const unlock = tf
     .command('unlock')
     .summary('unlock a workspace')
     .description(
-      'Takes the lock of a workspace off that "lock" has put on. The lock of an engine is taken off by "tf state unlock".',
+      'Remove the workspace lock that "tf lock" set. To remove a state lock held by an engine, use "tf state unlock".',
     )
     .argument('<workspace>', 'name of the workspace')
     .addOption(yesOption())
@@ -32,15 +32,15 @@ export function addTfLock(tf: Command, perform: Perform): void {
         (await import('../work/lock.js')).setLock(context, false, workspace, options),
       ),
     );
-  addExamples(unlock, [['tf unlock network', 'let runs go on']]);
+  addExamples(unlock, [['tf unlock network', 'let waiting runs continue']]);
   const resolve = tf
     .command('resolve')
-    .summary('say that what an apply of unknown end has left is settled')
+    .summary('mark an apply with an unknown outcome as settled')
     .description(
-      'Says that what an apply of unknown end has left is settled, or that a restored state was looked at: the workspace goes on. Use it where no reconcile run can find out.',
+      'Confirm that you have settled an apply with an unknown outcome, or reviewed a restored state, so that the workspace can continue. Use this when a reconcile run cannot determine the outcome.',
     )
     .argument('<workspace>', 'name of the workspace')
-    .requiredOption('--reason <text>', 'what was found, and what was done about it')
+    .requiredOption('--reason <text>', 'what you found and what you did about it')
     .addOption(yesOption())
     .action((workspace: string, options: LockOptions, self: Command) =>
       perform(self, async (context) =>
@@ -50,7 +50,7 @@ export function addTfLock(tf: Command, perform: Perform): void {
   addExamples(resolve, [
     [
       'tf resolve network --reason "imported both addresses by hand"',
-      'after needs_reconcile, StateWentBack or FormerState',
+      'unblock a workspace after needs_reconcile, StateWentBack or FormerState',
     ],
   ]);
 }

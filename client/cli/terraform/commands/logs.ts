@@ -7,19 +7,19 @@ import { addServerOptions } from './shared.js';
 export function addTfLogs(tf: Command, perform: Perform): void {
   const command = tf
     .command('logs')
-    .summary('what the engine says')
+    .summary('print the engine logs of a run')
     .description(
-      'Shows what the engine has written: of each plan of a run, then of its apply. Values of sensitive variables were taken out before they left its host.',
+      'Print the engine output for each plan of a run, then for its apply. The values of sensitive variables are redacted before the logs leave the engine\'s host.',
     )
     .argument('<run>', 'name of the run')
-    .option('-f, --follow', 'go on until the run ends')
-    .addOption(new Option('--operation <name>', 'only this one: plan-1, plan-2, plan-3 or apply'))
-    .option('--raw', 'lines as the engine wrote them, most of them JSON');
+    .option('-f, --follow', 'stream the logs until the run finishes')
+    .addOption(new Option('--operation <name>', 'print only this operation: plan-1, plan-2, plan-3 or apply'))
+    .option('--raw', 'print the unformatted engine output, which is mostly JSON');
   addServerOptions(command).action((run: string, options: LogsOptions, self: Command) =>
     perform(self, async (context) => (await import('../work/logs.js')).logs(context, run, options)),
   );
   addExamples(command, [
-    ['tf logs network-x7k2p --follow', 'until the run ends'],
-    ['tf logs network-x7k2p --operation apply --raw', 'the JSON of an apply'],
+    ['tf logs network-x7k2p --follow', 'stream the logs until the run finishes'],
+    ['tf logs network-x7k2p --operation apply --raw', 'print the raw JSON output of the apply'],
   ]);
 }

@@ -6,13 +6,13 @@ import type { OverrideOptions } from '../work/override.js';
 export function addTfOverride(tf: Command, perform: Perform): void {
   const command = tf
     .command('override')
-    .summary('let a run go on although a task did not pass')
+    .summary('override a failed task so that a run can continue')
     .description(
-      'Lets a run go on although a mandatory task did not pass. Only where the task says that it may be overridden, within an hour of its result, and not for a run of your own.',
+      'Let a run continue even though a mandatory task did not pass. The task must allow overrides, its result must be at most one hour old, and you cannot override a task of a run that you requested.',
     )
     .argument('<run>', 'name of the run')
-    .argument('<task>', 'name of the task, as tf describe shows it')
-    .requiredOption('--comment <text>', 'why the run may go on; kept in status')
+    .argument('<task>', 'name of the task, as shown by tf describe')
+    .requiredOption('--comment <text>', 'reason for the override, recorded in the status of the run')
     .addOption(yesOption())
     .action((run: string, task: string, options: OverrideOptions, self: Command) =>
       perform(self, async (context) =>
@@ -20,10 +20,10 @@ export function addTfOverride(tf: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['tf override network-x7k2p cost-check --comment "agreed with finance"', 'say why, and let it go on'],
+    ['tf override network-x7k2p cost-check --comment "agreed with finance"', 'override a task and record the reason'],
     [
       'kubectl annotate tfr network-x7k2p iac.drover.dev/override="cost-check agreed with finance"',
-      'the same without this command',
+      'do the same with kubectl',
     ],
   ]);
 }

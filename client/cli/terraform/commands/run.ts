@@ -4,14 +4,14 @@ import type { RunOptions } from '../work/run.js';
 
 const KINDS_OF_RUN = {
   run: {
-    summary: 'plan a workspace, and apply the plan once it is approved',
+    summary: 'plan a workspace and apply the plan after approval',
     description:
-      'Creates a run of a workspace (plan_and_apply) and follows it. It stops with exit code 5 when the run waits for a person, such as for an approval; the run itself goes on waiting.',
+      'Create a plan_and_apply run for a workspace and watch it. The command exits with 5 if the run needs user action, such as an approval; the run itself keeps waiting.',
   },
   plan: {
-    summary: 'plan a workspace; nothing is changed',
+    summary: 'plan a workspace without applying',
     description:
-      'Creates a run that only plans (plan_only) and follows it. With --files the configuration of a folder on this machine is planned in place of that of the workspace; that needs the right to update the workspace.',
+      'Create a plan_only run and watch it. With --files, plan the configuration in a local directory instead of the workspace\'s own; this requires permission to update the workspace.',
   },
 } as const;
 
@@ -24,22 +24,22 @@ export function addTfRun(tf: Command, perform: Perform): void {
       .summary(summary)
       .description(description)
       .argument('<workspace>', 'name of the workspace')
-      .option('--name <name>', 'name of the run (default: made of that of the workspace)')
-      .option('--target <address>', 'only this resource and what it depends on; may be repeated', collect)
-      .option('--replace <address>', 'make this resource anew; may be repeated', collect)
-      .option('--var <key=value>', 'a variable of this run; may be repeated', collect)
-      .option('--destroy', word === 'run' ? 'take all resources down' : 'plan to take all resources down')
-      .option('--description <text>', 'what the run is for')
-      .option('--no-watch', 'create the run and end');
+      .option('--name <name>', 'name of the run (default: generated from the workspace name)')
+      .option('--target <address>', 'limit the run to this resource and its dependencies; may be repeated', collect)
+      .option('--replace <address>', 'force replacement of this resource; may be repeated', collect)
+      .option('--var <key=value>', 'set a variable for this run; may be repeated', collect)
+      .option('--destroy', word === 'run' ? 'destroy all resources' : 'plan to destroy all resources')
+      .option('--description <text>', 'description of the run')
+      .option('--no-watch', 'create the run and exit without watching it');
     if (word === 'run') {
       command
-        .option('--reconcile', 'find out what an apply with an unknown end has left')
-        .option('--no-auto-apply', 'wait for an approval although the workspace applies by itself');
+        .option('--reconcile', 'determine the effects of an apply with an unknown outcome')
+        .option('--no-auto-apply', 'wait for approval even if the workspace has autoApply enabled');
     } else {
       command
-        .option('--files <dir>', 'folder of a configuration on this machine')
+        .option('--files <dir>', 'local directory with the configuration to plan')
         .addOption(
-          new Option('--drift', 'look for drift: compare what exists with the state').conflicts('files'),
+          new Option('--drift', 'check for drift between the real resources and the state').conflicts('files'),
         );
     }
     command
@@ -54,17 +54,17 @@ export function addTfRun(tf: Command, perform: Perform): void {
       command,
       word === 'run'
         ? [
-            ['tf run network', 'plan and wait for the approval; ends with 5 then'],
-            ['tf run network --destroy', 'take all down, after an approval'],
+            ['tf run network', 'plan, then exit with 5 while the run waits for approval'],
+            ['tf run network --destroy', 'destroy all resources after approval'],
             [
               'tf run app --target \'terraform_data.service["a b"]\' --yes',
-              'only one resource, without being asked',
+              'target one resource and skip the confirmation prompt',
             ],
           ]
         : [
-            ['tf plan network', 'what would change'],
-            ['tf plan network --files .', 'what the configuration in this folder would change'],
-            ['tf plan network --drift', 'what differs from the state'],
+            ['tf plan network', 'show what would change'],
+            ['tf plan network --files .', 'plan the configuration in the current directory'],
+            ['tf plan network --drift', 'check for drift'],
           ],
     );
   }

@@ -1,15 +1,15 @@
 import type { Command } from 'commander';
 
-/** Options of a command that asks `drover-server`. */
+/** Adds the options shared by commands that call `drover-server`. */
 export const addServerOptions = (command: Command): Command =>
   command
     .option(
       '--server <url>',
-      'address of drover-server (also: DROVER_IAC_SERVER_URL; default: that of the data dir, else of ConfigMap drover-system/drover-server)',
+      'address of drover-server (also: DROVER_IAC_SERVER_URL; default: from the data dir, otherwise from ConfigMap drover-system/drover-server)',
     )
-    .option('--server-ca <file>', 'certificates to trust for it')
+    .option('--server-ca <file>', 'CA certificates used to verify drover-server')
     .option(
       '--account <[namespace/]name>',
-      'ServiceAccount whose token is shown to it (also: DROVER_TF_ACCOUNT; default in the embedded default: its own)',
+      'ServiceAccount to authenticate as (also: DROVER_TF_ACCOUNT; the local environment has a default)',
     )
-    .option('--token-file <file>', 'file of a token of audience drover-server, in place of an account');
+    .option('--token-file <file>', 'file containing a token with audience drover-server, used instead of --account');

@@ -5,7 +5,7 @@ import { addServerOptions } from './shared.js';
 
 const versionNumber = (text: string): number => {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('It is the number of a version.');
+  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('Must be a version number.');
   return value;
 };
 
@@ -13,9 +13,9 @@ const versionNumber = (text: string): number => {
 export function addTfState(tf: Command, perform: Perform): void {
   const state = tf
     .command('state')
-    .summary('look at states, store one, go back to an earlier one')
+    .summary('inspect, push or roll back the state of a workspace')
     .description(
-      'Looks at the states of a workspace, and changes them, under its lock. States are secrets: they hold what providers keep there in the clear.',
+      'Inspect the state versions of a workspace, or change its state while holding its lock. Treat state as a secret: providers store sensitive values in it in plain text.',
     );
   const add = (
     verb: 'pull' | 'push' | 'versions' | 'diff' | 'rollback' | 'unlock',
@@ -37,66 +37,66 @@ export function addTfState(tf: Command, perform: Perform): void {
       ),
     );
   addExamples(
-    add('pull', 'write the newest state, or an earlier one', 'Writes a state, as its bytes are.', (command) =>
+    add('pull', 'download the latest state or an earlier version', 'Download a state exactly as it is stored.', (command) =>
       command
-        .option('--at <version>', 'an earlier one, by its number', versionNumber)
-        .option('--file <file>', 'write it into this file, for its owner only (default: standard output)'),
+        .option('--at <version>', 'version number to download instead of the latest', versionNumber)
+        .option('--file <file>', 'write to this file, readable only by its owner (default: standard output)'),
     ),
-    [['tf state pull network --file network.tfstate', 'the newest state, into a file']],
+    [['tf state pull network --file network.tfstate', 'save the latest state to a file']],
   );
   addExamples(
     add(
       'push',
-      'store a state from a file',
-      'Stores a state from a file as the newest one, under the lock of the workspace. Its lineage must be that of the state that is there, its serial higher.',
-      (command) => command.requiredOption('--file <file>', 'the state').addOption(yesOption()),
+      'upload a state from a file',
+      'Upload a state file as the latest version while holding the workspace lock. It must have the same lineage as the current state and a higher serial.',
+      (command) => command.requiredOption('--file <file>', 'state file to upload').addOption(yesOption()),
     ),
-    [['tf state push network --file mended.tfstate', 'show what would change, ask, store it']],
+    [['tf state push network --file fixed.tfstate', 'show the changes, ask for confirmation and upload the state']],
   );
   addExamples(
     add(
       'versions',
-      'list the states that are kept',
-      'Lists the states that are kept, the newest first.',
+      'list the stored state versions',
+      'List the stored state versions, newest first.',
       (command) => command.addOption(outputOption()),
     ),
-    [['tf state versions network', 'which there are, and who wrote them']],
+    [['tf state versions network', 'list the versions and who wrote them']],
   );
   addExamples(
     add(
       'diff',
-      'what differs between two states',
-      'Shows which resources and outputs differ between two states, and in which attributes. Values are not shown: they may be secrets.',
+      'compare two state versions',
+      'Show which resources, outputs and attributes differ between two state versions. Values are not shown because they may be secrets.',
       (command) =>
         command
-          .option('--from <n>', 'number of the older one (default: the one before)', versionNumber)
-          .option('--to <n>', 'number of the newer one (default: the newest)', versionNumber)
+          .option('--from <n>', 'older version (default: the previous one)', versionNumber)
+          .option('--to <n>', 'newer version (default: the latest)', versionNumber)
           .addOption(outputOption()),
     ),
-    [['tf state diff network --from 4 --to 7', 'what came between']],
+    [['tf state diff network --from 4 --to 7', 'show the changes from version 4 to version 7']],
   );
   addExamples(
     add(
       'rollback',
-      'make an earlier state the newest one',
-      'Stores an earlier state again as the newest one, under the lock of the workspace. Only the state goes back: what it describes stays as it is.',
+      'roll the state back to an earlier version',
+      'Store a copy of an earlier state as the latest version while holding the workspace lock. Only the state is rolled back; the real resources do not change.',
       (command) =>
-        command.requiredOption('--to <n>', 'number of the version', versionNumber).addOption(yesOption()),
+        command.requiredOption('--to <n>', 'version number to roll back to', versionNumber).addOption(yesOption()),
     ),
-    [['tf state rollback network --to 4', 'show what would change, ask, go back']],
+    [['tf state rollback network --to 4', 'show the changes, ask for confirmation and roll back']],
   );
   addExamples(
     add(
       'unlock',
-      "take off the lock of a person's engine",
-      'Takes off the lock that an engine of a person has left. The slot of a run is never freed by it.',
+      'remove a state lock held by a user\'s engine',
+      'Remove a state lock left behind by an engine that a user ran directly. A lock held by a run is never released.',
       (command) =>
-        command.option('--id <id>', 'only this lock, as the engine has shown it').addOption(yesOption()),
+        command.option('--id <id>', 'remove the lock only if it has this ID, as printed by the engine').addOption(yesOption()),
     ),
-    [['tf state unlock network', 'after an engine that died']],
+    [['tf state unlock network', 'remove the lock after an engine crashed']],
   );
   addExamples(state, [
-    ['tf state versions network', 'which states are kept'],
-    ['tf state pull network --file network.tfstate', 'the newest one'],
+    ['tf state versions network', 'list the stored state versions'],
+    ['tf state pull network --file network.tfstate', 'save the latest state to a file'],
   ]);
 }

@@ -23,31 +23,31 @@ export function addTfStop(tf: Command, perform: Perform): void {
     add(
       'cancel',
       'cancel a run',
-      'Cancels a run: before its apply at once, its plan is interrupted. An apply goes on unless --interrupt is given: then its engine is told to stop, once; it ends what it has begun, and its state is saved.',
-      (command) => command.option('--interrupt', 'also tell the engine of an apply to stop'),
+      'Cancel a run. Before the apply, the run is canceled immediately and its plan is interrupted. An apply in progress continues unless you pass --interrupt, which interrupts the engine once: it finishes the operations it has started, and its state is saved.',
+      (command) => command.option('--interrupt', 'also interrupt an apply in progress'),
     ),
     [
-      ['tf cancel network-x7k2p', 'stop a run before its apply'],
-      ['tf cancel network-x7k2p --interrupt', 'stop an apply that goes on'],
-      ['kubectl annotate tfr network-x7k2p iac.drover.dev/cancel=true', 'the same without this command'],
+      ['tf cancel network-x7k2p', 'cancel a run before its apply'],
+      ['tf cancel network-x7k2p --interrupt', 'interrupt an apply in progress'],
+      ['kubectl annotate tfr network-x7k2p iac.drover.dev/cancel=true', 'do the same with kubectl'],
     ],
   );
   addExamples(
     add(
       'kill',
-      'kill the engine of an apply that was told to stop and does not',
-      'Kills the engine of an apply, a minute after its interrupt at the earliest. What it was doing is not known then: the run ends apply_unknown, and a reconcile run finds out.',
-      (command) => command.requiredOption('--reason <text>', 'why; kept in status'),
+      'kill the engine of an apply that ignores an interrupt',
+      'Kill the engine of an apply, no sooner than one minute after it was interrupted. The outcome of its operations in progress is then unknown: the run ends as apply_unknown, and a reconcile run determines what happened.',
+      (command) => command.requiredOption('--reason <text>', 'reason for the kill, recorded in the status of the run'),
     ),
-    [['tf kill network-x7k2p --reason "the provider hangs"', 'the last way to stop an apply']],
+    [['tf kill network-x7k2p --reason "the provider hangs"', 'stop an apply as a last resort']],
   );
   addExamples(
     add(
       'release',
-      'end a run whose host is gone for good',
-      'Ends a run whose host does not answer any more. Your word counts as proof that its engine is dead: if it lives after all, it interrupts itself, and what it brings is kept apart. The newest state that was stored counts.',
-      (command) => command.requiredOption('--reason <text>', 'how you know; kept in status'),
+      'end a run whose host is permanently gone',
+      'End a run whose host no longer responds. Your request is accepted as proof that the engine is dead. If the engine is still running, it interrupts itself and any state that it uploads is stored separately. The latest stored state remains the current one.',
+      (command) => command.requiredOption('--reason <text>', 'how you know that the host is gone, recorded in the status of the run'),
     ),
-    [['tf release network-x7k2p --reason "node 7 was scrapped"', 'after HostSilent, once the host is gone']],
+    [['tf release network-x7k2p --reason "node 7 was scrapped"', 'release a HostSilent run whose host is gone']],
   );
 }

@@ -6,14 +6,14 @@ import type { OutputFormat } from '../../core/output-format.js';
 export function addTfTest(tf: Command, perform: Perform): void {
   const command = tf
     .command('test')
-    .summary('ask a run task whether it answers')
+    .summary('check that the endpoint of a run task responds')
     .description(
-      'Has a worker send a run task the request that asks for nothing but 200, signed as any other, and says what came of it. It ends with 1 when the task does not answer so. A target of notifications is told by runs alone: see "tf deliveries".',
+      'Have a worker send a signed test request to a run task, and print the result. Exits with 1 unless the task responds with 200. Notification targets cannot be tested this way because only runs notify them; see "tf deliveries".',
     )
     .argument('<task>', 'name of the RunTask')
     .addOption(outputOption())
     .action((task: string, options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) => (await import('../work/test.js')).test(context, task, options.output)),
     );
-  addExamples(command, [['tf test cost-check', 'whether the service answers, and takes our signature']]);
+  addExamples(command, [['tf test cost-check', 'check that the service responds and accepts the signature']]);
 }

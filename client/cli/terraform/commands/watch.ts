@@ -6,15 +6,15 @@ import type { WatchRunOptions } from '../work/watch.js';
 export function addTfWatch(tf: Command, perform: Perform): void {
   const command = tf
     .command('watch')
-    .summary('follow a run until it ends, or waits for a person')
+    .summary('watch a run until it finishes or needs user action')
     .description(
-      'Follows a run, a line for every change. The exit code is 0, 1 or 2 for a run that ended well, failed or was cancelled, and 5 when it waits for a person.',
+      'Watch a run and print a line for every change. The exit code is 0 if the run succeeded, 1 if it failed, 2 if it was canceled, and 5 if it needs user action.',
     )
     .argument('<run>', 'name of the run')
-    .option('--until-end', 'go on watching while the run waits for a person')
+    .option('--until-end', 'keep watching while the run waits for user action')
     .addOption(outputOption())
     .action((run: string, options: WatchRunOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/watch.js')).watch(context, run, options)),
     );
-  addExamples(command, [['tf watch network-x7k2p --until-end', 'until it has ended, whoever has to act']]);
+  addExamples(command, [['tf watch network-x7k2p --until-end', 'watch until the run finishes, even while it waits for approval']]);
 }

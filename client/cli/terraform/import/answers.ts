@@ -1,8 +1,8 @@
-/** Saved answers of the REST API that Terraform runs come from: what is in them, by the model of each object. */
+/** Parses saved REST API responses from the source IaC platform and classifies each object by its model. */
 import { isObject, parseJson } from '../../../../api/core/json.js';
 import { createPlaceReader } from '../../../../api/terraform/json-paths.js';
 
-/** Models that are carried over. */
+/** The models that can be imported. */
 export type Model =
   | 'workspace'
   | 'variable'
@@ -14,33 +14,32 @@ export type Model =
   | 'remoteData'
   | 'state';
 
-/** An object of an answer. */
+/** One object from a saved API response. */
 export interface Answer {
   file: string;
-  /** Keys and indexes that lead to it. */
+  /** The keys and indexes that lead to the object in its file. */
   path: readonly (string | number)[];
-  /** undefined: it is none of the models. */
+  /** Undefined if the object matches no model. */
   model: Model | undefined;
   fields: Record<string, unknown>;
-  /** Bytes of a state in it, as they stand in the file: numbers that JavaScript cannot hold stay what they are. */
+  /** The raw bytes of the object's state, which preserve numbers that JavaScript cannot represent. */
   stateBytes?: Buffer;
 }
 
-/** A file. */
 export interface AnswerFile {
   file: string;
   bytes: Buffer;
 }
 
-/** Where a state stands in an object. */
+/** The fields of an object that may contain a state. */
 const STATE_FIELDS = ['content', 'state', 'state_data', 'tf_state'] as const;
-/** Objects stand at the root, in lists, or below a field such as `data`. */
+/** Objects appear at the root, in lists, or under a field such as `data`. */
 const CONTAINERS = [[], ['[]'], ['{}'], ['{}', '[]'], ['{}', '{}'], ['{}', '{}', '[]']] as const;
 
 const QUOTE = 0x22;
 const BRACE = 0x7b;
 
-/** Fields by which a model is known, all of them; the first that fits counts. */
+/** An object has the first model for which it has all of the listed fields. */
 const MARKS: readonly (readonly [Model, readonly string[]])[] = [
   ['state', ['lineage', 'serial']],
   ['workspaceTask', ['run_task_id', 'workspace_id', 'stage']],
@@ -53,13 +52,13 @@ const MARKS: readonly (readonly [Model, readonly string[]])[] = [
   ['workspace', ['execution_mode', 'name']],
 ];
 
-/** All objects of a file; undefined where it is no JSON. */
+/** Returns all objects in a file, or undefined if the file is not JSON. */
 export function readAnswers({ file, bytes }: AnswerFile): Answer[] | undefined {
   const value = parseJson(bytes.toString('utf8'));
   if (value === undefined) return undefined;
   const states = stateBytesOf(bytes);
   return objectsIn(value, []).map(({ path, fields }): Answer => {
-    // A state that was downloaded is the whole file.
+    // For a downloaded state, the whole file is the state.
     const state = path.length === 0 && fields.version === 4 ? bytes : states.get(path.join('\n'));
     return {
       file,
@@ -74,7 +73,7 @@ export function readAnswers({ file, bytes }: AnswerFile): Answer[] | undefined {
 const modelOf = (fields: Record<string, unknown>): Model | undefined =>
   MARKS.find(([, marks]) => marks.every((mark) => fields[mark] !== undefined))?.[0];
 
-/** Objects that stand for themselves: not those around them, and not those that they hold. */
+/** Finds the records in a response, excluding their envelopes and the objects nested inside them. */
 function objectsIn(
   value: unknown,
   path: readonly (string | number)[],
@@ -92,7 +91,7 @@ function objectsIn(
 const isContainer = (value: unknown, depth: number): boolean =>
   depth < 2 && (isObject(value) || (Array.isArray(value) && (value as unknown[]).some(isObject)));
 
-/** By the path of the object that holds it. */
+/** Returns the raw bytes of each state, keyed by the path of the object that contains it. */
 function stateBytesOf(bytes: Buffer): Map<string, Buffer> {
   const found = new Map<string, Buffer>();
   const places = Object.fromEntries(
@@ -102,7 +101,7 @@ function stateBytesOf(bytes: Buffer): Map<string, Buffer> {
   );
   const reader = createPlaceReader(places, ({ at, start, end }) => {
     const raw = bytes.subarray(start, end);
-    // A state may stand there as a text, too.
+    // A state may also be embedded as a JSON string.
     const content = raw[0] === QUOTE ? Buffer.from(JSON.parse(raw.toString('utf8')) as string) : raw;
     if (content[0] === BRACE) found.set(at.join('\n'), content);
   });

@@ -1,30 +1,29 @@
-/** What all parts of an import share. */
+/** Types shared by all parts of an import. */
 import type { Answer, Model } from './answers.js';
 
-/** Something that a person has to do, or should know. */
+/** Something that the user must do or should know. */
 export interface ImportFinding {
-  /** `missing`: it must be given before it works; `left`: it is not carried over; `note`: look at it. */
+  /** `missing`: required input that the user must supply; `left`: not imported; `note`: worth reviewing. */
   effect: 'missing' | 'left' | 'note';
-  /** Of what: a kind and a name, or a file. */
+  /** The subject: a kind and a name, or a file. */
   about: string;
   message: string;
 }
 
-/** What the conversion is told. */
 export interface ConvertOptions {
   namespace: string;
-  /** Account that workspaces act as. */
+  /** The ServiceAccount that the workspaces run as. */
   serviceAccount?: string;
-  /** Image of Jobs, for workspaces in k8s. */
+  /** The Job image for workspaces with execution mode k8s. */
   jobImage?: string;
-  /** Files of configurations, by the name of their workspace. */
+  /** Configuration files by workspace name. */
   configurations: ReadonlyMap<string, Record<string, string>>;
 }
 
-/** What all parts of the conversion share. */
+/** The context shared by all steps of the conversion. */
 export interface Conversion extends ConvertOptions {
   of: (model: Model) => Answer[];
-  /** Name of the object with an id of the original. */
+  /** Returns the Kubernetes name of the object that has this id on the source platform. */
   named: (model: 'workspace' | 'runTask' | 'notification', id: string | undefined) => string | undefined;
   find: (finding: ImportFinding) => void;
 }

@@ -1,11 +1,11 @@
-/** Objects of ours from answers of the original, and what of them could not be carried over. */
+/** Converts the source platform's API responses to Drover objects and reports what could not be imported. */
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import type { Answer, Model } from './answers.js';
 import type { Conversion, ConvertOptions, ImportFinding } from './conversion.js';
 import { flagOf, known, nameFrom, numberOf, textOf, wordsOf, type Fields } from './fields.js';
 import { workspaceSpec } from './workspace.js';
 
-/** An object to apply. */
+/** A manifest to apply. */
 export interface ConvertedObject {
   apiVersion: string;
   kind: 'Workspace' | 'RunTask' | 'RunTrigger' | 'NotificationTarget';
@@ -13,21 +13,19 @@ export interface ConvertedObject {
   spec: Record<string, unknown>;
 }
 
-/** A state to store. */
+/** A state to upload. */
 export interface ConvertedState {
   workspace: string;
   version: number;
   bytes: Buffer;
 }
 
-/** All that comes of the answers. */
 export interface Converted {
   objects: ConvertedObject[];
   states: ConvertedState[];
   findings: ImportFinding[];
 }
 
-/** Converts answers. */
 export function convertAnswers(answers: readonly Answer[], options: ConvertOptions): Converted {
   const findings: ImportFinding[] = [];
   const of = (model: Model): Answer[] => answers.filter((answer) => answer.model === model);
@@ -62,7 +60,7 @@ function namesOf(answers: readonly Answer[], model: keyof typeof ID_FIELDS): Map
   const names = new Map<string, string>();
   for (const { fields } of answers) {
     const name = nameFrom(textOf(fields, 'name') ?? '');
-    // It has both a number and a name as its key, and others name either.
+    // An object has both a numeric and a string id, and references may use either.
     for (const field of ID_FIELDS[model]) {
       const id = textOf(fields, field);
       if (id !== undefined) names.set(id, name);
@@ -90,7 +88,7 @@ function workspaceOf(conversion: Conversion, { fields }: Answer): ConvertedObjec
     conversion.find({
       effect: 'note',
       about: `workspace ${name}`,
-      message: `was called ${JSON.stringify(said)}`,
+      message: `renamed from ${JSON.stringify(said)}`,
     });
   return objectOf(conversion, 'Workspace', name, workspaceSpec(conversion, name, fields));
 }
@@ -140,7 +138,7 @@ function triggerOf(conversion: Conversion, { fields, file }: Answer): ConvertedO
     conversion.find({
       effect: 'left',
       about: `trigger in ${file}`,
-      message: 'it names a workspace that is in none of the answers',
+      message: 'it references a workspace that is not in the input files',
     });
     return [];
   }
@@ -162,8 +160,8 @@ function statesOf(conversion: Conversion): ConvertedState[] {
         about: `state in ${file}`,
         message:
           stateBytes === undefined
-            ? 'the answer has no content: ask for the version itself, not for the list'
-            : 'it is not said of which workspace it is: store it with "tf state push WORKSPACE --file"',
+            ? 'the response has no content; request the state version itself instead of the list'
+            : 'its workspace is unknown; upload it with "tf state push WORKSPACE --file"',
       });
       return [];
     }
@@ -177,7 +175,7 @@ function statesOf(conversion: Conversion): ConvertedState[] {
   });
 }
 
-/** Two of a name would be one object. */
+/** Two manifests with the same kind and name would become a single object. */
 function refuseTwins({ find }: Conversion, objects: readonly ConvertedObject[]): void {
   const seen = new Set<string>();
   for (const { kind, metadata } of objects) {
@@ -186,13 +184,13 @@ function refuseTwins({ find }: Conversion, objects: readonly ConvertedObject[]):
       find({
         effect: 'missing',
         about: key,
-        message: 'there are two of this name: rename one, and what names it',
+        message: 'two objects have this name; rename one and update the references to it',
       });
     seen.add(key);
   }
 }
 
-/** Objects of other models: history, people, teams. */
+/** Reports objects of models that are not imported, such as run history, users and teams. */
 function leftOut(answers: readonly Answer[]): ImportFinding[] {
   const counts = new Map<string, number>();
   for (const { file, model } of answers)
@@ -200,7 +198,7 @@ function leftOut(answers: readonly Answer[]): ImportFinding[] {
   return [...counts].map(([file, count]) => ({
     effect: 'left',
     about: file,
-    message: `${count} objects of other kinds, such as runs that have ended, users or teams`,
+    message: `${count} objects of other kinds, such as finished runs, users or teams`,
   }));
 }
 
@@ -208,7 +206,7 @@ function needsSecret({ find, namespace }: Conversion, about: string, name: strin
   find({
     effect: 'missing',
     about,
-    message: `no answer has its secret: kubectl -n ${namespace} create secret generic ${name} --from-literal=${key}=…`,
+    message: `its secret is not in the input files; create it: kubectl -n ${namespace} create secret generic ${name} --from-literal=${key}=…`,
   });
 }
 

@@ -1,6 +1,5 @@
-/** Reads the fields of an answer, whatever is in them. */
+/** Reads the fields of a response object and tolerates values of any type. */
 
-/** Fields of one answer. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export const textOf = (fields: Fields, ...names: string[]): string | undefined => {
@@ -15,7 +14,7 @@ export const numberOf = (fields: Fields, name: string): number | undefined =>
 export const flagOf = (fields: Fields, name: string): boolean | undefined =>
   typeof fields[name] === 'boolean' ? fields[name] : undefined;
 
-/** A list, or a text with commas, as some of its columns are. */
+/** Accepts a list or a comma-separated string, which the source platform uses for some columns. */
 export const wordsOf = (fields: Fields, name: string): string[] => {
   const value = fields[name];
   const words = Array.isArray(value)
@@ -26,7 +25,7 @@ export const wordsOf = (fields: Fields, name: string): string[] => {
   return words.flatMap((word) => (typeof word === 'string' && word.trim() !== '' ? [word.trim()] : []));
 };
 
-/** A name as Kubernetes takes it. */
+/** Converts text to a valid Kubernetes name. */
 export const nameFrom = (text: string): string =>
   text
     .toLowerCase()
@@ -34,6 +33,5 @@ export const nameFrom = (text: string): string =>
     .replaceAll(/^[^a-z0-9]+|[^a-z0-9]+$/g, '')
     .slice(0, 200) || 'unnamed';
 
-/** An object without what is undefined. */
 export const known = (fields: Record<string, unknown>): Record<string, unknown> =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));

@@ -1,23 +1,23 @@
-/** The spec of a workspace from what the answers say of it, its variables, tasks, targets and remote data. */
+/** Builds a Workspace spec from the responses for a workspace and its variables, tasks, targets and remote data. */
 import type { Conversion } from './conversion.js';
 import { flagOf, known, nameFrom, numberOf, textOf, wordsOf, type Fields } from './fields.js';
 
-const PLACEHOLDER = '# The configuration was in none of the answers.\n';
+const PLACEHOLDER = '# The configuration was not in the imported files.\n';
 
-/** @param name as it is called here */
+/** @param name the workspace's Kubernetes name */
 export function workspaceSpec(conversion: Conversion, name: string, fields: Fields): Record<string, unknown> {
   const { serviceAccount, find } = conversion;
   const about = `workspace ${name}`;
   const wasLocked = flagOf(fields, 'is_locked') === true;
   const drift = flagOf(fields, 'drift_check_enabled');
   if (drift === true && textOf(fields, 'drift_check_time_zone') === undefined)
-    find({ effect: 'note', about, message: 'its drift window had no time zone: it is read as UTC here' });
+    find({ effect: 'note', about, message: 'its drift window had no time zone, so UTC is assumed' });
   if (wasLocked)
     find({ effect: 'note', about, message: `was locked: ${textOf(fields, 'lock_reason') ?? 'no reason'}` });
   if (flagOf(fields, 'auto_apply') === true)
-    find({ effect: 'note', about, message: 'applied by itself: set autoApply when you take planOnly off' });
+    find({ effect: 'note', about, message: 'had auto-apply enabled; set autoApply when you remove planOnly' });
   if (flagOf(fields, 'plan_only') === true)
-    find({ effect: 'note', about, message: 'applied nothing before, either: leave planOnly on' });
+    find({ effect: 'note', about, message: 'was already plan-only; keep planOnly set' });
   return {
     engine: 'terraform',
     terraformVersion: versionOf(conversion, about, fields),
@@ -26,7 +26,7 @@ export function workspaceSpec(conversion: Conversion, name: string, fields: Fiel
     variables: filled(variablesOf(conversion, name, fields)),
     serviceAccountName: serviceAccount,
     ...placeOf(conversion, about, fields),
-    // Without its configuration and its state an apply would take everything down, or make it again.
+    // Without the configuration and the state, an apply would destroy or recreate every resource.
     planOnly: true,
     outputsSharing: textOf(fields, 'outputs_sharing'),
     outputsAllowed: filled(
@@ -56,7 +56,7 @@ function configurationOf({ configurations, find }: Conversion, name: string): Re
     effect: 'missing',
     about: `workspace ${name}`,
     message:
-      'no answer has its configuration: give it with --configurations DIR, in a folder of its name, or as git or an archive. Nothing is applied until then',
+      'its configuration is not in the input files; pass --configurations DIR with a subdirectory named after the workspace, or use a git or archive source. Nothing is applied until then',
   });
   return { files: { 'main.tf': PLACEHOLDER } };
 }
@@ -68,7 +68,7 @@ function versionOf({ find }: Conversion, about: string, fields: Fields): string 
   find({
     effect: 'note',
     about,
-    message: `its version ${JSON.stringify(version)} is none that is exact: the newest is taken`,
+    message: `its version ${JSON.stringify(version)} is not an exact version, so the latest is used`,
   });
   return undefined;
 }
@@ -87,7 +87,7 @@ function placeOf({ find, jobImage }: Conversion, about: string, fields: Fields):
         find({
           effect: 'missing',
           about,
-          message: 'its pool of agents is in none of the answers: agentPool',
+          message: 'its agent pool is not in the input files; set agentPool',
         });
       return { executionMode: mode, agentPool: nameFrom(pool ?? 'pool') };
     }
@@ -96,7 +96,7 @@ function placeOf({ find, jobImage }: Conversion, about: string, fields: Fields):
         find({
           effect: 'missing',
           about,
-          message: 'an image with the engine and the runner is needed: --job-image',
+          message: 'an image with the engine and the runner is required; pass --job-image',
         });
       return { executionMode: mode, job: { image: jobImage ?? 'example.invalid/drover-runner' } };
     default:
@@ -116,7 +116,7 @@ function variablesOf(conversion: Conversion, name: string, workspace: Fields): R
         conversion.find({
           effect: 'missing',
           about: `workspace ${name}`,
-          message: `variable ${key} is sensitive: put its value into Secret ${secret}, key ${nameFrom(key)}`,
+          message: `variable ${key} is sensitive; store its value in Secret ${secret}, key ${nameFrom(key)}`,
         });
       return known({
         key,
@@ -142,13 +142,13 @@ function remoteDataOf(conversion: Conversion, name: string, workspace: Fields): 
       conversion.find({
         effect: 'left',
         about: `workspace ${name}`,
-        message: `remote data ${dataName} is of a workspace that is in none of the answers`,
+        message: `remote data ${dataName} comes from a workspace that is not in the input files`,
       });
       return [];
     });
 }
 
-/** One entry for each task, with all of its stages; the strictest level counts. */
+/** Returns one entry per task with all of its stages. The strictest enforcement level wins. */
 function runTasksOf(conversion: Conversion, about: string, workspace: Fields): Record<string, unknown>[] {
   const entries = new Map<string, { stages: string[]; level: string; enabled: boolean }>();
   for (const { fields } of conversion.of('workspaceTask')) {
@@ -158,7 +158,7 @@ function runTasksOf(conversion: Conversion, about: string, workspace: Fields): R
       conversion.find({
         effect: 'left',
         about,
-        message: 'it uses a run task that is in none of the answers',
+        message: 'it uses a run task that is not in the input files',
       });
       continue;
     }
@@ -168,7 +168,7 @@ function runTasksOf(conversion: Conversion, about: string, workspace: Fields): R
       conversion.find({
         effect: 'note',
         about,
-        message: `run task ${task} had a level for each stage: mandatory counts`,
+        message: `run task ${task} had different enforcement levels per stage; mandatory is used`,
       });
     entries.set(task, {
       stages: [...new Set([...(before?.stages ?? []), ...wordsOf(fields, 'stage')])],
@@ -198,7 +198,7 @@ function notificationsOf(
         conversion.find({
           effect: 'left',
           about,
-          message: 'it tells a target that is in none of the answers',
+          message: 'it notifies a target that is not in the input files',
         });
         return [];
       }
@@ -206,7 +206,7 @@ function notificationsOf(
     });
 }
 
-/** In minutes; at least a quarter of an hour. */
+/** Returns the interval in minutes, at least 15. */
 function intervalOf(fields: Fields): number | undefined {
   const minutes = numberOf(fields, 'drift_check_interval');
   return minutes === undefined ? undefined : Math.max(15, minutes);

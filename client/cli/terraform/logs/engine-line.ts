@@ -1,9 +1,11 @@
-/** A line of an engine's output as a person reads it. */
 import { isObject, parseJson } from '../../../../api/core/json.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 
-/** What a line says; undefined for one that says nothing to a person. Control characters never reach the terminal. */
+/**
+ * Formats a line of engine output for display, or returns undefined if it has nothing to show. Control characters never
+ * reach the terminal.
+ */
 export function engineLine(line: string, style: Style): string | undefined {
   const value = line.startsWith('{') ? parseJson(line) : undefined;
   if (!isObject(value)) return line.trim() === '' ? undefined : oneLine(line);

@@ -1,26 +1,26 @@
-/** Reads the logs of the operations of a run from where the last look has ended. */
+/** Reads the logs of a run's operations incrementally, continuing where the previous read ended. */
 import { OPERATIONS_PATH } from '../../../../api/terraform/operation.js';
 import { LOG_STREAMS, operationId, type LogStream } from '../../../../api/terraform/operation-terms.js';
 import { good, type ServerDesk } from '../server/ask.js';
 
-/** Lines of one stream of one operation. */
+/** Lines from one stream of one operation. */
 export interface LogPart {
-  /** `plan-1`, `apply`. */
+  /** For example `plan-1` or `apply`. */
   operation: string;
   stream: LogStream;
   lines: string[];
 }
 
-/** As often as a plan is made (T7.4). */
+/** The maximum number of plans per run (T7.4). */
 const MAX_PLANS = 3;
 
-/** Operations that a run may have, in their order. */
+/** The operations that a run can have, in order. */
 export const OPERATION_NAMES = [
   ...Array.from({ length: MAX_PLANS }, (_, index) => `plan-${index + 1}`),
   'apply',
 ] as const;
 
-/** A reader of the logs of a run, by its uid. */
+/** Creates a log reader for the run with the given uid. */
 export function createLogReader(
   desk: Pick<ServerDesk, 'ask'>,
   run: string,
@@ -41,7 +41,7 @@ export function createLogReader(
     if (answer.status === 404) return undefined;
     const { bytes } = good(answer);
     const all = Buffer.concat([rest, bytes]);
-    // A line, or a character, may be cut where the log ends for now.
+    // The log may currently end in the middle of a line or a character.
     const end = isEnd ? all.length : all.lastIndexOf(0x0a) + 1;
     tails.set(key, { offset: offset + bytes.length, rest: all.subarray(end) });
     const text = all.subarray(0, end).toString('utf8');
@@ -53,7 +53,7 @@ export function createLogReader(
       const parts: LogPart[] = [];
       for (const operation of operations) {
         const found = await Promise.all(LOG_STREAMS.map((stream) => readStream(operation, stream, isEnd)));
-        // There is no later plan without this one, but there may be an apply.
+        // If this plan is missing there is no later plan, but there may still be an apply.
         parts.push(...found.filter((part) => part !== undefined));
       }
       return parts;

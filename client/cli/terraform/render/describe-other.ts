@@ -4,7 +4,7 @@ import { describeAny } from '../../core/any-kind.js';
 import type { Style } from '../../core/render/style.js';
 import type { TfKind } from '../objects.js';
 
-/** An object of a kind that has conditions and nothing more: its columns and conditions. */
+/** Describes an object whose status has only conditions, by showing its columns and conditions. */
 export function describeOther(kind: TfKind, object: object, how: { style: Style; now: number }): string[] {
   const descriptor = TERRAFORM_KINDS.find((each) => each.kind === kind);
   return descriptor === undefined ? [] : describeAny(descriptor, object as KubeObject, how);

@@ -1,4 +1,4 @@
-/** A run for a person: where it is, what it would change, who has to act, what is in doubt, what to type next. */
+/** Describes a run: its phase, planned changes, required approvals, resources in doubt and suggested commands. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
@@ -10,15 +10,14 @@ import { changesOf, hasEnded, phaseOf, SHOWN_DIGITS, typeOf } from '../plan-summ
 import { waitingOf } from '../watch/transitions.js';
 import { personWaitOf } from '../watch/waits.js';
 
-/** How it is written. */
 export interface DescribeHow {
   style: Style;
   now: number;
-  /** A command line to type next. */
+  /** Formats a suggested command by prefixing the CLI's name. */
   say: (command: string) => string;
 }
 
-/** @param workspace its workspace; absent: it is not there any more */
+/** @param workspace the run's workspace, or undefined if it no longer exists */
 export function describeRun(run: TerraformRun, workspace: Workspace | undefined, how: DescribeHow): string[] {
   const { style, now } = how;
   return [
@@ -39,7 +38,7 @@ const section = (title: string, lines: readonly string[], style: Style): string[
 
 function headLines(run: TerraformRun, { style, now }: DescribeHow): string[] {
   const { metadata, spec, status } = run;
-  const partial = status?.partial === true ? '; a part of the plan was carried out, and its state saved' : '';
+  const partial = status?.partial === true ? '; the plan was partially applied and the state was saved' : '';
   return fieldLines(
     [
       ['Run', style.bold(oneLine(metadata.name))],
@@ -48,11 +47,11 @@ function headLines(run: TerraformRun, { style, now }: DescribeHow): string[] {
       ['Type', typeOf(run)],
       ['Phase', `${phaseOf(run)}${partial}`],
       ['Message', status?.message === undefined ? undefined : oneLine(status.message)],
-      ['Waits', waitingOf(run)],
-      ['Asked for by', status?.requester === undefined ? undefined : oneLine(status.requester)],
+      ['Waiting', waitingOf(run)],
+      ['Requested by', status?.requester === undefined ? undefined : oneLine(status.requester)],
       ['Description', spec.description === undefined ? undefined : oneLine(spec.description)],
-      ['Only', spec.targets?.map(oneLine).join(', ')],
-      ['Anew', spec.replace?.map(oneLine).join(', ')],
+      ['Targets', spec.targets?.map(oneLine).join(', ')],
+      ['Replace', spec.replace?.map(oneLine).join(', ')],
       ['Plan', changesOf(status)],
       [
         'Digest',
@@ -63,13 +62,13 @@ function headLines(run: TerraformRun, { style, now }: DescribeHow): string[] {
       ['Engine', status?.engineVersion === undefined ? undefined : oneLine(status.engineVersion)],
       ['Host', status?.host === undefined ? undefined : oneLine(status.host)],
       ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
-      ['Took', status?.startTime === undefined ? undefined : elapsed(status, now)],
+      ['Duration', status?.startTime === undefined ? undefined : elapsed(status, now)],
     ],
     style,
   );
 }
 
-/** Who has to approve, by when, and who has answered. */
+/** Shows the required approvers, the deadline and the reviews so far. */
 function approvalLines(run: TerraformRun, workspace: Workspace | undefined): string[] {
   const { status } = run;
   const answers = (status?.answers ?? []).map(({ user, at, answer, comment }) =>
@@ -78,11 +77,11 @@ function approvalLines(run: TerraformRun, workspace: Workspace | undefined): str
   if (status?.phase !== 'apply_pending') return answers;
   const { approvers, quorum = 1, excludeRequester } = workspace?.spec.approval ?? {};
   const named = [...(approvers?.users ?? []), ...(approvers?.groups ?? []).map((group) => `group ${group}`)];
-  const who = named.length === 0 ? 'whoever has the verb approve on the workspace' : named.join(', ');
+  const who = named.length === 0 ? 'any user with the approve verb on the workspace' : named.join(', ');
   return [
-    oneLine(`needs ${quorum} of: ${who}${excludeRequester === true ? '; not who asked for the run' : ''}`),
-    ...(status.approveBy === undefined ? [] : [`until ${oneLine(status.approveBy)}, else it is cancelled`]),
-    ...(status.acknowledge ?? []).map(({ word, why }) => oneLine(`has to acknowledge ${word}: ${why}`)),
+    oneLine(`needs ${quorum} of: ${who}${excludeRequester === true ? '; excluding the requester' : ''}`),
+    ...(status.approveBy === undefined ? [] : [`the run is canceled unless approved by ${oneLine(status.approveBy)}`]),
+    ...(status.acknowledge ?? []).map(({ word, why }) => oneLine(`must acknowledge ${word}: ${why}`)),
     ...answers,
   ];
 }
@@ -94,7 +93,7 @@ function taskLines({ status }: TerraformRun): string[] {
       stage,
       enforcementLevel,
       result,
-      oneLine(overrideBy === undefined ? (message ?? '') : `let through by ${overrideBy}; ${message ?? ''}`),
+      oneLine(overrideBy === undefined ? (message ?? '') : `overridden by ${overrideBy}; ${message ?? ''}`),
     ],
   );
   return rows.length === 0 ? [] : table(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
@@ -120,18 +119,18 @@ const doubtLines = ({ status }: TerraformRun, style: Style): string[] =>
     ),
   );
 
-/** What starts after it. */
+/** Renders the triggers that fire after the run. */
 export function triggerLines({ status }: Pick<TerraformRun, 'status'>): string[] {
   const rows = (status?.triggers ?? []).map((trigger) => [
     oneLine(trigger.name),
     oneLine(trigger.target),
-    trigger.temporarilyDisabled === true ? `${trigger.status}, switched off` : trigger.status,
+    trigger.temporarilyDisabled === true ? `${trigger.status}, disabled` : trigger.status,
     oneLine(trigger.targetRun ?? trigger.errorMessage ?? trigger.disabledBy ?? ''),
   ]);
   return rows.length === 0 ? [] : table(['TRIGGER', 'TARGET', 'STATUS', ''], rows);
 }
 
-/** Who was told of it. */
+/** Renders the run's notification deliveries. */
 export function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: number): string[] {
   const rows = (status?.notifications ?? []).map((delivery) => [
     oneLine(delivery.name),
@@ -148,7 +147,7 @@ export function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: num
 const outputLines = ({ status }: TerraformRun): string[] =>
   Object.entries(status?.outputs ?? {}).map(([name, value]) => oneLine(`${name} = ${value}`));
 
-/** Commands that fit where it is. */
+/** Suggests commands for the run's current phase. */
 function nextLines(run: TerraformRun, { say }: DescribeHow): string[] {
   const { metadata, spec, status } = run;
   const wait = personWaitOf(run);

@@ -1,4 +1,4 @@
-/** A workspace for a person: its state, who holds it since when, what runs and waits, what is in doubt. */
+/** Describes a workspace: its state, its lock holder, its active and waiting runs, and the resources in doubt. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
@@ -11,7 +11,7 @@ import type { DescribeHow } from './describe-run.js';
 
 const MAX_RUNS = 10;
 
-/** @param runs its runs, the newest first */
+/** @param runs the workspace's runs, newest first */
 export function describeWorkspace(
   workspace: Workspace,
   runs: readonly TerraformRun[],
@@ -64,12 +64,12 @@ function headLines(
       [
         'Ready',
         ready === undefined
-          ? 'not looked at yet'
+          ? 'not reconciled yet'
           : oneLine(`${ready.status} ${ready.reason}: ${ready.message}`),
       ],
       ['State', status?.state],
       ['Held by', heldBy(workspace, runs, now)],
-      ['Locked', spec.locked === true ? oneLine(spec.lockReason ?? 'no reason was given') : undefined],
+      ['Locked', spec.locked === true ? oneLine(spec.lockReason ?? 'no reason given') : undefined],
       [
         'Version',
         state === undefined
@@ -78,7 +78,7 @@ function headLines(
       ],
       [
         'Applies',
-        spec.planOnly === true ? 'never' : spec.autoApply === true ? 'by itself' : 'after an approval',
+        spec.planOnly === true ? 'never' : spec.autoApply === true ? 'automatically' : 'after approval',
       ],
       ['Waiting', status?.waitingRuns === undefined ? undefined : `${status.waitingRuns} runs`],
       ['Drift', driftOf(workspace, now)],
@@ -88,7 +88,7 @@ function headLines(
   );
 }
 
-/** Runs hold it by their uid, which says nothing to a person. */
+/** The lock identifies a run by uid, so this looks up the run's name. */
 function heldBy({ status }: Workspace, runs: readonly TerraformRun[], now: number): string | undefined {
   const { lock } = status ?? {};
   if (lock === undefined) return undefined;
