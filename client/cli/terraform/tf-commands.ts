@@ -16,23 +16,23 @@ import { addTfStop } from './commands/stop.js';
 import { addTfTest } from './commands/test.js';
 import { addTfWatch } from './commands/watch.js';
 
-/** `drover tf …`: everything about Terraform runs. */
+/** `drover tf …`: all commands for Terraform runs. */
 export function addTf(program: Command, perform: Perform): void {
   const tf = program
     .command('tf')
-    .summary('runs of Terraform and OpenTofu: plan, approve, apply, state')
+    .summary('manage Terraform and OpenTofu runs: plan, approve, apply, state')
     .description(
-      'Runs of Terraform and OpenTofu in workspaces: plan, gates, approval, apply, and the states that come of it. Names are those of objects in the namespace.',
+      'Manage Terraform and OpenTofu runs in workspaces: plans, run tasks, approvals, applies and the resulting state. Names refer to objects in the current namespace.',
     );
   tf.commandsGroup('Runs:');
   for (const add of [addTfRun, addTfWatch, addTfAnswer, addTfOverride, addTfStop]) add(tf, perform);
-  tf.commandsGroup('Looking:');
+  tf.commandsGroup('Inspect:');
   for (const add of [addTfGet, addTfDescribe, addTfLogs, addTfAround]) add(tf, perform);
   tf.commandsGroup('Workspaces:');
   for (const add of [addTfLock, addTfState, addTfAdopt, addTfEnv, addTfTest, addTfImport]) add(tf, perform);
   addExamples(tf, [
-    ['tf run network', 'plan a workspace, and wait for the approval'],
-    ['tf approve network-x7k2p --watch', 'approve the plan of a run, and follow the apply'],
-    ['tf describe network-x7k2p', 'who holds it, who must act, what to type next'],
+    ['tf run network', 'plan a workspace and wait for approval'],
+    ['tf approve network-x7k2p --watch', 'approve the plan of a run and watch the apply'],
+    ['tf describe network-x7k2p', 'show the status of a run, who must act, and what to do next'],
   ]);
 }

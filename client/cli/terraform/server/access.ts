@@ -1,4 +1,4 @@
-/** Where `drover-server` is, and a token of the person for it. */
+/** Finds `drover-server` and obtains a token that authenticates the user to it. */
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { SERVER_AUDIENCE } from '../../../../api/terraform/run-pin.js';
@@ -7,33 +7,35 @@ import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 
-/** Options of every command that asks the server. */
+/** Options shared by all commands that call the server. */
 export interface ServerOptions {
-  /** URL. */
+  /** The server's URL. */
   server?: string;
-  /** File of certificates to trust. */
+  /** Path to a file of CA certificates. */
   serverCa?: string;
-  /** `NAME` or `NAMESPACE/NAME` of a ServiceAccount that speaks for the person. */
+  /** `NAME` or `NAMESPACE/NAME` of the ServiceAccount to authenticate as. */
   account?: string;
-  /** File of a token for the server. */
+  /** Path to a file that contains a token for the server. */
   tokenFile?: string;
 }
 
-/** A server, and who asks it. */
+/** The server's address and the user's credentials. */
 export interface ServerAccess {
   url: string;
-  /** Certificates to trust, as PEM; absent: those of the system. */
+  /** CA certificates in PEM format. If absent, the system's CAs are used. */
   ca?: string;
   token: string;
-  /** When the token ends; absent: not known. */
+  /** When the token expires, if known. */
   expiresAt?: string;
-  /** Whose it is, for messages. */
+  /** Describes the token's owner in messages. */
   whose: string;
 }
 
-/** Namespace and name of what says where the server of an installation is: a ConfigMap with `url` and perhaps `ca.crt`. */
+/** The ConfigMap that publishes the server's address: `url` and optionally `ca.crt`. */
 const INSTALLATION = { namespace: 'drover-system', name: 'drover-server' };
-/** Account of people in the embedded default, where whoever has the data dir may do everything. */
+/**
+ * The default ServiceAccount in the local environment, where anyone with access to the data dir has full permissions.
+ */
 const EMBEDDED_ACCOUNT = 'drover-system/drover-person';
 const TOKEN_SECONDS = 3600;
 
@@ -43,9 +45,9 @@ interface ConfigMap {
 }
 
 /**
- * Finds the server and gets a token for it.
+ * Finds the server and obtains a token for it.
  *
- * @throws CliError that says what to give
+ * @throws CliError that names the missing option
  */
 export async function openServer(
   context: CommandContext,
@@ -70,8 +72,8 @@ async function placeOf(
   if (cluster.embedded !== undefined) {
     const url = cluster.embedded.endpoints.server ?? undefined;
     if (url !== undefined) return { url };
-    throw new CliError('no drover-server runs in this data dir', {
-      hints: ['bring it up with "drover up", which leaves alone what runs'],
+    throw new CliError('drover-server is not running in this data dir', {
+      hints: ['start it with "drover up", which does not restart running components'],
     });
   }
   const said = await cluster.kube
@@ -82,15 +84,18 @@ async function placeOf(
     });
   const { url, 'ca.crt': installed } = said?.data ?? {};
   if (url !== undefined) return { url, ...(installed !== undefined && { ca: installed }), ...ca };
-  throw new CliError('it is not known where drover-server is', {
+  throw new CliError('cannot determine the address of drover-server', {
     hints: [
-      'give it with --server URL (or DROVER_IAC_SERVER_URL), and --server-ca FILE where its certificate needs one',
-      `or keep it in ConfigMap ${INSTALLATION.namespace}/${INSTALLATION.name}, keys "url" and "ca.crt", for everybody to read`,
+      'pass --server URL (or set DROVER_IAC_SERVER_URL), and --server-ca FILE if it uses a private CA',
+      `or publish it for all users in ConfigMap ${INSTALLATION.namespace}/${INSTALLATION.name}, keys "url" and "ca.crt"`,
     ],
   });
 }
 
-/** A token for the server: one that was given, else one of a ServiceAccount that the person may make tokens of. */
+/**
+ * Uses the token file if given. Otherwise requests a token for a ServiceAccount, which the user must be permitted to
+ * do.
+ */
 async function tokenOf(
   { environment, program }: CommandContext,
   cluster: Cluster,
@@ -98,17 +103,17 @@ async function tokenOf(
 ): Promise<Pick<ServerAccess, 'token' | 'expiresAt' | 'whose'>> {
   if (options.tokenFile !== undefined) {
     const token = (await readText(options.tokenFile, '--token-file')).trim();
-    return { token, whose: `the token of ${options.tokenFile}` };
+    return { token, whose: `the token in ${options.tokenFile}` };
   }
   const account =
     options.account ??
     (environment.env.DROVER_TF_ACCOUNT || undefined) ??
     ((cluster.embedded?.endpoints.server ?? null) === null ? undefined : EMBEDDED_ACCOUNT);
   if (account === undefined) {
-    throw new CliError('drover-server is asked with a token that is for it alone', {
+    throw new CliError('drover-server requires a token issued specifically for it', {
       hints: [
-        `give a ServiceAccount that speaks for you: --account [NAMESPACE/]NAME (or DROVER_TF_ACCOUNT); ${program} asks the cluster for a token of it`,
-        'or a file with a token of audience drover-server: --token-file FILE',
+        `pass a ServiceAccount with --account [NAMESPACE/]NAME (or DROVER_TF_ACCOUNT); ${program} requests a token for it from the cluster`,
+        'or pass --token-file FILE with a token that has audience drover-server',
       ],
     });
   }
@@ -135,11 +140,11 @@ async function accountToken(
       if (!(error instanceof KubeError) || ![403, 404].includes(error.code)) throw error;
       throw new CliError(
         error.code === 404
-          ? `there is no ServiceAccount "${name}" in namespace ${namespace}`
-          : `you may not make a token of ServiceAccount ${namespace}/${name}: ${error.message}`,
+          ? `ServiceAccount "${name}" not found in namespace ${namespace}`
+          : `you are not allowed to create a token for ServiceAccount ${namespace}/${name}: ${error.message}`,
         {
           hints: [
-            `make one: kubectl -n ${namespace} create serviceaccount ${name}; grant it, in API group iac.drover.dev: get and update on workspaces/state, unlock on workspaces, get on terraformruns/log`,
+            `create one: kubectl -n ${namespace} create serviceaccount ${name}; then grant it these verbs in API group iac.drover.dev: get and update on workspaces/state, unlock on workspaces, get on terraformruns/log`,
           ],
           cause: error,
         },
@@ -157,6 +162,6 @@ async function readText(path: string, option: string): Promise<string> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {
-    throw new CliError(`${option} ${path} cannot be read: ${errorMessage(error)}`, { cause: error });
+    throw new CliError(`cannot read ${option} ${path}: ${errorMessage(error)}`, { cause: error });
   }
 }

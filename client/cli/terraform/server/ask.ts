@@ -1,21 +1,21 @@
-/** What people ask `drover-server`: states, locks and logs. */
+/** The CLI's HTTP client for `drover-server`, used for states, locks and logs. */
 import { createHash } from 'node:crypto';
 import { Agent, fetch } from 'undici';
 import { isObject, parseJson } from '../../../../api/core/json.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ServerAccess } from './access.js';
 
-/** An answer, whatever it says. */
+/** A response with any status code. */
 export interface ServerAnswer {
   status: number;
   bytes: Buffer;
-  /** Of JSON; empty for all else. */
+  /** The parsed JSON body. Empty if the body is not a JSON object. */
   body: Record<string, unknown>;
 }
 
-/** Requests of one person. */
+/** Sends requests with one user's credentials. */
 export interface ServerDesk {
-  /** @throws CliError when nobody answers, or the token or its rights do not do */
+  /** @throws CliError if the server is unreachable, fails, or rejects the token or its permissions */
   ask(method: string, path: string, body?: { json: unknown } | { bytes: Buffer }): Promise<ServerAnswer>;
   close(): Promise<void>;
 }
@@ -23,7 +23,7 @@ export interface ServerDesk {
 const TIMEOUT_MS = 120_000;
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 
-/** Opens it. @throws CliError where the address would show the token to the network */
+/** @throws CliError if the URL would send the token over the network unencrypted */
 export function openDesk({ url, ca, token, whose }: ServerAccess): ServerDesk {
   const base = addressOf(url);
   const agent = new Agent({ connect: { ...(ca !== undefined && { ca }) } });
@@ -43,11 +43,11 @@ export function openDesk({ url, ca, token, whose }: ServerAccess): ServerDesk {
       const value = parseJson(bytes.toString('utf8'));
       const answer = { status: response.status, bytes, body: isObject(value) ? value : {} };
       if (answer.status === 401 || answer.status === 403 || answer.status >= 500)
-        throw new CliError(`drover-server refuses (${answer.status}): ${messageOf(answer)}`, {
+        throw new CliError(`request to drover-server failed (${answer.status}): ${messageOf(answer)}`, {
           hints:
             answer.status >= 500
-              ? ['it is asked again by the same command; its log says more']
-              : [`asked with ${whose}; see "People" under "Operating drover-server" in the Drover manual`],
+              ? ['run the command again to retry; see the drover-server log for details']
+              : [`the request used ${whose}; see "People" under "Operating drover-server" in the Drover manual`],
         });
       return answer;
     },
@@ -55,29 +55,29 @@ export function openDesk({ url, ca, token, whose }: ServerAccess): ServerDesk {
   };
 }
 
-/** What an answer says that is no good one. */
+/** Extracts the error message from a failed response. */
 export function messageOf({ status, body }: ServerAnswer): string {
   const { error } = body;
-  return isObject(error) && typeof error.message === 'string' ? error.message : `it answered ${status}`;
+  return isObject(error) && typeof error.message === 'string' ? error.message : `HTTP status ${status}`;
 }
 
-/** A good answer. @throws CliError with what the server says */
+/** Returns the response if it succeeded. @throws CliError with the server's error message */
 export function good(answer: ServerAnswer): ServerAnswer {
   if (answer.status < 300) return answer;
-  throw new CliError(`drover-server refuses: ${messageOf(answer)}`);
+  throw new CliError(`drover-server rejected the request: ${messageOf(answer)}`);
 }
 
 function addressOf(url: string): URL {
   const base = URL.canParse(url) ? new URL(url) : undefined;
   const isSafe = base?.protocol === 'https:' || (base?.protocol === 'http:' && LOOPBACK.test(base.hostname));
   if (base !== undefined && isSafe) return base;
-  throw new CliError(`${url} is no address of a server: https, or http on loopback, as a token passes`);
+  throw new CliError(`invalid server address ${url}: requests contain a token, so use https, or http on loopback only`);
 }
 
 function headersOf(body: { json: unknown } | { bytes: Buffer } | undefined): Record<string, string> {
   if (body === undefined) return {};
   if ('json' in body) return { 'content-type': 'application/json' };
-  // As engines send it.
+  // These are the headers that engines send.
   return {
     'content-type': 'application/json',
     'content-md5': createHash('md5').update(body.bytes).digest('base64'),
@@ -86,10 +86,10 @@ function headersOf(body: { json: unknown } | { bytes: Buffer } | undefined): Rec
 
 function unreachable(url: string, error: unknown): CliError {
   const { cause, message } = error as Error & { cause?: { message?: string } };
-  return new CliError(`drover-server at ${url} does not answer: ${cause?.message ?? message}`, {
+  return new CliError(`cannot reach drover-server at ${url}: ${cause?.message ?? message}`, {
     hints: [
-      'is it up? "drover status" says; in a cluster: kubectl -n drover-system get pods',
-      'a Service of the cluster is reached by: kubectl -n drover-system port-forward service/drover-server 8444, and --server https://127.0.0.1:8444',
+      'check that it is running: "drover status", or in a cluster: kubectl -n drover-system get pods',
+      'to reach its Service from outside the cluster, run kubectl -n drover-system port-forward service/drover-server 8444 and pass --server https://127.0.0.1:8444',
     ],
     cause: error,
   });

@@ -1,11 +1,11 @@
-/** States of one workspace, as the server keeps them, for a person. */
+/** The CLI's client for the state versions that the server stores for one workspace. */
 import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import { STATES_PATH, type SlotView } from '../../../../api/terraform/run-pin.js';
 import { CliError } from '../../core/cli-error.js';
 import { good, messageOf, type ServerDesk } from '../server/ask.js';
 
-/** A version as the server lists it. */
+/** A state version as listed by the server. */
 export interface StateVersion {
   version: number;
   kind: string;
@@ -20,22 +20,21 @@ export interface StateVersion {
   rollbackOf?: number;
 }
 
-/** What is done with the states of a workspace. */
 export interface StateDesk {
   slot(): Promise<SlotView>;
-  /** The newest first. */
+  /** Lists the versions, newest first. */
   versions(): Promise<StateVersion[]>;
-  /** Bytes of the newest state, or of a version; none where there is no state. */
+  /** Returns the latest state or the given version. The buffer is empty if there is no state. */
   read(version?: number): Promise<Buffer>;
-  /** Does something under the lock of the workspace, and gives it back whatever comes. */
+  /** Runs `work` while holding the workspace lock, and always releases the lock afterward. */
   locked<T>(operation: string, work: (lock: string) => Promise<T>): Promise<T>;
   store(lock: string, bytes: Buffer): Promise<void>;
   rollBack(lock: string, version: number): Promise<StateVersion>;
-  /** @param id absent: whatever lock is there, unless it is a run's */
+  /** @param id if absent, removes any lock that is not held by a run */
   unlock(id: string | undefined): Promise<void>;
 }
 
-/** @param uid of the workspace */
+/** @param uid the workspace's uid */
 export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): StateDesk {
   const path = `${STATES_PATH}/${uid}`;
   const unlock = async (id: string | undefined): Promise<void> => {
@@ -69,8 +68,8 @@ export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): Sta
       if (taken.status === 423) {
         const { Who, Created, Operation, Info } = taken.body;
         throw new CliError(
-          `the state is held by ${[Who, Operation, Info].filter((word) => word !== '' && word !== undefined).join(', ')} since ${String(Created)}`,
-          { hints: ['wait for it, or take off the lock of an engine that died: tf state unlock'] },
+          `the state has been locked by ${[Who, Operation, Info].filter((word) => word !== '' && word !== undefined).join(', ')} since ${String(Created)}`,
+          { hints: ['wait for the lock, or remove it if the engine has crashed: tf state unlock'] },
         );
       }
       good(taken);

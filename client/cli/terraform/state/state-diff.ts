@@ -1,16 +1,16 @@
-/** What differs between two states, without the values: they may be secrets. */
+/** Compares two states without exposing their values, which may be secrets. */
 import { isObject, parseJson } from '../../../../api/core/json.js';
 
-/** What happened to one resource or output. */
+/** A change to one resource or output. */
 export interface StateChange {
   kind: 'added' | 'removed' | 'changed';
-  /** Address of a resource, or `output.NAME`. */
+  /** A resource address, or `output.NAME`. */
   address: string;
-  /** Attributes that differ. */
+  /** The names of the attributes that differ. */
   attributes?: string[];
 }
 
-/** @returns undefined where one of them is no state */
+/** @returns undefined if either input is not a valid state */
 export function diffStates(before: string, after: string): StateChange[] | undefined {
   const [old, young] = [partsOf(before), partsOf(after)];
   if (old === undefined || young === undefined) return undefined;
@@ -26,7 +26,7 @@ export function diffStates(before: string, after: string): StateChange[] | undef
   });
 }
 
-/** Attributes of each instance and output, by address. An empty text is a state of nothing. */
+/** Returns the attributes of each instance and output by address. Empty text counts as an empty state. */
 function partsOf(text: string): Map<string, Record<string, unknown>> | undefined {
   const parts = new Map<string, Record<string, unknown>>();
   if (text.trim() === '') return parts;

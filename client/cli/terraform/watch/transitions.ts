@@ -1,10 +1,10 @@
-/** What changed between two states of a run, a line each. */
+/** Formats the changes between two versions of a run, one line per change. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { conditionOf, phaseOf, planSummaryOf } from '../plan-summary.js';
 
-/** Lines of what is new; all of it where there was nothing before. */
+/** Returns a line for each change, or for the whole status if there is no previous version. */
 export function transitionLines(
   before: TerraformRun | undefined,
   after: TerraformRun,
@@ -24,7 +24,7 @@ export function transitionLines(
   lines.push(...triggerLines(before, after));
   const waiting = waitingOf(after);
   if (waiting !== undefined && waiting !== (before === undefined ? undefined : waitingOf(before)))
-    lines.push(`  ${style.warn(`waits: ${waiting}`)}`);
+    lines.push(`${style.warn(`waiting: ${waiting}`)}`);
   return lines;
 }
 
@@ -89,7 +89,7 @@ function triggerLines(before: TerraformRun | undefined, after: TerraformRun): st
     });
 }
 
-/** What a run waits for, where it goes on only when somebody or something else acts. */
+/** Describes what a run is blocked on, if it cannot continue until a user or another component acts. */
 export function waitingOf(run: TerraformRun): string | undefined {
   const progressing = conditionOf(run, 'Progressing');
   if (progressing?.status !== 'False' || run.status?.completionTime !== undefined) return undefined;

@@ -1,16 +1,15 @@
-/** Whether a run waits for a person, and what that person types. */
+/** Determines whether a run needs user action and which commands would unblock it. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { conditionOf, hasEnded, SHOWN_DIGITS } from '../plan-summary.js';
 
-/** A person who is waited for. */
 export interface PersonWait {
-  /** What for, in a few words. */
+  /** A short description of why the run is waiting. */
   what: string;
-  /** Commands that end the wait; without the name of the program. */
+  /** Commands that unblock the run, without the CLI's name. */
   next: string[];
 }
 
-/** What a person has to do for a run to go on; undefined where it goes on by itself, or has ended. */
+/** Returns undefined if the run can continue without the user or has finished. */
 export function personWaitOf(run: TerraformRun): PersonWait | undefined {
   const { metadata, spec } = run;
   const { name } = metadata;
@@ -23,29 +22,29 @@ export function personWaitOf(run: TerraformRun): PersonWait | undefined {
       const task = failedTaskOf(run) ?? 'TASK';
       return {
         what: `task ${task} did not pass`,
-        next: [`tf override ${name} ${task} --comment "why it may go on"`, `tf cancel ${name}`],
+        next: [`tf override ${name} ${task} --comment "why it may continue"`, `tf cancel ${name}`],
       };
     }
     case 'HostSilent':
       return {
-        what: 'the host of its engine does not answer',
-        next: [`tf describe ${name}`, `tf release ${name} --reason "the host is gone for good"`],
+        what: 'its engine\'s host is not responding',
+        next: [`tf describe ${name}`, `tf release ${name} --reason "the host is permanently gone"`],
       };
     case 'Stuck':
       return {
-        what: 'its engine was told to stop and does not',
+        what: 'its engine was interrupted but has not stopped',
         next: [`tf kill ${name} --reason "why"`],
       };
     case 'CancelNeedsInterrupt':
       return {
-        what: 'it is to be cancelled, and applies',
+        what: 'cancellation was requested, but the apply is in progress',
         next: [`tf cancel ${name} --interrupt`],
       };
     case 'Locked':
       return { what: 'its workspace is locked', next: [`tf unlock ${spec.workspaceRef.name}`] };
     case 'NeedsReconcile':
       return {
-        what: 'an apply of unknown end has to be settled first',
+        what: 'an apply with an unknown outcome must be settled first',
         next: [`tf describe workspace/${spec.workspaceRef.name}`],
       };
     default:
@@ -57,7 +56,7 @@ function approvalOf({ metadata, status }: TerraformRun): PersonWait {
   const digest = status?.planDigest?.slice(0, SHOWN_DIGITS);
   const acks = (status?.acknowledge ?? []).map(({ word }) => word);
   return {
-    what: 'its plan waits for an approval',
+    what: 'its plan needs approval',
     next: [
       `tf approve ${metadata.name}${digest === undefined ? '' : ` --digest ${digest}`}${acks.length === 0 ? '' : ` --ack ${acks.join(',')}`}`,
       `tf reject ${metadata.name} --comment "why"`,
@@ -65,7 +64,7 @@ function approvalOf({ metadata, status }: TerraformRun): PersonWait {
   };
 }
 
-/** A mandatory task that did not pass. */
+/** Returns the name of a mandatory task that did not pass. */
 function failedTaskOf({ status }: TerraformRun): string | undefined {
   const bad = ['failed', 'error', 'timeout', 'unreachable'];
   return status?.taskResults?.find(

@@ -12,20 +12,19 @@ import { hasEnded } from '../plan-summary.js';
 import { transitionLines } from './transitions.js';
 import { personWaitOf } from './waits.js';
 
-/** How a run is watched. */
 export interface WatchOptions {
   output?: OutputFormat;
-  /** Whether it is watched on while it waits for a person. */
+  /** Whether to keep watching while the run waits for user action. */
   throughWaits?: boolean;
 }
 
-/** A run that waits for a person is looked at once more: it may be about to go on by itself. */
+/** How long to keep watching a run that needs user action, in case it is about to continue on its own. */
 const SETTLE_MS = 1500;
 
 /**
- * Tells what a run does, a line for every change, until it ends or waits for a person. Ctrl-C leaves the run alone.
+ * Prints a line for every change to a run until it finishes or needs user action. Ctrl-C does not affect the run.
  *
- * @returns 0, 1, 2 for a run that ended well, failed, was cancelled; 5: it waits for a person; 130 after Ctrl-C
+ * @returns 0 if the run succeeded, 1 if it failed, 2 if it was canceled, 5 if it needs user action, 130 after Ctrl-C
  */
 export async function watchRun(
   context: CommandContext,
@@ -63,7 +62,7 @@ export async function watchRun(
     interrupt.dispose();
   }
   if (interrupt.interrupted() || last === undefined) {
-    terminal.note(`detached; the run goes on. To look again: ${context.say(`tf watch ${key.name}`)}`);
+    terminal.note(`detached; the run continues. To watch it again: ${context.say(`tf watch ${key.name}`)}`);
     return EXIT.interrupted;
   }
   if (output !== undefined) await printValue(terminal, withoutManagedFields(last), output);
@@ -73,13 +72,13 @@ export async function watchRun(
 function tellEnd(context: CommandContext, run: TerraformRun): number {
   const wait = personWaitOf(run);
   if (wait !== undefined) {
-    context.terminal.note(`the run waits for a person: ${wait.what}`);
+    context.terminal.note(`the run needs user action: ${wait.what}`);
     for (const next of wait.next) context.terminal.note(`next: ${context.say(next)}`);
     return EXIT.waits;
   }
   const { phase } = run.status ?? {};
   if (phase === 'apply_unknown')
-    context.terminal.note(`what may or may not exist: ${context.say(`tf describe ${run.metadata.name}`)}`);
+    context.terminal.note(`to list the resources in doubt: ${context.say(`tf describe ${run.metadata.name}`)}`);
   return exitCodeOf(phase);
 }
 

@@ -21,7 +21,7 @@ export interface AdoptOptions extends ServerOptions {
 
 const UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** Copies the newest state of a former workspace, byte by byte, into one that has none (T9.6). */
+/** Copies the latest state of a former workspace, byte for byte, into a workspace that has no state (T9.6). */
 export async function adopt(context: CommandContext, text: string, options: AdoptOptions): Promise<number> {
   const { name } = tfNameOf(text, ['Workspace']);
   const cluster = await context.openCluster();
@@ -35,19 +35,19 @@ export async function adopt(context: CommandContext, text: string, options: Adop
     const { state, held } = await former.slot();
     if (held !== undefined && held.kind !== 'recovery' && options.force !== true)
       throw new CliError(
-        `the former state may still change: ${held.kind} ${oneLine(held.holder)} holds it since ${held.since}`,
+        `the former state may still change: locked by ${held.kind} ${oneLine(held.holder)} since ${held.since}`,
         {
-          hints: ['wait for its end; if it is gone for good, add --force'],
+          hints: ['wait for the holder to finish, or add --force if it is permanently gone'],
         },
       );
     if (state === undefined)
-      throw new CliError(`workspace ${from} has left no state`, {
+      throw new CliError(`former workspace ${from} has no state`, {
         hints: [`start without one: ${context.say(`tf resolve ${name} --reason "what was found"`)}`],
       });
     await confirmIntent(
       context.terminal,
       {
-        question: `Take this state over into workspace ${name}?`,
+        question: `Adopt this state into workspace ${name}?`,
         facts: [
           ['cluster', `${cluster.context} (${kube.server})`],
           ['namespace', namespace],
@@ -56,21 +56,21 @@ export async function adopt(context: CommandContext, text: string, options: Adop
         ],
         warnings: [
           ...(state.serial < (workspace.status?.stateVersion?.serial ?? 0)
-            ? ['the status of the workspace has seen a newer state than this one']
+            ? ['the workspace status records a newer state than this one']
             : []),
           ...(held === undefined
             ? []
-            : ['its last apply may have made things that this state lacks: read the next plan with care']),
+            : ['its last apply may have created resources that are not in this state; review the next plan carefully']),
           ...(options.from === undefined
             ? []
-            : ['if that workspace still exists, two will manage the same resources']),
+            : ['if that workspace still exists, both workspaces will manage the same resources']),
         ],
       },
       options.yes === true,
     );
     const bytes = await former.read(state.version);
     await own.locked('adopt', (lock) => own.store(lock, bytes));
-    context.terminal.note(`workspace ${namespace}/${name} has the state of ${from}`);
+    context.terminal.note(`workspace ${namespace}/${name} adopted the state of ${from}`);
     await announce(cluster, name, from);
     return EXIT.ok;
   } finally {
@@ -85,21 +85,21 @@ function sourceOf(
 ): string {
   if (state !== undefined)
     throw new CliError(
-      `workspace "${name}" has a state already: serial ${state.serial}, ${state.resourceCount} resources`,
+      `workspace "${name}" already has a state: serial ${state.serial}, ${state.resourceCount} resources`,
     );
   if (held !== undefined)
     throw new CliError(
-      `workspace "${name}" is held by ${held.kind} ${oneLine(held.holder)} since ${held.since}`,
+      `workspace "${name}" has been locked by ${held.kind} ${oneLine(held.holder)} since ${held.since}`,
     );
   if (from === undefined)
-    throw new CliError(`no former workspace "${name}" has left resources`, {
-      hints: ['name one that was called otherwise by its uid: --from UID'],
+    throw new CliError(`no former workspace named "${name}" left any resources behind`, {
+      hints: ['to adopt from a workspace with a different name, pass its uid: --from UID'],
     });
   if (!UID.test(from)) throw new CliError(`--from is "${from}"; it must be the metadata.uid of a workspace`);
   return from;
 }
 
-/** Records who did it, and lets runs that wait go on at once. Without this they do at the workspace's next look. */
+/** Records who adopted the state and unblocks waiting runs immediately instead of at the workspace's next reconcile. */
 async function announce({ kube, namespace }: Cluster, name: string, from: string): Promise<void> {
   await kube.patch(
     tfKey('Workspace', namespace, name),

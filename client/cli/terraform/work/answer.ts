@@ -17,10 +17,10 @@ export interface AnswerOptions {
   yes?: boolean;
 }
 
-/** Resources that are shown before somebody answers. */
+/** The maximum number of resources listed in the confirmation prompt. */
 const MAX_SHOWN = 20;
 
-/** Answers the plan of a run. */
+/** Approves or rejects the plan of a run. */
 export async function give(
   context: CommandContext,
   answer: 'approve' | 'reject',
@@ -28,7 +28,7 @@ export async function give(
   options: AnswerOptions,
 ): Promise<number> {
   if (options.digest !== undefined && !/^[0-9a-f]{12,64}$/.test(options.digest))
-    throw usageError(`--digest ${options.digest}: at least the first 12 digits of a digest, in lower case`);
+    throw usageError(`--digest ${options.digest}: expected at least the first 12 digits of a digest, in lower case`);
   const { name } = tfNameOf(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
@@ -41,7 +41,7 @@ export async function give(
       kind: 'TerraformRun',
       name,
       verb: answer,
-      // Of the plan that was shown, whole: nothing else is answered.
+      // Send the full digest of the plan that was shown, so that the review cannot apply to another plan.
       text: [
         digest,
         ...(options.ack === undefined ? [] : [`ack=${options.ack}`]),
@@ -54,10 +54,10 @@ export async function give(
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}, asked for by ${oneLine(run.status?.requester ?? 'somebody')}`],
+          ['run', `${name}, ${phaseOf(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`],
           ['plan', planSummaryOf(run.status) ?? 'none'],
           ...changesShown(run).map((line) => ['', line] as const),
-          ['approved so far', approvalsOf(run)],
+          ['approved by', approvalsOf(run)],
         ],
         warnings: warningsOf(run, answer),
       },
@@ -72,21 +72,21 @@ export async function give(
   return EXIT.ok;
 }
 
-/** The digest of the plan that waits. @throws CliError where none waits, or it is another one */
+/** Returns the digest of the pending plan. @throws CliError if no plan is pending or its digest differs */
 function digestOf(context: CommandContext, run: TerraformRun, wanted: string | undefined): string {
   const { name } = run.metadata;
   const { phase, planDigest } = run.status ?? {};
   if (hasEnded(run))
-    throw new CliError(`run "${name}" has ended already (${phaseOf(run)}); it waits for nobody`);
+    throw new CliError(`run "${name}" has already finished (${phaseOf(run)}); there is nothing to approve or reject`);
   if (phase !== 'apply_pending' || planDigest === undefined)
-    throw new CliError(`run "${name}" has no plan that waits for an answer yet (${phaseOf(run)})`, {
-      hints: [`follow it: ${context.say(`tf watch ${name}`)}`],
+    throw new CliError(`run "${name}" has no plan waiting for approval yet (${phaseOf(run)})`, {
+      hints: [`watch it: ${context.say(`tf watch ${name}`)}`],
     });
   if (wanted !== undefined && !planDigest.startsWith(wanted))
     throw new CliError(
-      `the plan of run "${name}" has the digest ${planDigest.slice(0, wanted.length)}, not ${wanted}`,
+      `the plan of run "${name}" has digest ${planDigest.slice(0, wanted.length)}, not ${wanted}`,
       {
-        hints: [`look at it: ${context.say(`tf describe ${name}`)}`],
+        hints: [`review it: ${context.say(`tf describe ${name}`)}`],
       },
     );
   return planDigest;
@@ -105,15 +105,15 @@ const approvalsOf = ({ status }: TerraformRun): string =>
   (status?.answers ?? [])
     .filter(({ answer }) => answer === 'approve')
     .map(({ user }) => oneLine(user))
-    .join(', ') || 'nobody';
+    .join(', ') || 'none';
 
 function warningsOf({ status }: TerraformRun, answer: 'approve' | 'reject'): string[] {
   if (answer === 'reject') return [];
   const destroys = status?.changesDestroy ?? 0;
   return [
-    ...(destroys > 0 ? [`${destroys} resources are destroyed`] : []),
+    ...(destroys > 0 ? [`${destroys} resources will be destroyed`] : []),
     ...(status?.acknowledge ?? []).map(({ word, why }) =>
-      oneLine(`--ack ${word} says that you have seen this: ${why}`),
+      oneLine(`pass --ack ${word} to acknowledge: ${why}`),
     ),
   ];
 }

@@ -8,10 +8,10 @@ import { describeOther } from '../render/describe-other.js';
 import { describeRun } from '../render/describe-run.js';
 import { describeWorkspace } from '../render/describe-workspace.js';
 
-/** Kinds that a bare name may mean. */
+/** The kinds that a name without a kind can refer to. */
 const NAMED: readonly TfKind[] = ['TerraformRun', 'Workspace'];
 
-/** Shows the objects that a name means. */
+/** Describes the objects that match a name. */
 export async function describe(
   context: CommandContext,
   text: string,
@@ -43,15 +43,15 @@ export async function describe(
   return EXIT.ok;
 }
 
-/** @throws CliError as for a run, where the namespace has runs of similar names */
+/** Builds the not-found error. Its hints suggest similar run names, or workspace names if the namespace has no runs. */
 async function nothing(place: Parameters<typeof getTf>[0], name: string): Promise<CliError> {
   const runs = await listTf(place.kube, 'TerraformRun', place.namespace);
   const kind = runs.length === 0 ? 'Workspace' : 'TerraformRun';
   return getTf(place, kind, name).then(
-    () => new CliError(`${name} has only just come: look again`),
+    () => new CliError(`${name} was just created; run the command again`),
     (error: unknown) => {
       if (error instanceof CliError)
-        return new CliError(`there is no run and no workspace "${name}" in namespace ${place.namespace}`, {
+        return new CliError(`no run or workspace named "${name}" found in namespace ${place.namespace}`, {
           hints: error.hints,
         });
       throw error;

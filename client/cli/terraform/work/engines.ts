@@ -23,7 +23,7 @@ export async function listEngines(
   for (const engine of engines) terminal.out(await describeEngine(engine));
   if (engines.length === 0) {
     terminal.note(
-      'no terraform and no tofu here: install one, or build OpenTofu with "drover engines build"',
+      'no terraform or tofu binary found; install one, or build OpenTofu with "drover engines build"',
     );
   }
   return EXIT.ok;

@@ -12,10 +12,10 @@ export interface EnvOptions extends ServerOptions {
   output?: OutputFormat;
 }
 
-/** Nothing of it is secret: engines keep in their plans what the block says. */
+/** The block must contain no secrets, because engines copy its contents into their plan files. */
 const BLOCK = ['terraform {', '  backend "http" {}', '}'];
 
-/** Prints what an engine of somebody's own needs. */
+/** Prints the settings that a user's own engine needs to use the workspace's state. */
 export async function env(context: CommandContext, text: string, options: EnvOptions): Promise<number> {
   const { terminal } = context;
   if (options.block === true) {
@@ -33,7 +33,7 @@ export async function env(context: CommandContext, text: string, options: EnvOpt
     return EXIT.ok;
   }
   terminal.out(`# Workspace ${namespace}/${name}, as ${access.whose}${untilOf(access)}.`);
-  terminal.out('# Beside the configuration, in a file such as backend_override.tf:');
+  terminal.out('# Add this to the configuration, in a file such as backend_override.tf:');
   for (const line of BLOCK) terminal.out(`#   ${line}`);
   for (const [key, value] of Object.entries(variables)) terminal.out(`export ${key}=${inQuotes(value)}`);
   terminal.note(`to set them in a shell: eval "$(${context.say(`tf env ${name}`)})"`);
@@ -55,5 +55,5 @@ function variablesOf({ url, ca, token }: ServerAccess, uid: string): Record<stri
 const untilOf = ({ expiresAt }: ServerAccess): string =>
   expiresAt === undefined ? '' : `, until ${expiresAt}`;
 
-/** As a shell reads it back, whatever is in it. */
+/** Quotes arbitrary text for a POSIX shell. */
 const inQuotes = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

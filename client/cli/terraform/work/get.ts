@@ -17,7 +17,7 @@ export interface GetOptions {
   output?: OutputFormat;
 }
 
-/** Words that are shorter than those of the kinds. */
+/** Short aliases for the kind names. */
 const SHORT: Readonly<Record<string, TfKind>> = {
   task: 'RunTask',
   tasks: 'RunTask',
@@ -53,7 +53,7 @@ export async function get(
   const shown = groups.filter(({ objects }) => objects.length > 0);
   if (shown.length === 0) {
     const words = kinds.map((kind) => descriptorOf(kind).words).join(', ');
-    terminal.note(`no ${words} in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}`);
+    terminal.note(`no ${words} found in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}`);
   }
   shown.forEach(({ kind, objects }, index) => {
     if (index > 0) terminal.out('');
@@ -71,11 +71,11 @@ function kindsOf(word: string | undefined, { workspace }: GetOptions): TfKind[] 
   const kind = SHORT[word] ?? tfKindOf(word);
   if (kind === undefined)
     throw usageError(
-      `"${word}" is none of workspaces, runs, tasks, triggers, targets`,
-      'to look at one object: tf describe NAME',
+      `unknown kind "${word}"; expected workspaces, runs, tasks, triggers or targets`,
+      'to show one object: tf describe NAME',
     );
   if (workspace !== undefined && kind !== 'TerraformRun')
-    throw usageError('--workspace goes with runs only', 'drop it, or say "tf get runs"');
+    throw usageError('--workspace applies only to runs', 'remove the flag, or use "tf get runs"');
   return [kind];
 }
 
@@ -85,6 +85,6 @@ const isOf = ({ spec }: KubeObject, workspace: string | undefined): boolean =>
 
 function descriptorOf(kind: TfKind): KindDescriptor {
   const found = TERRAFORM_KINDS.find((each) => each.kind === kind);
-  if (found === undefined) throw new Error(`there is no kind ${kind}`);
+  if (found === undefined) throw new Error(`unknown kind ${kind}`);
   return found;
 }

@@ -22,7 +22,7 @@ export interface ImportOptions {
   output?: OutputFormat;
 }
 
-/** Converts saved answers; ends with 1 where something is missing. */
+/** Converts saved API responses. Exits with 1 if required input is missing. */
 export async function importAnswers(
   context: CommandContext,
   paths: readonly string[],
@@ -57,7 +57,7 @@ async function readAll(
   const unreadable: ImportFinding[] = [];
   for (const file of (await Promise.all(paths.map(filesOf))).flat()) {
     const found = readAnswers({ file, bytes: await readFile(file) });
-    if (found === undefined) unreadable.push({ effect: 'missing', about: file, message: 'it is no JSON' });
+    if (found === undefined) unreadable.push({ effect: 'missing', about: file, message: 'not valid JSON' });
     else answers.push(...found);
   }
   return { answers, unreadable };
@@ -72,14 +72,14 @@ async function filesOf(path: string): Promise<string[]> {
       .map((entry) => join(entry.parentPath, entry.name))
       .sort();
   } catch (error) {
-    throw new CliError(`${path} cannot be read: ${errorMessage(error)}`, { cause: error });
+    throw new CliError(`cannot read ${path}: ${errorMessage(error)}`, { cause: error });
   }
 }
 
 async function readConfigurations(folder: string | undefined): Promise<Map<string, Record<string, string>>> {
   if (folder === undefined) return new Map();
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
-    throw new CliError(`--configurations ${folder} cannot be read: ${errorMessage(error)}`, {
+    throw new CliError(`cannot read --configurations ${folder}: ${errorMessage(error)}`, {
       cause: error,
     });
   });
@@ -89,15 +89,15 @@ async function readConfigurations(folder: string | undefined): Promise<Map<strin
   );
 }
 
-/** One file for each object, and for each version of a state. @returns the files */
+/** Writes one file per object and per state version. @returns the paths of the files */
 async function write(folder: string, { objects, states }: Converted): Promise<string[]> {
   const written: string[] = [];
   const put = async (file: string, content: string | Buffer): Promise<void> => {
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, content, { flag: 'wx', mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error;
-      throw new CliError(`${file} is there already; nothing is overwritten`, {
-        hints: ['choose another folder with --to DIR, or remove the file'],
+      throw new CliError(`${file} already exists and will not be overwritten`, {
+        hints: ['choose another directory with --to DIR, or remove the file'],
       });
     });
     written.push(file);
@@ -127,11 +127,11 @@ function tell(
   const count = (effect: ImportFinding['effect']): number =>
     findings.filter((finding) => finding.effect === effect).length;
   terminal.note(
-    `${objects.length} objects, ${states.length} states: ${count('missing')} to give yet, ${count('left')} left out, ${count('note')} notes`,
+    `${objects.length} objects, ${states.length} states: ${count('missing')} missing, ${count('left')} left out, ${count('note')} notes`,
   );
   if (written.length === 0) return;
   terminal.note(
-    'next: kubectl apply -f the folder; then, for each workspace, its newest state; look at a plan, and take planOnly off:',
+    'next: kubectl apply -f the directory; then, for each workspace, push its latest state, review a plan and remove planOnly:',
   );
   terminal.note(`  ${say('tf state push WORKSPACE --file FOLDER/states/WORKSPACE/N.tfstate')}`);
   terminal.note(`  ${say('tf plan WORKSPACE')}`);

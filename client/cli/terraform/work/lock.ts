@@ -14,7 +14,6 @@ export interface LockOptions {
   yes?: boolean;
 }
 
-/** Locks a workspace, or takes the lock off. */
 export async function setLock(
   context: CommandContext,
   locked: boolean,
@@ -26,10 +25,10 @@ export async function setLock(
   const { kube, namespace } = cluster;
   const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
   if ((workspace.spec.locked === true) === locked)
-    throw new CliError(`workspace "${name}" is ${locked ? 'locked already' : 'not locked'}`, {
+    throw new CliError(`workspace "${name}" is ${locked ? 'already locked' : 'not locked'}`, {
       hints:
         !locked && workspace.status?.lock?.kind === 'user'
-          ? [`the lock of an engine is taken off by: ${context.say(`tf state unlock ${name}`)}`]
+          ? [`to remove a state lock held by an engine: ${context.say(`tf state unlock ${name}`)}`]
           : [],
     });
   await confirmIntent(
@@ -53,7 +52,7 @@ export async function setLock(
   return EXIT.ok;
 }
 
-/** Says that what an apply of unknown end has left is settled. */
+/** Marks an apply with an unknown outcome as settled. */
 export async function resolve(context: CommandContext, text: string, options: LockOptions): Promise<number> {
   const { name } = tfNameOf(text, ['Workspace']);
   const cluster = await context.openCluster();
@@ -66,7 +65,7 @@ export async function resolve(context: CommandContext, text: string, options: Lo
     { kind: 'Workspace', name, verb: 'resolve', text: oneLine(options.reason ?? '') },
     {
       intent: {
-        question: `Say that workspace ${name} is settled?`,
+        question: `Mark workspace ${name} as settled?`,
         facts: [
           ...factsOf(workspace, namespace),
           ...doubts.map(({ address, action }) => ['in doubt', `${action} ${oneLine(address)}`] as const),
@@ -75,7 +74,7 @@ export async function resolve(context: CommandContext, text: string, options: Lo
         warnings:
           doubts.length === 0
             ? []
-            : ['what is in doubt and not in the state is made again by the next apply, or left behind'],
+            : ['resources in doubt that are not in the state will be created again by the next apply, or orphaned'],
       },
       yes: options.yes === true,
     },

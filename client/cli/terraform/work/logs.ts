@@ -19,11 +19,11 @@ export interface LogsOptions extends ServerOptions {
 
 const FOLLOW_PAUSE_MS = 1000;
 
-/** Shows what the engine has written; with `--follow` until the run ends. */
+/** Prints the engine logs. With `--follow`, streams them until the run finishes. */
 export async function logs(context: CommandContext, text: string, options: LogsOptions): Promise<number> {
   const { operation } = options;
   if (operation !== undefined && !OPERATION_NAMES.includes(operation))
-    throw usageError(`--operation ${operation}: one of ${OPERATION_NAMES.join(', ')}`);
+    throw usageError(`--operation ${operation}: must be one of ${OPERATION_NAMES.join(', ')}`);
   const { name } = tfNameOf(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const place = { kube: cluster.kube, namespace: cluster.namespace, say: context.say };
@@ -47,7 +47,7 @@ export async function logs(context: CommandContext, text: string, options: LogsO
   }
 }
 
-/** @returns the operation that was shown last */
+/** @returns the most recently printed operation */
 function show(
   { terminal }: CommandContext,
   { operation, lines }: LogPart,

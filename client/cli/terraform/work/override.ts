@@ -12,7 +12,7 @@ export interface OverrideOptions {
   yes?: boolean;
 }
 
-/** Lets a run go on although a task did not pass. */
+/** Lets a run continue even though a task did not pass. */
 export async function override(
   context: CommandContext,
   text: string,
@@ -23,15 +23,15 @@ export async function override(
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
-  if (hasEnded(run)) throw new CliError(`run "${name}" has ended already (${phaseOf(run)})`);
+  if (hasEnded(run)) throw new CliError(`run "${name}" has already finished (${phaseOf(run)})`);
   const results = run.status?.taskResults ?? [];
   const result = results.find((each) => each.name === task);
   if (result === undefined) {
-    throw new CliError(`run "${name}" has no result of a task "${task}"`, {
+    throw new CliError(`run "${name}" has no result for task "${task}"`, {
       hints: [
         results.length === 0
-          ? 'it has none at all'
-          : `it has: ${results.map((each) => each.name).join(', ')}`,
+          ? 'the run has no task results'
+          : `tasks with results: ${results.map((each) => each.name).join(', ')}`,
       ],
     });
   }
@@ -41,14 +41,14 @@ export async function override(
     { kind: 'TerraformRun', name, verb: 'override', text: `${task} ${oneLine(options.comment)}` },
     {
       intent: {
-        question: `Let run ${name} go on although ${task} did not pass?`,
+        question: `Let run ${name} continue even though ${task} did not pass?`,
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
           ['run', `${name}, ${phaseOf(run)}`],
           ['plan', planSummaryOf(run.status) ?? 'none yet'],
           ['task', `${task}, ${result.enforcementLevel}, ${result.stage}: ${result.status}`],
-          ['it said', oneLine(result.message ?? 'nothing')],
+          ['message', oneLine(result.message ?? 'none')],
           ['comment', options.comment],
         ],
       },

@@ -33,7 +33,7 @@ export interface RunOptions {
   output?: OutputFormat;
 }
 
-/** Creates a run of a workspace, and follows it. */
+/** Creates a run for a workspace and watches it. */
 export async function run(
   context: CommandContext,
   word: 'run' | 'plan',
@@ -68,7 +68,7 @@ export async function run(
   );
 }
 
-/** @throws CliError for a variable without a value, and a folder that is no configuration */
+/** @throws CliError if a variable has no value or the directory contains no configuration */
 async function specOf(
   word: 'run' | 'plan',
   workspace: string,
@@ -78,7 +78,7 @@ async function specOf(
   const variables = (options.var ?? []).map((pair) => {
     const [, key, value] = /^([^=]+)=([^]*)$/.exec(pair) ?? [];
     if (key === undefined || value === undefined)
-      throw usageError(`--var ${pair}: a variable is given as KEY=VALUE`);
+      throw usageError(`--var ${pair}: expected KEY=VALUE`);
     return { key, value };
   });
   return {
@@ -115,25 +115,25 @@ function intentOf(
         `${metadata.name}, ${how.engine ?? 'terraform'}, ${status?.state ?? 'new'}, ${resources}`,
       ],
       ['run', `${name}, ${typeOf({ spec })}`],
-      ...(spec.targets === undefined ? [] : [['only', spec.targets.join(', ')] as const]),
-      ...(spec.replace === undefined ? [] : [['anew', spec.replace.join(', ')] as const]),
+      ...(spec.targets === undefined ? [] : [['targets', spec.targets.join(', ')] as const]),
+      ...(spec.replace === undefined ? [] : [['replace', spec.replace.join(', ')] as const]),
       ...(spec.configuration === undefined
         ? []
         : [['files', Object.keys(spec.configuration.files ?? {}).join(', ')] as const]),
       ...(applies
-        ? [['then', byItself ? 'the plan is applied by itself' : 'the plan waits for an approval'] as const]
+        ? [['then', byItself ? 'the plan is applied automatically' : 'the plan waits for approval'] as const]
         : []),
     ],
     warnings: [
-      ...(spec.isDestroy === true && applies ? [`all of its resources are taken down`] : []),
+      ...(spec.isDestroy === true && applies ? ['all resources in the workspace will be destroyed'] : []),
       ...(status?.lock === undefined
         ? []
-        : [`its state is held by ${status.lock.kind} ${oneLine(status.lock.holder)}: the run waits for it`]),
+        : [`the state is locked by ${status.lock.kind} ${oneLine(status.lock.holder)}; the run will wait for the lock`]),
       ...(how.locked === true
-        ? [`it is locked (${how.lockReason ?? 'no reason was given'}): the run waits`]
+        ? [`the workspace is locked (${how.lockReason ?? 'no reason given'}); the run will wait`]
         : []),
       ...(status?.state === 'needs_reconcile' && applies && spec.reconcile !== true
-        ? ['an apply of unknown end has to be reconciled first: this run waits for that']
+        ? ['this run will wait until an apply with an unknown outcome has been reconciled']
         : []),
     ],
   };

@@ -27,7 +27,6 @@ export interface StateOptions extends ServerOptions {
   output?: OutputFormat;
 }
 
-/** What a verb works with. */
 interface Work {
   context: CommandContext;
   cluster: Cluster;
@@ -40,7 +39,7 @@ interface Work {
 const VERBS = { pull, push, versions, diff, rollback, unlock } as const;
 const MAX_SHOWN = 20;
 
-/** Looks at the states of a workspace, or changes them. */
+/** Runs a `drover tf state` subcommand. */
 export async function state(
   context: CommandContext,
   verb: keyof typeof VERBS,
@@ -77,10 +76,10 @@ async function push(work: Work): Promise<void> {
   const { context, states, options } = work;
   const file = options.file ?? '';
   const bytes = await readFile(file).catch((error: unknown) => {
-    throw new CliError(`${file} cannot be read: ${errorMessage(error)}`, { cause: error });
+    throw new CliError(`cannot read ${file}: ${errorMessage(error)}`, { cause: error });
   });
   const changes = diffStates((await states.read()).toString('utf8'), bytes.toString('utf8'));
-  if (changes === undefined) throw new CliError(`${file} is no state: JSON with "version": 4`);
+  if (changes === undefined) throw new CliError(`${file} is not a state file: expected JSON with "version": 4`);
   await confirm(work, 'Store this state?', [['file', `${file}, ${bytes.length} bytes`]], changes);
   await states.locked('push', (lock) => states.store(lock, bytes));
   context.terminal.note('stored');
@@ -99,7 +98,7 @@ async function versions({ context, states, name, options }: Work): Promise<void>
   }
   const rows = all.map((each) => [
     String(each.version),
-    each.rollbackOf === undefined ? each.kind : `${each.kind}, version ${each.rollbackOf} again`,
+    each.rollbackOf === undefined ? each.kind : `${each.kind}, rollback to version ${each.rollbackOf}`,
     String(each.serial),
     String(each.resourceCount),
     String(each.sizeBytes),
@@ -111,7 +110,7 @@ async function versions({ context, states, name, options }: Work): Promise<void>
     terminal.out(line);
 }
 
-/** Who wrote a version: the server says it in an object with one word for whom, and who. */
+/** Formats the writer of a version. The server reports it as an object with the writer's kind and identity. */
 function writerOf(by: unknown): string {
   if (typeof by === 'string') return by;
   if (typeof by !== 'object' || by === null) return '';
@@ -125,20 +124,20 @@ async function diff({ context, states, options }: Work): Promise<void> {
   const finals = (await states.versions()).filter(({ kind }) => kind === 'final');
   const to = options.to ?? finals[0]?.version;
   const from = options.from ?? finals.find(({ version }) => version < (to ?? 0))?.version;
-  if (to === undefined) throw new CliError('there is no state');
+  if (to === undefined) throw new CliError('the workspace has no state');
   const [before, after] = await Promise.all([
     from === undefined ? Buffer.alloc(0) : states.read(from),
     states.read(to),
   ]);
   const changes = diffStates(before.toString('utf8'), after.toString('utf8'));
-  if (changes === undefined) throw new CliError('one of the versions is no state that can be read');
+  if (changes === undefined) throw new CliError('one of the versions is not a readable state');
   if (options.output !== undefined) {
     await printValue(terminal, { from: from ?? null, to, changes }, options.output);
     return;
   }
   terminal.note(`from ${from === undefined ? 'no state' : `version ${from}`} to version ${to}`);
   for (const change of changes) terminal.out(changeLine(change));
-  if (changes.length === 0) terminal.note('no resource and no output differs');
+  if (changes.length === 0) terminal.note('no differences in resources or outputs');
 }
 
 async function rollback(work: Work): Promise<void> {
@@ -146,11 +145,11 @@ async function rollback(work: Work): Promise<void> {
   const to = options.to ?? 0;
   const [present, wanted] = await Promise.all([states.read(), states.read(to)]);
   const changes = diffStates(present.toString('utf8'), wanted.toString('utf8')) ?? [];
-  await confirm(work, `Go back to version ${to}?`, [['to', `version ${to}`]], changes, [
-    'only the state goes back: what was made since stays, and the next plan may make it again',
+  await confirm(work, `Roll back to version ${to}?`, [['to', `version ${to}`]], changes, [
+    'only the state is rolled back: resources created since then remain, and the next plan may create them again',
   ]);
   const made = await states.locked('rollback', (lock) => states.rollBack(lock, to));
-  context.terminal.note(`version ${made.version} has what version ${to} had, serial ${made.serial}`);
+  context.terminal.note(`rolled back to version ${to}, stored as version ${made.version} with serial ${made.serial}`);
 }
 
 async function unlock(work: Work): Promise<void> {
@@ -162,19 +161,19 @@ async function unlock(work: Work): Promise<void> {
   );
   const { lock } = workspace.status ?? {};
   const held =
-    lock === undefined ? 'nobody, as far as its status shows' : `${lock.kind} ${oneLine(lock.holder)}`;
+    lock === undefined ? 'none, according to the workspace status' : `${lock.kind} ${oneLine(lock.holder)}`;
   await confirm(
     work,
-    'Take the lock off?',
+    'Remove the state lock?',
     [['held by', held]],
     [],
-    ['if that engine still works, two may write the state: be sure that it does not'],
+    ['make sure that the engine has stopped; otherwise two engines may write the state'],
   );
   await states.unlock(options.id);
   context.terminal.note('unlocked');
 }
 
-/** Shows cluster, workspace and what changes, and asks. */
+/** Shows the cluster, the workspace and the changes, and asks for confirmation. */
 async function confirm(
   { context, cluster, access, name, options }: Work,
   question: string,

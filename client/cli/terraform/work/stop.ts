@@ -14,16 +14,14 @@ export interface StopOptions {
   yes?: boolean;
 }
 
-/** Ways to stop a run. */
 type Verb = 'cancel' | 'kill' | 'release';
 
 const QUESTIONS: Readonly<Record<Verb, (name: string) => string>> = {
   cancel: (name) => `Cancel run ${name}?`,
   kill: (name) => `Kill the engine of run ${name}?`,
-  release: (name) => `Say that the engine of run ${name} is dead?`,
+  release: (name) => `Confirm that the engine of run ${name} is dead?`,
 };
 
-/** Stops a run. */
 export async function stop(
   context: CommandContext,
   verb: Verb,
@@ -35,7 +33,7 @@ export async function stop(
   const { kube, namespace } = cluster;
   const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
   if (hasEnded(run))
-    throw new CliError(`run "${name}" has ended already (${phaseOf(run)}); there is nothing to stop`);
+    throw new CliError(`run "${name}" has already finished (${phaseOf(run)}); there is nothing to stop`);
   const argument =
     verb === 'cancel' ? (options.interrupt === true ? 'interrupt' : 'true') : oneLine(options.reason ?? '');
   await confirmRequest(
@@ -68,16 +66,16 @@ function warningsOf(verb: Verb, { metadata, status }: TerraformRun, { interrupt 
     case 'cancel':
       if (!isApplying) return [];
       return interrupt === true
-        ? ['the engine ends what it has begun and no more: a part of the plan is carried out']
+        ? ['the engine will finish only the operations it has started, so the plan will be partially applied']
         : [
-            `it is applying, and goes on with that: "tf cancel ${metadata.name} --interrupt" tells its engine to stop`,
+            `the apply is in progress and will continue; to interrupt it, run "tf cancel ${metadata.name} --interrupt"`,
           ];
     case 'kill':
-      return ['what the engine was doing is lost to us: the run ends apply_unknown and has to be reconciled'];
+      return ['the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled'];
     case 'release':
       return [
-        'if the engine lives after all, two of them may change the same: be sure that its host is gone',
-        ...(isApplying ? ['the run ends apply_unknown, and a reconcile run finds out what is there'] : []),
+        'make sure that the host is gone; otherwise two engines may change the same resources',
+        ...(isApplying ? ['the run will end as apply_unknown, and a reconcile run will determine which resources exist'] : []),
       ];
   }
 }

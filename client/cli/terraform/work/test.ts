@@ -15,10 +15,10 @@ import { oneLine } from '../../core/render/text.js';
 import { openTemporalOf } from '../../core/temporal.js';
 import { getTf, tfNameOf } from '../objects.js';
 
-/** As long as a worker may be looked for, and a task may take to answer. */
+/** Covers the wait for a worker plus the task's response time. */
 const TIMEOUT_MS = 120_000;
 
-/** Has a worker ask a run task whether it answers; ends with 1 where it does not. */
+/** Has a worker send a test request to a run task. Exits with 1 if the task does not respond successfully. */
 export async function test(
   context: CommandContext,
   text: string,
@@ -39,14 +39,14 @@ export async function test(
     const input: TfPingInput = { cluster: short, object };
     const answer = (await temporal.client.workflow.execute(PING_WORKFLOW, {
       taskQueue: taskQueues(short).worker,
-      // The bridge has asked under the id without this.
+      // The bridge has already used the id without this suffix.
       workflowId: `${pingWorkflowId(short, object, generation)}/${nameSuffix()}`,
       workflowExecutionTimeout: TIMEOUT_MS,
       args: [input],
     })) as PingAnswer;
     if (format !== undefined) await printValue(context.terminal, answer, format);
-    else if (answer.kind === 'answered') context.terminal.out(`run task ${name} answers`);
-    else context.terminal.out(`run task ${name} does not: ${oneLine(`${answer.reason}: ${answer.message}`)}`);
+    else if (answer.kind === 'answered') context.terminal.out(`run task ${name} responded`);
+    else context.terminal.out(`run task ${name} failed the test: ${oneLine(`${answer.reason}: ${answer.message}`)}`);
     return answer.kind === 'answered' ? EXIT.ok : EXIT.invalid;
   } finally {
     await temporal.close();

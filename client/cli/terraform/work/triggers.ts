@@ -17,7 +17,7 @@ export interface TriggersOptions {
   output?: OutputFormat;
 }
 
-/** Shows the triggers of a run, or switches one of them. */
+/** Lists the triggers of a run, or enables or disables one of them. */
 export async function triggers(
   context: CommandContext,
   text: string,
@@ -31,14 +31,14 @@ export async function triggers(
   const wanted = options.on ?? options.off;
   if (wanted === undefined) {
     if (options.output !== undefined) await printValue(context.terminal, all, options.output);
-    else if (all.length === 0) context.terminal.note(`no trigger follows run ${name}`);
+    else if (all.length === 0) context.terminal.note(`run ${name} has no triggers`);
     else for (const line of triggerLines(run)) context.terminal.out(line);
     return EXIT.ok;
   }
   const trigger = all.find((each) => each.name === wanted);
   if (trigger === undefined)
     throw new CliError(`run "${name}" has no trigger "${wanted}"`, {
-      hints: [all.length === 0 ? 'it has none at all' : `it has: ${all.map((each) => each.name).join(', ')}`],
+      hints: [all.length === 0 ? 'the run has no triggers' : `available triggers: ${all.map((each) => each.name).join(', ')}`],
     });
   const word = options.on === undefined ? 'off' : 'on';
   await confirmRequest(
@@ -47,7 +47,7 @@ export async function triggers(
     { kind: 'TerraformRun', name, verb: 'trigger', text: `${wanted}=${word}` },
     {
       intent: {
-        question: `Switch trigger ${wanted} ${word} for run ${name}?`,
+        question: `Turn trigger ${wanted} ${word} for run ${name}?`,
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
@@ -61,7 +61,7 @@ export async function triggers(
   return EXIT.ok;
 }
 
-/** Shows who was told of a run. */
+/** Lists the notification deliveries of a run. */
 export async function deliveries(
   context: CommandContext,
   text: string,
@@ -72,7 +72,7 @@ export async function deliveries(
   const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
   const all = run.status?.notifications ?? [];
   if (format !== undefined) await printValue(context.terminal, all, format);
-  else if (all.length === 0) context.terminal.note(`nobody was told of run ${name}`);
+  else if (all.length === 0) context.terminal.note(`no notifications were sent for run ${name}`);
   else for (const line of deliveryLines(run, context.now())) context.terminal.out(line);
   return EXIT.ok;
 }

@@ -9,7 +9,6 @@ export interface WatchRunOptions {
   output?: OutputFormat;
 }
 
-/** Follows a run. */
 export async function watch(
   context: CommandContext,
   text: string,
