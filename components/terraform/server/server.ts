@@ -1,4 +1,4 @@
-/** All routes of the server, on its two listeners. */
+/** Assembles the routes of the server's two listeners. */
 import type { Server } from 'node:http';
 import { callerOf } from './auth/callers.js';
 import { callerOrProgram } from './auth/pods.js';
@@ -11,10 +11,10 @@ import { stateRoutes } from './state/routes.js';
 import { jsonApiErrors, publicRoutes } from './tasks/public-routes.js';
 import { taskRoutes } from './tasks/routes.js';
 
-/** Longest time that what a task says may take to come in. */
+/** The time limit for receiving a run task's callback. */
 const CALLBACK_MS = 60_000;
 
-/** A server that does not listen yet. */
+/** Creates the internal server. It is not listening yet. */
 export function createDroverServer(
   context: ServerContext,
   { metrics, tls }: { metrics: ServerMetrics; tls?: { cert: string; key: string } },
@@ -33,7 +33,10 @@ export function createDroverServer(
   });
 }
 
-/** The listener that other networks reach: what tasks say and read, and nothing else (T2.2). It does not listen yet. */
+/**
+ * Creates the server that is reachable from other networks. It serves only the callbacks and downloads of run tasks
+ * (T2.2), and is not listening yet.
+ */
 export function createPublicServer(
   context: ServerContext,
   { metrics, tls }: { metrics: ServerMetrics; tls?: { cert: string; key: string } },

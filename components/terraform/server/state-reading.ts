@@ -1,14 +1,14 @@
-/** Reads a state on its way into the store: what is not whole does not get there (T8.4, T8.5). */
+/** Validates a state while it is being stored, so that an incomplete state never reaches the store (T8.4, T8.5). */
 import { createStateReader, type StateFacts, type StateReading } from '../../../api/terraform/state.js';
 import type { Contents } from '../store/contents.js';
 import type { NewState } from '../store/versions.js';
 import { Refusal } from './http/refusal.js';
 
 /**
- * Keeps a state that is whole.
+ * Stores a state if it is complete.
  *
- * @param accept called with its digest; throws where it is not wanted
- * @throws Refusal `NotWhole`
+ * @param accept called with the state's digest; throws to reject it
+ * @throws RequestRefused `NotWhole`
  */
 export async function keepState(
   contents: Contents,
@@ -23,31 +23,31 @@ export async function keepState(
   });
   const read = async function* (): AsyncIterable<Uint8Array> {
     for await (const chunk of source) {
-      // Read on: the client is to send all of it before it is told.
+      // Keep reading after a parse error, so that the client finishes sending before it gets the response.
       reader.push(chunk);
       yield chunk;
     }
     const reading = reader.end();
     if (reading.kind !== 'whole')
-      throw new Refusal('NotWhole', `the body is no whole state: ${reading.problem}`);
+      throw new Refusal('NotWhole', `the body is not a complete state: ${reading.problem}`);
     ({ facts } = reading);
   };
   const content = await contents.keep(workspace, read(), accept);
   return { content, facts: facts!, resourceCount };
 }
 
-/** Looks through a stored state. */
+/** Scans a stored state for its metadata and byte offsets. */
 export async function lookThrough(
   source: AsyncIterable<Uint8Array>,
 ): Promise<Extract<StateReading, { kind: 'whole' }>> {
   const reader = createStateReader();
   for await (const chunk of source) reader.push(chunk);
   const reading = reader.end();
-  if (reading.kind !== 'whole') throw new Error(`a stored state is not whole: ${reading.problem}`);
+  if (reading.kind !== 'whole') throw new Error(`a stored state is incomplete: ${reading.problem}`);
   return reading;
 }
 
-/** Bytes with the digits of a serial in place of others; nothing else of them is touched. */
+/** Replaces the digits of the serial in a state and leaves every other byte unchanged. */
 export async function* withSerial(
   source: AsyncIterable<Uint8Array>,
   { start, end }: { start: number; end: number },

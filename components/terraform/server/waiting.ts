@@ -1,29 +1,29 @@
-/** Answers that wait for something new (T17.1). */
+/** Long polling (T17.1). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StateStore } from '../store/state-store.js';
 import { Refusal } from './http/refusal.js';
 
-/** Longest wait of one request. */
+/** The maximum wait of one request. */
 const MAX_WAIT_S = 60;
-/** Another server may have changed what is waited for: it is looked at this often. */
+/** How often to reread the store, because another replica may have made the change. */
 const LOOK_MS = 1000;
 
-/** @returns a number of a query. @throws Refusal `BadRequest` */
+/** Parses an integer query parameter. @throws RequestRefused `BadRequest` */
 export function numberOf(query: URLSearchParams, name: string, byDefault: number, max: number): number {
   const value = Number(query.get(name) ?? byDefault);
   if (!Number.isInteger(value) || value > max)
-    throw new Refusal('BadRequest', `${name} must be a whole number up to ${max}`);
+    throw new Refusal('BadRequest', `${name} must be an integer no greater than ${max}`);
   return value;
 }
 
-/** How long a request waits at most, in milliseconds. @throws Refusal `BadRequest` */
+/** Parses the `wait` parameter into milliseconds. @throws RequestRefused `BadRequest` */
 export const waitMsOf = (query: URLSearchParams): number =>
   Math.max(0, numberOf(query, 'wait', 0, MAX_WAIT_S)) * 1000;
 
 /**
- * What is there once it is new, or as it is when the time is over.
+ * Returns the value as soon as it has changed, or its current value when the wait times out.
  *
- * @param of.id of an operation, or of a run for its tasks
+ * @param of.id the ID of an operation, or of a run when waiting for its tasks
  * @param of.signal ends the wait
  */
 export async function waitForNews<T>(
@@ -46,7 +46,7 @@ export async function waitForNews<T>(
   }
 }
 
-/** Listens before it is looked, so that nothing falls between. */
+/** Subscribes before the read, so that no change is missed. */
 function nextChange(
   store: StateStore,
   id: string,

@@ -1,18 +1,18 @@
-/** Files that are there whole or not at all, also after the machine has lost its power. */
+/** Atomic, durable file writes. A file is either complete or absent, even after a power loss. */
 import { randomUUID } from 'node:crypto';
 import { access, link, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** Of files and folders: nobody else reads them. */
+/** Files and folders are readable only by their owner. */
 export const PRIVATE_FILE = 0o600;
 const PRIVATE_FOLDER = 0o700;
 
-/** Makes a folder for its owner alone. */
+/** Creates a folder that only its owner can access. */
 export async function makePrivate(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: PRIVATE_FOLDER });
 }
 
-/** Writes a file so that it is there whole or not at all, also after the machine has lost its power. */
+/** Writes a file atomically and durably. */
 export async function writeDurably(path: string, content: string | Uint8Array): Promise<void> {
   const draft = `${path}.${randomUUID()}`;
   await writeSynced(draft, content);
@@ -20,7 +20,7 @@ export async function writeDurably(path: string, content: string | Uint8Array): 
   await syncFolder(dirname(path));
 }
 
-/** Like {@link writeDurably}, but only where nothing is yet. @returns whether it was written */
+/** Like {@link writeDurably}, but only if the file does not exist. @returns whether it was written */
 export async function writeOnce(path: string, content: string | Uint8Array): Promise<boolean> {
   const draft = `${path}.${randomUUID()}`;
   await writeSynced(draft, content);
@@ -46,7 +46,7 @@ async function writeSynced(path: string, content: string | Uint8Array): Promise<
   }
 }
 
-/** Makes sure that a name that was just given is on the disk. */
+/** Flushes a folder, so that its new entries are on disk. */
 export async function syncFolder(path: string): Promise<void> {
   const folder = await open(path, 'r');
   try {
@@ -56,7 +56,6 @@ export async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Whether there is anything of this name. */
 export const exists = (path: string): Promise<boolean> =>
   access(path).then(
     () => true,

@@ -1,34 +1,34 @@
-/** Which engines this machine has (T2.4): in the places that `DROVER_ENGINES` names, then on the PATH. */
+/** Discovers the engines on this machine (T2.4): first in the paths listed in `DROVER_ENGINES`, then on the PATH. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, open, readdir, realpath, stat } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 
-/** A program that says that it is an engine. */
+/** A binary that identifies itself as an engine. */
 export interface InstalledEngine {
   name: 'terraform' | 'opentofu';
   /** Such as `1.11.4`. */
   version: string;
   path: string;
-  /** Where it was looked for. */
+  /** Where it was found. */
   source: 'DROVER_ENGINES' | 'PATH';
 }
 
-/** A place or a program that is of no use, and why. */
+/** A path that was skipped, and the reason. */
 export interface PassedOver {
   path: string;
   reason: string;
 }
 
-/** Names that engines have in a folder, such as `terraform`, `terraform_1.5.7`, `tofu`. */
+/** The file names of engines in a folder, such as `terraform`, `terraform_1.5.7` or `tofu`. */
 const ENGINE_FILE = /^(terraform|tofu|opentofu)([_-]?v?\d[\w.+-]*)?$/;
 const VERSION_LINE = /^(Terraform|OpenTofu) v(\d+\.\d+\.\d+(?:-[\w.]+)?)/;
 const VERSION_TIMEOUT_MS = 20_000;
 
 /**
- * Looks for engines and asks each for its version. `DROVER_ENGINES` lists programs and folders, separated as in PATH; in a
- * folder programs count that are called `terraform…`, `tofu…`; on the PATH `terraform` and `tofu`.
+ * Finds engines and queries the version of each. `DROVER_ENGINES` lists binaries and folders, separated as in PATH. In
+ * those folders, binaries named `terraform…` or `tofu…` are considered. On the PATH, only `terraform` and `tofu` are.
  */
 export async function findEngines(
   env: NodeJS.ProcessEnv,
@@ -53,7 +53,7 @@ export async function findEngines(
     if (seen.has(real)) continue;
     seen.add(real);
     const told = await askVersion(path, env);
-    if (told === undefined) passedOver.push({ path, reason: 'it does not tell the version of an engine' });
+    if (told === undefined) passedOver.push({ path, reason: 'it does not report a Terraform or OpenTofu version' });
     else engines.push({ ...told, path, source });
   }
   return { engines, passedOver };
@@ -61,9 +61,9 @@ export async function findEngines(
 
 async function programsIn(place: string): Promise<{ paths: string[] } | PassedOver> {
   const found = await stat(place).catch(() => undefined);
-  if (found === undefined) return { path: place, reason: 'there is nothing there' };
+  if (found === undefined) return { path: place, reason: 'it does not exist' };
   if (!found.isDirectory()) {
-    return (await isProgram(place)) ? { paths: [place] } : { path: place, reason: 'it cannot be executed' };
+    return (await isProgram(place)) ? { paths: [place] } : { path: place, reason: 'it is not executable' };
   }
   const paths = (await readdir(place)).sort().map((name) => join(place, name));
   const programs = await Promise.all(
@@ -81,12 +81,12 @@ async function isProgram(path: string): Promise<boolean> {
   );
 }
 
-/** Asks a program for its name and version; undefined where it is no engine. */
+/** Queries a binary's name and version. Returns undefined if it is not an engine. */
 function askVersion(
   path: string,
   env: NodeJS.ProcessEnv,
 ): Promise<Pick<InstalledEngine, 'name' | 'version'> | undefined> {
-  // Neither a user's configuration nor a question to the makers' server has a say in this.
+  // Ignore the user's configuration and disable the vendor's update check.
   const own = {
     PATH: env.PATH ?? '',
     HOME: '/nonexistent',
@@ -103,10 +103,10 @@ function askVersion(
   });
 }
 
-/** SHA-256 of a program's file, in hexadecimal digits. */
+/** Computes the hexadecimal SHA-256 of a file. */
 export async function fileDigest(path: string): Promise<string> {
   const hash = createHash('sha256');
-  // One buffer for all of it: a stream's would add the size of an engine to the memory of every runner.
+  // Reuse one buffer. A stream's buffers would add the size of the engine binary to every runner's memory.
   const buffer = Buffer.allocUnsafe(1 << 20);
   const file = await open(path);
   try {

@@ -1,4 +1,7 @@
-/** Requests to `drover-server`: a bearer token, JSON or bytes with their digest, refusals told from outages. Plain `node:http`, as a runner is to be small. */
+/**
+ * The HTTP client for `drover-server`. It sends a bearer token and either JSON or bytes with their digest, and
+ * distinguishes rejections from outages. It uses plain `node:http` to keep the runner small.
+ */
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -9,11 +12,11 @@ import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import { PRIVATE_FILE } from './durable-files.js';
 
-/** The server has answered, and refuses. Asking again gives the same answer. */
+/** The server rejected the request. A retry would get the same response. */
 export class ServerRefused extends Error {
   override readonly name = 'ServerRefused';
   readonly status: number;
-  /** A stable word, such as `NotHolder`; or `Unknown`. */
+  /** A stable reason such as `NotHolder`, or `Unknown`. */
   readonly reason: string;
 
   constructor(status: number, reason: string, message: string) {
@@ -23,54 +26,55 @@ export class ServerRefused extends Error {
   }
 }
 
-/** The server was not reached, or has an error of its own: what was asked may have been done, and is asked again. */
+/** The server was unreachable or had an internal error. The request may have taken effect, and should be retried. */
 export class ServerUnavailable extends Error {
   override readonly name = 'ServerUnavailable';
 }
 
-/** Where the server is. */
 export interface ServerAddress {
-  /** Such as `https://drover-server:8443`. `http` only on loopback. */
+  /** Such as `https://drover-server:8443`. `http` is allowed only on loopback. */
   url: string;
-  /** File of certificates to trust; default those of the system. */
+  /** A file of CA certificates to trust. Defaults to the system's CAs. */
   caFile?: string;
 }
 
-/** A token, or a file that holds one that is renewed from time to time. */
+/** A token, or a file that holds a token that is rotated periodically. */
 export type ServerToken = { kind: 'text'; text: string } | { kind: 'file'; path: string };
 
-/** Requests below one path; ids in it are to be encoded. Each method throws {@link ServerRefused} or {@link ServerUnavailable}. */
+/**
+ * Sends requests under one base path. Callers must URL-encode IDs in paths. Each method throws {@link ServerRefused} or
+ * {@link ServerUnavailable}.
+ */
 export interface ServerRequests {
-  /** @param body absent: none is sent */
+  /** @param body if omitted, no body is sent */
   json<T>(method: string, path: string, body?: unknown): Promise<T>;
-  /** Sends bytes. */
   sendBytes<T>(path: string, bytes: Buffer): Promise<T>;
-  /** Sends a file, whose digest is known. */
+  /** Uploads a file whose digest is known. */
   sendFile<T>(path: string, file: string, digest: string): Promise<T>;
-  /** Writes the body of an answer into a file. @returns its digest; undefined where the answer has none (204) */
+  /** Downloads a response body to a file. @returns its digest, or undefined if the response has no body (204) */
   fetchFile(path: string, file: string): Promise<string | undefined>;
-  /** The digest of a body, worked out from its bytes. */
+  /** Computes the digest of a response body from its bytes. */
   digestOf(path: string): Promise<string>;
-  /** The bytes of a body, up to a bound. */
+  /** Reads a response body of at most `maxBytes`. */
   bytes(path: string, maxBytes: number): Promise<Buffer>;
   close(): void;
 }
 
-/** Longest silence of a connection, in milliseconds. */
+/** The idle timeout of a connection, in milliseconds. */
 const IDLE_MS = 10_000;
-/** Of JSON: a pin, or an operation with its result. */
+/** The size limit of a JSON response, which must fit a pin or an operation with its result. */
 const MAX_ANSWER = 8 << 20;
-/** A part of a path that stands for where it is, or for what is above it. */
+/** Matches a `.` or `..` path segment. */
 const CLIMBS = /(^|[/\\])(\.|%2e){1,2}([/\\?#]|$)/i;
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 
 /**
- * Opens a connection.
+ * Creates a client with a keep-alive connection pool.
  *
- * @param options.path that all requests begin with; ends with `/`
- * @param options.digestHeader carries the digest of bytes that are sent
- * @param options.idleMs longest silence of a connection (default 10 s); longer where answers are waited for
- * @throws Error where the address is of no use, or would show the token to the network
+ * @param options.path the prefix of all requests; must end with `/`
+ * @param options.digestHeader the header that carries the digest of uploaded bytes
+ * @param options.idleMs the idle timeout (default 10 s); raise it for long polls
+ * @throws Error if the URL is invalid or would send the token unencrypted over the network
  */
 export async function openServerRequests(options: {
   server: ServerAddress;
@@ -83,7 +87,7 @@ export async function openServerRequests(options: {
   const base = new URL(options.path, server.url);
   const isTls = base.protocol === 'https:';
   if (!isTls && !(base.protocol === 'http:' && LOOPBACK.test(base.hostname))) {
-    throw new Error(`${server.url} is no address of a server: https, or http on loopback`);
+    throw new Error(`${server.url} is not a valid server URL; use https, or http on loopback`);
   }
   const ca = server.caFile === undefined ? undefined : await readFile(server.caFile);
   const agent = isTls ? new HttpsAgent({ keepAlive: true, ca }) : new HttpAgent({ keepAlive: true });
@@ -104,19 +108,19 @@ export async function openServerRequests(options: {
       const request = start(new URL(path, base), settings);
       request.once('response', resolve);
       request.once('error', reject);
-      request.once('timeout', () => request.destroy(new Error(`no byte came for ${idleMs / 1000} s`)));
+      request.once('timeout', () => request.destroy(new Error(`no data received for ${idleMs / 1000} s`)));
       Promise.resolve(send(request)).catch((error: unknown) => request.destroy(error as Error));
     });
   }
 
-  /** One request, its answer checked for a refusal. */
+  /** Sends one request and checks the response for an error. */
   async function ask<T>(
     what: Request,
     send: (request: ClientRequest) => Promise<void> | void,
     read: (answer: IncomingMessage) => Promise<T>,
   ): Promise<T> {
-    // An id that somebody has made up must not lead to another place, with a token that it may be read by.
-    if (CLIMBS.test(what.path)) throw new ServerRefused(400, 'BadRequest', `${what.path} is no path`);
+    // Prevent path traversal: a crafted ID must not reach another path that this token can read.
+    if (CLIMBS.test(what.path)) throw new ServerRefused(400, 'BadRequest', `${what.path} is not a valid path`);
     try {
       const answer = await open(what, send);
       const status = answer.statusCode ?? 0;
@@ -173,7 +177,7 @@ interface Request {
   headers?: Record<string, string | number>;
 }
 
-/** Writes a body into a file, and works out its digest on the way. */
+/** Computes the digest of a body, and writes the body to a file if a path is given. */
 async function readInto(answer: IncomingMessage, path: string | undefined): Promise<string> {
   const hash = createHash('sha256');
   const counted = async function* (source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
@@ -190,7 +194,7 @@ async function readInto(answer: IncomingMessage, path: string | undefined): Prom
 async function readJson<T>(answer: IncomingMessage): Promise<T> {
   const value = parse((await readBytes(answer, MAX_ANSWER)).toString('utf8'));
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new ServerUnavailable('the answer is no object of JSON');
+    throw new ServerUnavailable('the response is not a JSON object');
   return value as T;
 }
 
@@ -202,7 +206,7 @@ async function errorOf(answer: IncomingMessage): Promise<{ reason: string; messa
   const { reason, message } = value?.error ?? {};
   return {
     reason: typeof reason === 'string' ? reason : 'Unknown',
-    message: typeof message === 'string' ? message : `it answered ${answer.statusCode}`,
+    message: typeof message === 'string' ? message : `the server responded with status ${answer.statusCode}`,
   };
 }
 
@@ -211,7 +215,7 @@ async function readBytes(answer: IncomingMessage, maxBytes: number): Promise<Buf
   let bytes = 0;
   for await (const chunk of answer as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > maxBytes) throw new ServerUnavailable(`the answer is longer than ${maxBytes} bytes`);
+    if (bytes > maxBytes) throw new ServerUnavailable(`the response is longer than ${maxBytes} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -1,25 +1,24 @@
 /**
- * Tokens of `drover-server`: each says what it is for, and carries a MAC under a key of the server's ring. Nobody keeps a
- * list of them; a token is good as long as its key is in the ring.
+ * The tokens of `drover-server`. Each token states its purpose and carries a MAC made with a key from the server's
+ * keyring. Tokens are not stored anywhere; a token is valid as long as its key is in the keyring.
  */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import type { EncryptionKey, KeyRing } from '../../../runtime/encryption/key-ring.js';
 
-/** What tokens are for; `pool`, `operation` and `task` name one. */
+/** The purposes of tokens. A `pool`, `operation` or `task` token also names its subject. */
 export const TOKEN_PURPOSES = ['bridge', 'worker', 'pool', 'operation', 'task'] as const;
-/** One of {@link TOKEN_PURPOSES}. */
 export type TokenPurpose = (typeof TOKEN_PURPOSES)[number];
 
-/** Whom a token is for. */
+/** The subject of a token. */
 export interface TokenBearer {
   purpose: TokenPurpose;
-  /** Which pool, operation or task result; empty for bridge and worker. */
+  /** The pool, operation or task result. Empty for the bridge and the worker. */
   id: string;
 }
 
 const VERSION = 'drover1';
 
-/** A token under the newest key of a ring. */
+/** Issues a token signed with the keyring's active key. */
 export async function mintToken(
   ring: Pick<KeyRing, 'active'>,
   { purpose, id }: TokenBearer,
@@ -30,7 +29,9 @@ export async function mintToken(
   );
 }
 
-/** Whom a token is for; undefined where it is none, or its key is not in the ring. */
+/**
+ * Verifies a token and returns its subject. Returns undefined if the token is invalid or its key is not in the keyring.
+ */
 export async function readToken(
   ring: Pick<KeyRing, 'find'>,
   token: string,
@@ -45,7 +46,7 @@ export async function readToken(
   return said.length === right.length && timingSafeEqual(said, right) ? bearer : undefined;
 }
 
-/** Whether a text looks like one of these tokens: one of Kubernetes has three parts. */
+/** Whether a token has this server's format. A Kubernetes token is a three-part JWT. */
 export const isServerToken = (token: string): boolean => token.startsWith(`${VERSION}.`);
 
 const encode = (text: string): string => Buffer.from(text).toString('base64url');

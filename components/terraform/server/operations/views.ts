@@ -1,4 +1,4 @@
-/** Operations as those see them that ask. */
+/** Converts stored operations to their API representation. */
 import type {
   Operation,
   OperationRecord,
@@ -10,11 +10,10 @@ import type { OperationStep } from '../../../../api/terraform/operation-terms.js
 import type { OperationState } from '../../store/operations.js';
 import type { VersionRow } from '../../store/rows.js';
 
-/** The record of an operation. The store keeps what only others read as it came. */
+/** Returns an operation's record. The store keeps the fields that it does not interpret exactly as it received them. */
 export const recordOf = ({ operation }: OperationState): OperationRecord =>
   operation.record as OperationRecord;
 
-/** An operation as it stands. */
 export function viewOf(state: OperationState): OperationView {
   const { operation, beat, revision } = state;
   return {
@@ -27,7 +26,6 @@ export function viewOf(state: OperationState): OperationView {
   };
 }
 
-/** A version as an operation sees it. */
 export const stateAnswerOf = ({ content, facts, kind }: VersionRow): StateAnswer => ({
   digest: content.digest,
   facts,

@@ -1,4 +1,4 @@
-/** Forms of what requests about runs bring. */
+/** Schemas for the request bodies of runs. */
 import { z } from 'zod';
 import { isObject } from '../../../../api/core/json.js';
 import { ENGINE_NAMES } from '../../../../api/terraform/engine.js';
@@ -58,7 +58,6 @@ const target = z.object({
   timeoutSeconds: seconds.min(1),
 });
 
-/** Body of `PUT pin`. */
 export const pinBody: z.ZodType<RunPin> = z.object({
   run: uid,
   workspace: uid,
@@ -80,11 +79,10 @@ export const pinBody: z.ZodType<RunPin> = z.object({
   about: z.object({ requester: text, createdAt: z.iso.datetime(), description: text.optional() }).optional(),
   tasks: z.array(runTask).max(MAX_TASKS).optional(),
   notifications: z.array(target).max(MAX_TASKS).optional(),
-  // The bridge alone writes it, and those who read it know what it has.
+  // Not validated further, because only the bridge writes it and its readers know its shape.
   specs: z.custom<PinnedSpecs>(isObject).optional(),
 });
 
-/** Body of `POST snapshot`. */
 export const snapshotBody: z.ZodType<SnapshotRequest> = z.object({
   archive: digest,
   variables: digest,
@@ -94,24 +92,20 @@ export const snapshotBody: z.ZodType<SnapshotRequest> = z.object({
     .optional(),
 });
 
-/** Body of `PUT permit`. */
 export const permitBody: z.ZodType<RunPermit> = z.object({
   planDigest: digest,
   answers: z.array(z.unknown()).max(MAX_ADDRESSES),
 });
 
-/** Body of `POST slot`. */
+/** The body of `POST slot`. */
 export const grantBody: z.ZodType<GrantRequest> = z.object({ turn });
 
-/** Body of `POST release`. */
 export const releaseBody: z.ZodType<ReleaseRequest> = z.object({ turn });
 
-/** Body of `PUT workspace`. */
 export const workspaceBody: z.ZodType<WorkspaceFacts> = z.object({
   namespace: name,
   name,
   locked: z.object({ reason: text }).optional(),
 });
 
-/** Body of `POST free`. */
 export const freeBody: z.ZodType<{ turn: number }> = z.object({ turn });

@@ -1,4 +1,4 @@
-/** What a run is to do, put together from what was pinned and stored (T5.1, T6.3). */
+/** Builds a run's operations from its pin and stored artifacts (T5.1, T6.3). */
 import type { EngineIdentity } from '../../../../api/terraform/engine.js';
 import type { Operation } from '../../../../api/terraform/operation.js';
 import type { OperationResult } from '../../../../api/terraform/operation-result.js';
@@ -15,14 +15,13 @@ import type { ArtefactRow, OperationRow } from '../../store/rows.js';
 import type { StateStore } from '../../store/state-store.js';
 import { Refusal } from '../http/refusal.js';
 
-/** A run as it is pinned. */
 export interface PinnedRun {
   pin: RunPin;
   workspace: string;
   isOver: boolean;
 }
 
-/** A plan that the engine has ended well, and that is stored. */
+/** A stored plan that the engine completed successfully. */
 export interface MadePlan {
   digest: Digest;
   facts: PlanFacts;
@@ -35,11 +34,10 @@ export async function pinnedRun({ runs }: StateStore, run: string): Promise<Pinn
   return { pin: pin as RunPin, workspace, isOver: endedAt !== undefined };
 }
 
-/** The snapshot of a run; undefined where it is not made yet. */
+/** Reads a run's snapshot. Returns undefined if it has not been taken yet. */
 export const snapshotOf = async ({ runs }: StateStore, run: string): Promise<RunSnapshot | undefined> =>
   (await runs.once(run, 'snapshot')) as RunSnapshot | undefined;
 
-/** An artefact of a run by its name. */
 export async function artefactOf(
   { runs }: StateStore,
   run: string,
@@ -48,7 +46,7 @@ export async function artefactOf(
   return (await runs.artefacts(run)).find((row) => row.name === name);
 }
 
-/** The newest plan of a run; undefined where there is none to be applied. */
+/** Returns the latest plan of a run, or undefined if there is no plan to apply. */
 export async function madePlan(store: StateStore, run: string): Promise<MadePlan | undefined> {
   const { pin } = await pinnedRun(store, run);
   const snapshot = await snapshotOf(store, run);
@@ -76,7 +74,7 @@ export async function madePlan(store: StateStore, run: string): Promise<MadePlan
   return { digest, facts: result.plan, engine: result.engine };
 }
 
-/** How the last plan ended. */
+/** Returns the result of the last plan operation, if it has ended. */
 function planResult(operations: readonly OperationRow[]): OperationResult | undefined {
   const plans = operations.filter(({ kind }) => kind === 'plan');
   const record = plans.sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true })).at(-1)?.record;
@@ -84,9 +82,9 @@ function planResult(operations: readonly OperationRow[]): OperationResult | unde
 }
 
 /**
- * What an operation is to do.
+ * Builds the spec of an operation.
  *
- * @throws Refusal `UnknownOperation` where the run has not got that far
+ * @throws RequestRefused `UnknownOperation` if the run has not reached that operation
  */
 export async function operationOf(
   store: StateStore,
@@ -95,7 +93,7 @@ export async function operationOf(
   const { pin, workspace } = await pinnedRun(store, run);
   const snapshot = await snapshotOf(store, run);
   if (snapshot === undefined)
-    throw new Refusal('UnknownOperation', `run ${run} has no snapshot: nothing was fetched for it`);
+    throw new Refusal('UnknownOperation', `run ${run} has no snapshot: its inputs have not been fetched`);
   const { archive, variables, lockFile, lineage, serial } = snapshot;
   const inputs: Partial<Record<ArtefactName, Digest>> = {
     archive,

@@ -1,4 +1,4 @@
-/** Outputs of another workspace, for a run whose pin lets it see them (T9.4). */
+/** Serves another workspace's outputs to a run whose pin allows it (T9.4). */
 import { createHash } from 'node:crypto';
 import { MAX_OUTPUTS_BYTES } from '../../../../api/terraform/bounds.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
@@ -8,10 +8,11 @@ import type { Answer } from '../http/route.js';
 import { lookThrough } from '../state-reading.js';
 
 /**
- * The object of outputs in the newest final state of the source, cut out byte by byte: nothing else of the state leaves the
- * server.
+ * Returns the outputs object of the source workspace's latest final state. It is extracted as a byte range, so no other
+ * part of the state leaves the server.
  *
- * @throws Refusal `Forbidden` where the pin names no such source that shares, `NotStored` where that has no state
+ * @throws RequestRefused `Forbidden` if the pin names no such source that shares its outputs, `NotStored` if the source
+ *   has no state
  */
 export async function remoteOutputs(
   { versions }: Pick<StateStore, 'versions'>,
@@ -20,7 +21,7 @@ export async function remoteOutputs(
 ): Promise<Answer> {
   const source = specs?.remoteData.find((each) => each.dataName === dataName)?.workspace;
   if (source === undefined)
-    throw new Refusal('Forbidden', `run ${run} is pinned without outputs called ${JSON.stringify(dataName)}`);
+    throw new Refusal('Forbidden', `the pin of run ${run} has no remote outputs named ${JSON.stringify(dataName)}`);
   const newest = await versions.newest(source);
   if (newest === undefined) throw new Refusal('NotStored', `the workspace of ${dataName} has no state`);
   const { outputs } = await lookThrough(versions.read(source, newest));
@@ -32,14 +33,14 @@ export async function remoteOutputs(
   return { kind: 'bytes', source: once(bytes), digest, bytes: bytes.length, type: 'application/json' };
 }
 
-/** Bytes from a place up to another. @throws Refusal `TooLarge` */
+/** Reads the bytes from `start` up to `end`. @throws RequestRefused `TooLarge` */
 async function cut(
   source: AsyncIterable<Uint8Array>,
   { start, end }: { start: number; end: number },
   maxBytes: number,
 ): Promise<Buffer> {
   if (end - start > maxBytes)
-    throw new Refusal('TooLarge', `the outputs have ${end - start} bytes; allowed are ${maxBytes}`);
+    throw new Refusal('TooLarge', `the outputs have ${end - start} bytes; the limit is ${maxBytes}`);
   const parts: Uint8Array[] = [];
   let at = 0;
   for await (const chunk of source) {

@@ -1,4 +1,7 @@
-/** `/runs/v1/<run>/…` (T2.6, T3.3, T3.4, T5.1, T6.5). `api/terraform/run-pin.ts` has the protocol. */
+/**
+ * The routes under `/runs/v1/<run>/…` (T2.6, T3.3, T3.4, T5.1, T6.5). The protocol is defined in
+ * `api/terraform/run-pin.ts`.
+ */
 import {
   RUNS_PATH,
   type RunPin,
@@ -23,12 +26,11 @@ const MAX_PIN_BYTES = 4 * 1024 ** 2;
 const MAX_SMALL_BYTES = 256 * 1024;
 const FETCHED = ['archive', 'variables'] as const;
 
-/** A run that is asked about. */
+/** A request about a pinned run. */
 interface Asked extends RouteRequest, PinnedRun {
   run: string;
 }
 
-/** Routes of runs. */
 export function runRoutes(context: ServerContext): Route[] {
   const { store } = context;
   const { runs, slots } = store;
@@ -55,14 +57,14 @@ export function runRoutes(context: ServerContext): Route[] {
       return Promise.resolve(json(pin));
     }),
     route('PUT', 'artefact/([^/]+)', async ({ run, workspace, caller, pin, parts, request }) => {
-      // A pool fetches nothing: that is done as the account, on the main queue.
+      // Pools do not fetch inputs. A worker on the main task queue does that, as the workspace's service account.
       allow(caller, 'worker');
       const name = artefactName(parts[0] ?? '', FETCHED);
       if (
         (await snapshotOf(store, pin.run)) !== undefined &&
         (await artefactOf(store, run, name)) === undefined
       )
-        throw new Refusal('OtherDigest', `run ${run} has its snapshot, which has no ${name}`);
+        throw new Refusal('OtherDigest', `run ${run} already has a snapshot, which has no ${name}`);
       return json(await storeArtefact(store, { run, workspace, name, request }));
     }),
     route('GET', 'artefact/([^/]+)', ({ run, workspace, caller, pin, parts }) => {
@@ -100,7 +102,7 @@ export function runRoutes(context: ServerContext): Route[] {
       allow(caller, 'worker');
       const { turn } = await readJson(request, { schema: grantBody, maxBytes: MAX_SMALL_BYTES });
       if (pin.type !== 'plan_and_apply')
-        throw new Refusal('BadRequest', `a ${pin.type} needs no slot: it changes nothing`);
+        throw new Refusal('BadRequest', `a ${pin.type} run needs no slot, because it changes nothing`);
       return json(
         await slotView(
           context,
@@ -123,11 +125,11 @@ export function runRoutes(context: ServerContext): Route[] {
   ];
 }
 
-/** Matches a request about a run. */
+/** Builds the pattern for a path under a run. */
 export const patternOf = (path: string): RegExp =>
   new RegExp(`^${RUNS_PATH}/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/${path}$`);
 
-/** @throws Refusal `Forbidden` unless it is the bridge, a worker, or the pool of the run */
+/** @throws RequestRefused `Forbidden` unless the caller is the bridge, a worker or the run's agent pool */
 export function allowReader(caller: Caller, pin: RunPin): void {
   if (caller.purpose !== 'bridge') allowWorker(caller, pin);
 }
@@ -142,13 +144,13 @@ async function putPin({ store }: ServerContext, { caller, parts, request }: Rout
   allow(caller, 'bridge');
   const [run = ''] = parts;
   const pin = await readJson(request, { schema: pinBody, maxBytes: MAX_PIN_BYTES });
-  if (pin.run !== run) throw new Refusal('BadRequest', `the pin is of run ${pin.run}, not of ${run}`);
+  if (pin.run !== run) throw new Refusal('BadRequest', `the pin belongs to run ${pin.run}, not to ${run}`);
   const { workspace, namespace, workspaceName: name } = pin;
   await store.slots.locate(workspace, { namespace, name });
   return json((await store.runs.pin(run, workspace, pin)).pin);
 }
 
-/** What was fetched, with the state that there is and the providers of the last apply. The first counts. */
+/** Records the fetched inputs, the current state and the providers of the last apply. The first snapshot wins. */
 async function postSnapshot({ store }: ServerContext, asked: Asked): Promise<Answer> {
   const { run, workspace, caller, request } = asked;
   allow(caller, 'worker');
@@ -160,7 +162,7 @@ async function postSnapshot({ store }: ServerContext, asked: Asked): Promise<Ans
   if (before !== undefined) return json(before);
   for (const [name, digest] of Object.entries({ archive, variables })) {
     if ((await artefactOf(store, run, name))?.digest !== digest)
-      throw new Refusal('NotStored', `run ${run} has no ${name} of digest ${digest}`);
+      throw new Refusal('NotStored', `run ${run} has no ${name} with digest ${digest}`);
   }
   const lockFile = await takeLockFile(store, asked);
   const newest = await store.versions.newest(workspace);
@@ -177,7 +179,7 @@ async function postSnapshot({ store }: ServerContext, asked: Asked): Promise<Ans
   return json(await store.runs.putOnce(run, 'snapshot', snapshot));
 }
 
-/** Copies the lock file of providers that the last apply had. */
+/** Copies the dependency lock file of the last apply into the run. */
 async function takeLockFile(
   store: ServerContext['store'],
   { run, workspace }: Pick<Asked, 'run' | 'workspace'>,
@@ -190,7 +192,7 @@ async function takeLockFile(
   return (await store.runs.putArtefact(run, 'lockFile', copy)).digest;
 }
 
-/** The slot of a workspace with what the newest state is. */
+/** Describes a workspace's slot and its latest state. */
 export async function slotView(
   { store }: Pick<ServerContext, 'store'>,
   workspace: string,

@@ -1,6 +1,6 @@
 /**
- * What becomes of the slot that a run gives back: the server's own word, whoever asks for what (T3.4, T8.8). An apply that
- * may be under way keeps it; one whose outcome is not known keeps it for a recovery.
+ * Decides what happens to a slot that a run releases. The server decides this itself, regardless of the caller (T3.4,
+ * T8.8). An apply that may still be running keeps the slot, and an apply with an unknown outcome holds it for recovery.
  */
 import type { OperationRecord } from '../../../../api/terraform/operation.js';
 import type { OperationResult } from '../../../../api/terraform/operation-result.js';
@@ -9,10 +9,10 @@ import type { OperationRow, RecoveryHolding } from '../../store/rows.js';
 import type { SlotEnd } from '../../store/slots.js';
 
 /**
- * Where the slot goes.
+ * Decides the slot's next holder.
  *
- * @param operations of the run that has it
- * @param over the recovery that it took the slot over from
+ * @param operations the operations of the run that holds the slot
+ * @param over the recovery from which that run took over the slot
  */
 export function slotEnd(operations: readonly OperationRow[], over: RecoveryHolding | undefined): SlotEnd {
   const apply = operations.find(({ kind }) => kind === 'apply');
@@ -20,13 +20,13 @@ export function slotEnd(operations: readonly OperationRow[], over: RecoveryHoldi
   if (record?.state === 'started') {
     return {
       kind: 'kept',
-      message: `apply ${apply?.id} has begun and is not over: interrupt it, or have its end recorded first`,
+      message: `apply ${apply?.id} has started and has not ended; interrupt it, or record its end first`,
     };
   }
   const verdict = record === undefined ? undefined : judgeApplyRecord(record);
   if (verdict?.phase === 'apply_unknown')
     return { kind: 'recovery', reason: `${verdict.reason}: ${verdict.message}` };
-  // A run that was to find out and did not leaves the recovery as it was.
+  // A run that did not resolve the unknown outcome returns the slot to the recovery.
   if (over !== undefined && verdict?.phase !== 'applied' && !hasNothingToDo(operations))
     return { kind: 'back', to: over };
   return { kind: 'free' };

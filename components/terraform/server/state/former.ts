@@ -3,9 +3,10 @@ import type { WorkspaceRow } from '../../store/rows.js';
 import type { StateStore } from '../../store/state-store.js';
 
 /**
- * For a workspace without a state: the former one of its name whose resources it would create a second time (T9.6).
+ * For a workspace without a state, finds the former workspace of the same name whose resources it would create a second
+ * time (T9.6).
  *
- * @returns undefined where there is none, where that one was destroyed, or where a person has declined its state
+ * @returns undefined if there is none, if its resources were destroyed, or if a user has declined its state
  */
 export async function formerOf(
   { namesakes, slots, versions }: StateStore,
@@ -17,7 +18,8 @@ export async function formerOf(
     const row = await slots.slot(uid);
     const state = await versions.newest(uid);
     const resourceCount = state?.resourceCount ?? 0;
-    // An apply that goes on, or whose end is unknown, may have made what no state has yet.
+    // An apply that is still running, or whose outcome is unknown, may have created resources that no state records
+    // yet.
     const mayHaveMore = row.lastApply !== undefined && row.held !== undefined;
     if (resourceCount > 0 || mayHaveMore) return { uid, resourceCount };
     if (state !== undefined || row.startsEmpty === true) break;

@@ -1,9 +1,8 @@
-/** Locks as engines write and read them: the body of LOCK and UNLOCK, and of an answer that refuses one. */
+/** The lock format of the engines: the body of LOCK and UNLOCK, and of the response that rejects a lock. */
 import { z } from 'zod';
 import { parseJson } from '../../../../api/core/json.js';
 import type { WorkspaceRow } from '../../store/rows.js';
 
-/** What an engine says of its lock. */
 export interface LockInfo {
   ID: string;
   Operation: string;
@@ -14,16 +13,16 @@ export interface LockInfo {
   Path: string;
 }
 
-/** Body of LOCK and UNLOCK. Only the id decides something. */
+/** The body of LOCK and UNLOCK. Only the ID affects the outcome. */
 export const lockBody = z.looseObject({ ID: z.string().min(1).max(200) });
 
-/** Who holds a workspace, as an engine shows it to a person. */
+/** Describes the holder of a workspace in the format that an engine shows to its user. */
 export function holderOf({ held, locked }: Pick<WorkspaceRow, 'held' | 'locked'>): LockInfo {
   if (held === undefined) {
     return info({
       Operation: 'locked',
       Info: locked?.reason ?? '',
-      Who: 'a person, by spec.locked',
+      Who: 'a user, through spec.locked',
       Created: locked?.since ?? '',
     });
   }

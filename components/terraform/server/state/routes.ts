@@ -1,4 +1,7 @@
-/** `/state/v1/<workspace>`: the backend `http` of engines, and what the command line needs besides (T9.2, T9.3). */
+/**
+ * The routes under `/state/v1/<workspace>`: the engines' `http` backend, plus additional routes for the CLI (T9.2,
+ * T9.3).
+ */
 import { MAX_STATE_BYTES } from '../../../../api/terraform/bounds.js';
 import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
 import type { VersionRow, WorkspaceRow } from '../../store/rows.js';
@@ -15,13 +18,12 @@ import { holderOf, lockBody } from './lock-info.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
 
-/** A workspace that is asked about. */
+/** A request about a workspace. */
 interface Asked extends RouteRequest {
   workspace: string;
   row: WorkspaceRow;
 }
 
-/** Routes of states. */
 export function stateRoutes(context: ServerContext): Route[] {
   const { store } = context;
   const { slots, versions } = store;
@@ -45,7 +47,7 @@ export function stateRoutes(context: ServerContext): Route[] {
     }),
     route('POST', '', (asked) => postState(context, asked)),
     route('DELETE', '', () =>
-      Promise.resolve(json({ error: { reason: 'BadRequest', message: 'a state is never deleted' } }, 405)),
+      Promise.resolve(json({ error: { reason: 'BadRequest', message: 'a state cannot be deleted' } }, 405)),
     ),
     route('LOCK', '', (asked) => lock(context, asked)),
     route('UNLOCK', '', (asked) => unlock(context, asked)),
@@ -88,10 +90,10 @@ export function stateRoutes(context: ServerContext): Route[] {
   ];
 }
 
-/** What a person wants: parts of a workspace are `workspaces/state`, the rest is the workspace itself. */
+/** The RBAC verbs for users. `get` and `update` apply to `workspaces/state`, and `unlock` to the workspace itself. */
 type PersonVerb = 'get' | 'update' | 'unlock';
 
-/** @returns who it is */
+/** Authorizes a Kubernetes user. @returns the user name */
 async function allowPerson(
   { reviewPerson }: ServerContext,
   caller: Caller,
@@ -99,9 +101,9 @@ async function allowPerson(
   verb: PersonVerb,
 ): Promise<string> {
   if (caller.purpose !== 'person')
-    throw new Refusal('Forbidden', `this is for a person of the cluster, not for ${caller.purpose}`);
+    throw new Refusal('Forbidden', `this request is allowed only for a Kubernetes user, not for ${caller.purpose}`);
   if (object === undefined)
-    throw new Refusal('UnknownOperation', 'the server knows no workspace of this uid: it has had no run yet');
+    throw new Refusal('UnknownOperation', 'the server has no workspace with this UID: it has had no run yet');
   const review = await reviewPerson(caller.token, {
     verb,
     resource: 'workspaces',
@@ -112,7 +114,7 @@ async function allowPerson(
   throw new Refusal(review.status === 401 ? 'Unauthenticated' : 'Forbidden', review.message);
 }
 
-/** Whether a person has a right that they need not have. */
+/** Checks an optional permission without rejecting the request. */
 const mayPerson = (context: ServerContext, asked: Asked, verb: PersonVerb): Promise<boolean> =>
   allowPerson(context, asked.caller, asked.row, verb).then(
     () => true,
@@ -139,7 +141,7 @@ async function versionOf({ store }: ServerContext, workspace: string, n: number)
   return version;
 }
 
-/** A version as it is listed. */
+/** Converts a version to its entry in the version list. */
 const versionView = ({ n, kind, content, facts, resourceCount, at, turn, by, rollbackOf }: VersionRow) => ({
   version: n,
   kind,
@@ -162,21 +164,21 @@ async function postState(
   const md5 = request.headers['content-md5'];
   const source = withMd5(readBytes(request, MAX_STATE_BYTES), typeof md5 === 'string' ? md5 : undefined);
   const state = await keepState(context.store.contents, workspace, source).catch((error: unknown) => {
-    // To an engine all that may not be stored is one thing: a conflict.
+    // Engines understand only one kind of rejected state, a conflict.
     const isOfBody = error instanceof Refusal && ['NotWhole', 'DigestMismatch'].includes(error.reason);
     throw isOfBody ? new Refusal('StateRefused', error.message) : error;
   });
   const version = await context.store.versions.addByPerson(workspace, { lock: lockId, user }, state);
   context.log.info(
     { workspace, user, version: version.n, serial: version.facts.serial },
-    'a person has stored a state',
+    'a user stored a state',
   );
   return json({});
 }
 
 function lockOf(query: URLSearchParams): string {
   const id = query.get('ID') ?? '';
-  if (id === '') throw new Refusal('NotHolder', 'a state is stored under a lock: ?ID= names it');
+  if (id === '') throw new Refusal('NotHolder', 'storing a state requires a lock; pass its ID as ?ID=');
   return id;
 }
 
@@ -197,18 +199,18 @@ async function lock(context: ServerContext, asked: Asked): Promise<Answer> {
 async function unlock(context: ServerContext, asked: Asked): Promise<Answer> {
   const { workspace, row, request, caller } = asked;
   const user = await allowPerson(context, caller, row, 'update');
-  // Engines say nothing of the length of a body that they do not have.
+  // Engines send no Content-Length when there is no body.
   const body = await readAll(request, MAX_SMALL_BYTES);
   const id = body.length === 0 ? undefined : parseBody(body, lockBody).ID;
   const { held } = await context.store.slots.slot(workspace);
   const isForced = id === undefined || (held?.kind === 'user' && held.holder === id && held.user !== user);
   if (isForced) await allowPerson(context, caller, row, 'unlock');
   await context.store.slots.unlock(workspace, id);
-  if (isForced) context.log.info({ workspace, user, held: held?.kind }, 'a person has forced an unlock');
+  if (isForced) context.log.info({ workspace, user, held: held?.kind }, 'a user forced an unlock');
   return json({});
 }
 
-/** Old bytes as the newest state: of all of them only the digits of the serial change (T8.5, T9.3). */
+/** Stores an old version as the latest state. Only the digits of the serial change (T8.5, T9.3). */
 async function rollBack(context: ServerContext, { workspace, row, caller, query }: Asked): Promise<Answer> {
   const { versions, contents } = context.store;
   const user = await allowPerson(context, caller, row, 'update');
@@ -220,6 +222,6 @@ async function rollBack(context: ServerContext, { workspace, row, caller, query 
   const bytes = withSerial(versions.read(workspace, old), serial, newest.facts.serial + 1);
   const state = await keepState(contents, workspace, bytes);
   const version = await versions.addByPerson(workspace, { lock: lockId, user, rollbackOf: old.n }, state);
-  context.log.info({ workspace, user, to: old.n, version: version.n }, 'a person has rolled a state back');
+  context.log.info({ workspace, user, to: old.n, version: version.n }, 'a user rolled back the state');
   return json(versionView(version));
 }

@@ -1,4 +1,7 @@
-/** What a task says of itself, as JSON:API or plain JSON (T10.4). Its texts go to status and terminals: they are cleaned and cut. */
+/**
+ * Parses a run task's callback, as JSON:API or plain JSON (T10.4). Its text is sanitized and truncated, because it ends
+ * up in status and terminals.
+ */
 import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 import { parseJson } from '../../../../api/core/json.js';
@@ -6,16 +9,15 @@ import { cutText, printable, withoutControls } from '../../../../api/core/text.j
 import { readAll } from '../http/bodies.js';
 import { Refusal } from '../http/refusal.js';
 
-/** What a task has said. */
+/** The result that a run task reported. */
 export interface SaidResult {
   status: 'running' | 'passed' | 'failed';
   message?: string;
   url?: string;
-  /** Outcomes as JSON. */
+  /** The outcomes, serialized as JSON. */
   outcomes?: string;
 }
 
-/** Of a callback. */
 export const MAX_CALLBACK_BYTES = 6 * 1024 ** 2;
 const MAX_MESSAGE = 1000;
 const MAX_OUTCOMES = 1000;
@@ -81,13 +83,13 @@ const jsonApi = z.object({
   }),
 });
 
-/** @throws Refusal `UnsupportedMediaType`, `TooLarge`, `InvalidCallback` */
+/** @throws RequestRefused `UnsupportedMediaType`, `TooLarge`, `InvalidCallback` */
 export async function readCallback(request: IncomingMessage): Promise<SaidResult> {
   const type = (request.headers['content-type'] ?? 'application/json').split(';')[0]!.trim().toLowerCase();
   if (!TYPES.includes(type))
     throw new Refusal(
       'UnsupportedMediaType',
-      `the body is ${cutText(printable(type), 100)}; allowed: ${TYPES.join(', ')}`,
+      `unsupported content type ${cutText(printable(type), 100)}; allowed: ${TYPES.join(', ')}`,
     );
   return parseCallback((await readAll(request, MAX_CALLBACK_BYTES)).toString('utf8'));
 }
@@ -95,7 +97,7 @@ export async function readCallback(request: IncomingMessage): Promise<SaidResult
 function parseCallback(text: string): SaidResult {
   const body = parseJson(text);
   if (typeof body !== 'object' || body === null || Array.isArray(body))
-    throw new Refusal('InvalidCallback', 'the body is no object of JSON');
+    throw new Refusal('InvalidCallback', 'the body is not a JSON object');
   if (!('data' in body)) {
     const { outcomes: brought, ...said } = checked(plain.safeParse(body));
     return saidOf(said, brought);

@@ -1,4 +1,4 @@
-/** Tasks as a run's pin has them. */
+/** The run tasks in a run's pin. */
 import { createHash } from 'node:crypto';
 import type { PinnedRunTask, RunPin } from '../../../../api/terraform/run-pin.js';
 import { pinnedName, type TaskResultView, type TaskStageName } from '../../../../api/terraform/run-task.js';
@@ -7,33 +7,33 @@ import type { Gate, NewTask } from '../../store/tasks.js';
 
 const ID_DIGITS = 32;
 
-/** Which result is meant. */
+/** Identifies a task result. */
 export interface TaskName {
   run: string;
   stage: string;
   task: string;
 }
 
-/** Id of the result of a task at a stage of a run, as everybody outside sees it. */
+/** Computes the external ID of a task's result at one stage of a run. */
 export function taskResultId({ run, stage, task }: TaskName): string {
   const digest = createHash('sha256').update([run, stage, task].join('\0')).digest('hex');
   return `taskrs-${digest.slice(0, ID_DIGITS)}`;
 }
 
-/** What the token of a result is for: its name, so that nobody has to look up its id. */
+/** The subject of a result's token. It is the result's name, so that the ID needs no lookup. */
 export const tokenIdOf = ({ run, stage, task }: TaskName): string => `${run}/${stage}/${task}`;
 
-/** The name in the token of a result; a task's own may have a `/`. */
+/** Parses the subject of a result's token. The task name may contain a `/`. */
 export function nameInToken(id: string): TaskName {
   const [run = '', stage = '', ...task] = id.split('/');
   return { run, stage, task: task.join('/') };
 }
 
-/** The tasks of a stage. */
+/** Returns the enabled tasks of a stage. */
 export const tasksOf = ({ tasks = [] }: RunPin, stage: TaskStageName): PinnedRunTask[] =>
   tasks.filter(({ enabled, stages }) => enabled && stages.includes(stage));
 
-/** What the store is told of a task. */
+/** Builds the store's description of a task. */
 export function newTaskOf(pin: RunPin, stage: TaskStageName, task: PinnedRunTask): NewTask {
   const name = { run: pin.run, stage, task: pinnedName(pin, task) };
   const { timeoutSeconds, maxRunSeconds } = task;
@@ -45,7 +45,7 @@ export function newTaskOf(pin: RunPin, stage: TaskStageName, task: PinnedRunTask
   };
 }
 
-/** Mandatory tasks of some stages: all must have passed before what comes after them. */
+/** Returns the mandatory tasks of the given stages. All of them must pass before the run proceeds. */
 export const gatesOf = (pin: RunPin, stages: readonly TaskStageName[]): Gate[] =>
   stages.flatMap((stage) =>
     tasksOf(pin, stage)
@@ -53,7 +53,7 @@ export const gatesOf = (pin: RunPin, stages: readonly TaskStageName[]): Gate[] =
       .map((task) => newTaskOf(pin, stage, task)),
   );
 
-/** A result as those see it that ask. */
+/** Converts a task result to its API representation. */
 export function resultView(
   pin: RunPin,
   stage: TaskStageName,

@@ -1,4 +1,4 @@
-/** What is served to those whom tasks call: their result, and what they are asked about (T10.4, T10.5). */
+/** The routes for run task endpoints: the result callback, and downloads of the data to check (T10.4, T10.5). */
 import type { IncomingMessage } from 'node:http';
 import type { TaskRow } from '../../store/rows.js';
 import { readArtefact } from '../artefacts.js';
@@ -10,16 +10,15 @@ import { madePlan } from '../runs/plans.js';
 import { readCallback } from './callback.js';
 import { nameInToken, taskResultId, type TaskName } from './pinned-tasks.js';
 
-/** What is looked at stays readable for this long after the result: an answer may come before its last question. */
+/** How long the data stays readable after the result, because a task's callback may arrive before its last download. */
 const READABLE_MS = 10 * 60_000;
 
-/** A result that its bearer asks about. */
+/** A request from the bearer of a task result's token. */
 interface Asked extends TaskName {
   id: string;
   request: IncomingMessage;
 }
 
-/** Routes of the public listener. */
 export function publicRoutes(context: ServerContext): Route[] {
   const { store, now = () => new Date() } = context;
 
@@ -37,11 +36,11 @@ export function publicRoutes(context: ServerContext): Route[] {
       return handle({ ...nameOf(caller, id), id, request });
     },
   });
-  /** What a task is asked about, while it is. */
+  /** Builds a download route, which works only while the result's data is readable. */
   const reading = (path: string, read: (asked: Asked & { workspace: string }) => Promise<Answer>): Route =>
     route('GET', `v2/task-results/([^/]+)/${path}`, path, async (asked) => {
       const row = await store.tasks.task(asked);
-      if (row === undefined) throw new Refusal('NotStored', `there is no task result ${asked.id}`);
+      if (row === undefined) throw new Refusal('NotStored', `task result ${asked.id} not found`);
       refuseOver(row, now());
       return read({ ...asked, workspace: (await store.runs.pinOf(asked.run)).workspace });
     });
@@ -82,15 +81,15 @@ export function publicRoutes(context: ServerContext): Route[] {
   ];
 }
 
-/** Only the bearer of a token of this very result is anybody here. @throws Refusal `Unauthenticated` */
+/** Accepts only the token of this exact result. @throws RequestRefused `Unauthenticated` */
 function nameOf(caller: Caller, id: string): TaskName {
   const name = caller.purpose === 'task' ? nameInToken(caller.id) : undefined;
   if (name === undefined || taskResultId(name) !== id)
-    throw new Refusal('Unauthenticated', 'the token is not that of this task result');
+    throw new Refusal('Unauthenticated', 'the token does not belong to this task result');
   return name;
 }
 
-/** Stores what a task says; whatever it brings with it belongs to the row, or is gone. */
+/** Stores a task's callback. Its outcomes are either attached to the result's record or discarded. */
 async function takeCallback({ store }: ServerContext, { request, ...key }: Asked): Promise<void> {
   const { outcomes, ...said } = await readCallback(request);
   if (outcomes === undefined) {
@@ -108,10 +107,10 @@ async function* bytesOf(text: string): AsyncIterable<Uint8Array> {
 
 function refuseOver({ id, endedAt }: TaskRow, now: Date): void {
   if (endedAt === undefined || now.getTime() < Date.parse(endedAt) + READABLE_MS) return;
-  throw new Refusal('StageOver', `task result ${id} is over since ${endedAt}: nothing is shown any more`);
+  throw new Refusal('StageOver', `task result ${id} ended at ${endedAt}; its data is no longer available`);
 }
 
-/** Errors as JSON:API has them. */
+/** Formats an error as JSON:API. */
 export const jsonApiErrors = ({ status, reason, message }: ErrorAnswer): { type: string; body: unknown } => ({
   type: 'application/vnd.api+json',
   body: { errors: [{ status: String(status), code: reason, title: reason, detail: message }] },

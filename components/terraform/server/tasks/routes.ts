@@ -1,4 +1,7 @@
-/** `/runs/v1/<run>/tasks/…` (T10.3, T10.5, T10.6). `api/terraform/run-task.ts` has the protocol. */
+/**
+ * The routes under `/runs/v1/<run>/tasks/…` (T10.3, T10.5, T10.6). The protocol is defined in
+ * `api/terraform/run-task.ts`.
+ */
 import type { PinnedRunTask, RunPin } from '../../../../api/terraform/run-pin.js';
 import {
   pinnedName,
@@ -26,21 +29,20 @@ import { overrideBody, sentBody } from './bodies.js';
 import { newTaskOf, resultView, tasksOf, tokenIdOf } from './pinned-tasks.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
-const CANCELLED = 'the run waits for it no longer';
+const CANCELLED = 'the run is no longer waiting for this task';
 
-/** A stage of a run that is asked about. */
+/** A request about one stage of a run. */
 interface AskedStage extends RouteRequest {
   pin: RunPin;
   workspace: string;
   stage: TaskStageName;
 }
 
-/** A task of it. */
+/** A request about one task of a stage. */
 interface AskedTask extends AskedStage {
   task: PinnedRunTask;
 }
 
-/** Routes of tasks. */
 export function taskRoutes(context: ServerContext): Route[] {
   const { store, publicUrl } = context;
   const { tasks } = store;
@@ -114,7 +116,7 @@ export function taskRoutes(context: ServerContext): Route[] {
       allowReader(caller, pin);
       const content = (await tasks.task(newTaskOf(pin, stage, task)))?.outcomes;
       if (content === undefined)
-        throw new Refusal('NotStored', `task ${pinnedName(pin, task)} has brought no outcomes`);
+        throw new Refusal('NotStored', `task ${pinnedName(pin, task)} has reported no outcomes`);
       const { digest, bytes } = content;
       const source = store.contents.read(workspace, content);
       return { kind: 'bytes', source, digest, bytes, type: 'application/json' };
@@ -125,7 +127,7 @@ export function taskRoutes(context: ServerContext): Route[] {
       if (task.enforcementLevel === 'mandatory' && !task.overridable)
         throw new Refusal(
           'Forbidden',
-          `task ${pinnedName(pin, task)} is mandatory, and its RunTask lets nobody override it`,
+          `task ${pinnedName(pin, task)} is mandatory, and its RunTask does not allow overrides`,
         );
       const override = await readJson(request, { schema: overrideBody, maxBytes: MAX_SMALL_BYTES });
       return answer(asked, await tasks.override(newTaskOf(pin, stage, task), override));
@@ -133,12 +135,12 @@ export function taskRoutes(context: ServerContext): Route[] {
   ];
 }
 
-/** @throws Refusal `NotStored` where the run calls no such task at the stage */
+/** @throws RequestRefused `NotStored` if the run has no such task at this stage */
 function taskOf({ pin, stage, parts }: AskedStage): PinnedRunTask {
   const [name = ''] = parts;
   const task = tasksOf(pin, stage).find((each) => pinnedName(pin, each) === name);
   if (task === undefined)
-    throw new Refusal('NotStored', `run ${pin.run} calls no task ${JSON.stringify(name)} at ${stage}`);
+    throw new Refusal('NotStored', `run ${pin.run} has no task ${JSON.stringify(name)} at ${stage}`);
   return task;
 }
 
@@ -151,18 +153,20 @@ function resultsOf({ pin, stage }: AskedStage, rows: readonly TaskRow[]): TaskRe
   };
 }
 
-/** Makes the row of a task, and says what it is called with. Nobody can be called who could not answer. */
+/**
+ * Creates a task's record and returns the data for calling it. A task is not called if it would be unable to call back.
+ */
 async function call(context: ServerContext, { pin, stage, task }: AskedTask): Promise<TaskCall> {
   const { store, ring, publicUrl } = context;
   const [plan] = await Promise.all([madePlan(store, pin.run), refuseEarly(context, pin, stage)]);
   if (stage !== 'pre_plan' && plan === undefined)
-    throw new Refusal('NotStored', `run ${pin.run} has no plan that ${stage} could look at`);
+    throw new Refusal('NotStored', `run ${pin.run} has no plan for ${stage} to check`);
   const key = newTaskOf(pin, stage, task);
   const { row, mayLeave } = await store.tasks.call(key);
   const answer = (after: TaskRow): TaskCall => ({ result: resultView(pin, stage, task, after) });
   if (!mayLeave) return answer(row);
   if (publicUrl === undefined) {
-    const message = 'NoPublicUrl: drover-server has no --public-url, so that no task could answer';
+    const message = 'NoPublicUrl: drover-server has no --public-url, so run tasks cannot call back';
     return answer(await store.tasks.notReached(key, { kind: 'error', message }));
   }
   const url = (path: string): string => new URL(`/api/v2/task-results/${key.id}/${path}`, publicUrl).href;
@@ -180,9 +184,9 @@ async function call(context: ServerContext, { pin, stage, task }: AskedTask): Pr
   return { ...answer(row), request };
 }
 
-/** Who is asked before an apply is asked about the plan that is permitted. */
+/** The apply stages require a permit, so that their tasks check the plan that was permitted. */
 async function refuseEarly({ store }: ServerContext, pin: RunPin, stage: TaskStageName): Promise<void> {
   if (stage !== 'pre_apply' && stage !== 'post_apply') return;
   if ((await store.runs.once(pin.run, 'permit')) === undefined)
-    throw new Refusal('NoPermit', `run ${pin.run} has no permit: ${stage} comes after it`);
+    throw new Refusal('NoPermit', `run ${pin.run} has no permit, which ${stage} requires`);
 }
