@@ -124,7 +124,7 @@ function stopped(object: KubeObject, error: unknown): CliError {
       'fix the cause, then run the same command again with --merge; objects that are already restored are kept',
       ...(/unknown field/.test(why)
         ? [
-            `the definitions are older than the backup: kubectl apply --server-side -f ${shippedArgument('deploy/crds')}`,
+            `the CRDs are older than the backup: kubectl apply --server-side -f ${shippedArgument('deploy/crds')}`,
           ]
         : []),
     ],
