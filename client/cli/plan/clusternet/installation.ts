@@ -1,4 +1,4 @@
-/** What the check of a Clusternet installation makes there, and how it looks at what comes of it. */
+/** Creates the temporary objects of the Clusternet check, and reads their effect on member clusters. */
 import { randomBytes } from 'node:crypto';
 import { openChild } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { Child } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
@@ -12,12 +12,14 @@ export const APPS = 'apps.clusternet.io/v1alpha1';
 const CLUSTERS = 'clusters.clusternet.io/v1beta1';
 const MANIFESTS = 'clusternet-reserved';
 const CLUSTER_ID = 'clusters.clusternet.io/cluster-id';
-/** Namespace of the ConfigMap in member clusters: one that is always there, since Clusternet makes none. */
+/**
+ * Namespace of the ConfigMap in member clusters. It must already exist, because Clusternet does not create namespaces.
+ */
 const CHILD_NAMESPACE = 'default';
 
-/** A member cluster that takes part. */
+/** A member cluster used in the check. */
 export interface Member {
-  /** `namespace/name`, as Clusternet writes bindings. */
+  /** `namespace/name`, the format of Clusternet's bindings. */
   binding: string;
   namespace: string;
   id: string;
@@ -30,10 +32,10 @@ interface ManagedCluster extends KubeObject {
 }
 
 /**
- * The clusters to check with.
+ * Selects the member clusters for the check.
  *
- * @param names those asked for, by name or namespace/name; else the first two that are Ready
- * @throws CliError when there are none, or one that is asked for is not there or not Ready
+ * @param names the requested clusters, as name or namespace/name; defaults to the first two that are Ready
+ * @throws CliError if no cluster is Ready, or a requested cluster is missing or not Ready
  */
 export async function chooseMembers(
   kube: KubeClient,
@@ -51,23 +53,23 @@ export async function chooseMembers(
   const bindingOf = ({ metadata }: ManagedCluster): string => `${metadata.namespace ?? ''}/${metadata.name}`;
   const isReady = ({ status }: ManagedCluster): boolean =>
     status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
-  const known = items.length === 0 ? 'there are none' : `known are ${items.map(bindingOf).join(', ')}`;
+  const known = items.length === 0 ? 'no clusters are registered' : `registered clusters: ${items.map(bindingOf).join(', ')}`;
   const chosen =
     names === undefined
       ? items.filter((one) => isReady(one) && one.metadata.labels?.[CLUSTER_ID] !== undefined).slice(0, 2)
       : names.map((name) => {
           const found = items.find((one) => one.metadata.name === name || bindingOf(one) === name);
-          if (found === undefined) throw new CliError(`there is no ManagedCluster ${name}; ${known}`);
+          if (found === undefined) throw new CliError(`ManagedCluster ${name} not found; ${known}`);
           if (!isReady(found)) throw new CliError(`ManagedCluster ${bindingOf(found)} is not Ready`);
           if (found.metadata.labels?.[CLUSTER_ID] === undefined) {
             throw new CliError(
-              `ManagedCluster ${bindingOf(found)} has no label ${CLUSTER_ID} to choose it by`,
+              `ManagedCluster ${bindingOf(found)} cannot be selected because it has no ${CLUSTER_ID} label`,
             );
           }
           return found;
         });
   if (chosen.length === 0) {
-    throw new CliError(`no ManagedCluster is Ready; ${known}`, { hints: ['name some with --clusters'] });
+    throw new CliError(`no ManagedCluster is Ready; ${known}`, { hints: ['specify clusters with --clusters'] });
   }
   return Promise.all(
     chosen.map(async (cluster) => ({
@@ -79,17 +81,17 @@ export async function chooseMembers(
   );
 }
 
-/** What a cluster has of the ConfigMap. */
+/** The state of the test ConfigMap for one member cluster. */
 export interface Sight {
-  /** Phase of its Description; undefined when there is none. */
+  /** Phase of the cluster's Description, or undefined if there is none. */
   phase: string | undefined;
-  /** Value in what Clusternet wants to be there. */
+  /** The desired value, from the Description. */
   wanted: string | undefined;
-  /** Value in the cluster itself; what is wanted, where the cluster cannot be looked into. */
+  /** The actual value in the member cluster. Falls back to the desired value if the cluster is not readable. */
   value: string | undefined;
 }
 
-/** The objects of one check. Everything is named after it and goes with {@link Scratch.remove}. */
+/** The temporary objects of one check. Their names start with `name`, and {@link Scratch.remove} deletes them. */
 export class Scratch {
   readonly name = `drover-check-${randomBytes(4).toString('hex')}`;
   readonly namespace: string;
@@ -98,13 +100,13 @@ export class Scratch {
   readonly #made: ObjectKey[] = [];
   #uid = '';
 
-  /** @param namespace of the Subscription; default: one of its own, which is removed again */
+  /** @param namespace the Subscription's namespace; defaults to a temporary namespace */
   constructor(kube: KubeClient, namespace: string | undefined) {
     this.#kube = kube;
     this.namespace = namespace ?? this.name;
   }
 
-  /** What was made, newest last. */
+  /** The created objects, oldest first. */
   get made(): readonly ObjectKey[] {
     return this.#made;
   }
@@ -142,7 +144,7 @@ export class Scratch {
     this.#uid = created.metadata.uid ?? '';
   }
 
-  /** Binds the Subscription to other clusters; to none with a cluster id that nobody has. */
+  /** Binds the Subscription to other clusters. An unknown cluster ID binds it to none. */
   async bind(ids: readonly string[]): Promise<void> {
     await this.#kube.patch(
       this.#subscription,
@@ -170,7 +172,10 @@ export class Scratch {
     });
   }
 
-  /** Deletes all Localizations: first, until they are gone, those that would take effect when another one is deleted. */
+  /**
+   * Deletes all Localizations. Those with ApplyLater are deleted first and awaited, because deleting another one would
+   * apply them.
+   */
   async unlocalize(): Promise<void> {
     const keys = this.#made.filter(({ kind }) => kind === 'Localization');
     const policies = await Promise.all(
@@ -212,12 +217,12 @@ export class Scratch {
   }
 
   /**
-   * Removes everything that was made, and waits until it is gone.
+   * Deletes all created objects and waits until they are gone.
    *
-   * @returns what is still there
+   * @returns the objects that still exist after the timeout
    */
   async remove(timeoutMs: number): Promise<string[]> {
-    // Feeds are protected while a Subscription names them, so they go last.
+    // Feeds are protected while a Subscription refers to them, so they are deleted last.
     const rank: Record<string, number> = { Localization: 0, Subscription: 1, Manifest: 2 };
     const keys = [...this.#made].sort((a, b) => (rank[a.kind] ?? 3) - (rank[b.kind] ?? 3));
     const end = Date.now() + timeoutMs;
@@ -226,7 +231,7 @@ export class Scratch {
       await this.#kube.delete(key).catch((error: unknown) => {
         if (!isNotFound(error)) throw error;
       });
-      // Removal of a namespace takes its controller longer than anybody wants to wait.
+      // Namespace deletion is too slow to wait for.
       while (key.kind !== 'Namespace' && (await this.#kube.get(key)) !== undefined) {
         if (Date.now() > end) {
           left.push(describeKey(key));

@@ -3,13 +3,13 @@ import { addExamples, type Perform, yesOption } from '../../core/commands/shared
 import type { AnswerOptions } from '../work/answer.js';
 
 const ANSWERS = {
-  approve: { summary: 'approve what a run waits for', effect: 'The approval counts for you.' },
-  reject: { summary: 'reject what a run waits for', effect: 'The action ends Failed, Rejected.' },
+  approve: { summary: 'approve a pending approval', effect: 'Your approval counts toward the quorum.' },
+  reject: { summary: 'reject a pending approval', effect: 'The action fails with the reason Rejected.' },
 } as const;
 
 /**
- * `drover approve|reject EXECUTION`: answers an Approval. Who answers is whoever the kubeconfig logs in as: the API server
- * says so, not this program.
+ * `drover approve|reject EXECUTION`: answers an Approval action. The API server, not the CLI, determines the user's
+ * identity from the kubeconfig credentials.
  */
 export function addAnswer(program: Command, perform: Perform): void {
   for (const answer of ['approve', 'reject'] as const) {
@@ -17,11 +17,11 @@ export function addAnswer(program: Command, perform: Perform): void {
     const command = program
       .command(answer)
       .summary(summary)
-      .description(`Answers an action of type Approval, as the user of the kubeconfig. ${effect}`)
+      .description(`Answer an Approval action as the kubeconfig user. ${effect}`)
       .argument('<execution>', 'name of the execution')
-      .option('--stage <name>', 'only an approval in this stage')
-      .option('--action <name>', 'name or position of the action, when several wait')
-      .option('--comment <text>', 'what to say with it; kept in status')
+      .option('--stage <name>', 'select the approval by its stage')
+      .option('--action <name>', 'name or position of the action, if several approvals are pending')
+      .option('--comment <text>', 'comment to record in the status')
       .addOption(yesOption())
       .action((execution: string, options: AnswerOptions, self: Command) =>
         perform(self, async (context) =>
@@ -32,7 +32,7 @@ export function addAnswer(program: Command, perform: Perform): void {
       [`${answer} shop-switchover-x7k2p --comment "as agreed"`, summary],
       [
         `kubectl annotate drpx shop-switchover-x7k2p dr.bkbcs.tencent.com/${answer}="as agreed"`,
-        'the same without this command',
+        'do the same with kubectl',
       ],
     ]);
   }

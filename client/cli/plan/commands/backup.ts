@@ -2,34 +2,33 @@ import { type Command, Option } from 'commander';
 import { addExamples, type Perform } from '../../core/commands/shared.js';
 import type { BackupOptions } from '../work/backup.js';
 
-/** `drover backup FILE`. */
 export function addBackup(program: Command, perform: Perform): void {
   const command = program
     .command('backup')
-    .summary('write all objects of Drover, and what runs have kept, into one archive')
+    .summary('back up all Drover objects and run state to an archive')
     .description(
-      "Writes plans, workflows, executions and policies of all namespaces into a tar file (mode 0600), with the snapshots of runs, and with secrets the state that reverts restore and the keys of seals. Changes nothing. Temporal's database is not part of it: back that up at the same time.",
+      'Write the plans, workflows, executions and policies of all namespaces, and the run snapshots, to a tar file (mode 0600). With --with-secrets, the archive also includes the prior state that reverts restore and the seal keys. The cluster is not modified. Temporal\'s database is not included; back it up at the same time.',
     )
-    .argument('<file>', 'the archive; - for standard output')
+    .argument('<file>', 'archive to write, or - for standard output')
     .addOption(
       new Option(
         '--with-secrets',
-        'with the Secrets of prior state and the keys of seals: whoever reads the archive can forge runs',
+        'include the prior-state Secrets and the seal keys; anyone who can read the archive can forge runs',
       ).conflicts('withoutSecrets'),
     )
-    .option('--without-secrets', 'without them: after a restore, live runs stand still and some reverts fail')
+    .option('--without-secrets', 'omit the Secrets; after a restore, active runs stall and some reverts fail')
     .option(
       '--system-namespace <name>',
-      'namespace of the installation (also: DROVER_NAMESPACE; default drover-system)',
+      'namespace in which Drover is installed (env: DROVER_NAMESPACE; default: drover-system)',
     )
     .action((file: string, options: BackupOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/backup.js')).backup(context, file, options)),
     );
   addExamples(command, [
-    ['backup drover.tar --with-secrets --use-current-cluster', 'all that a restore needs of this cluster'],
+    ['backup drover.tar --with-secrets --use-current-cluster', 'back up everything that a restore needs from this cluster'],
     [
       'backup - --with-secrets --use-current-cluster > drover.tar',
-      'through a pipe, such as to a program that encrypts',
+      'write to standard output, for example to pipe the archive to an encryption tool',
     ],
   ]);
 }

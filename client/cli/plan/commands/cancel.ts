@@ -2,27 +2,26 @@ import { type Command, Option } from 'commander';
 import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
 import type { CancelOptions } from '../work/cancel.js';
 
-/** `drover cancel EXECUTION`. */
 export function addCancel(program: Command, perform: Perform): void {
   const command = program
     .command('cancel')
     .summary('cancel a run')
     .description(
-      'Cancels a run: nothing new starts, what runs is interrupted, the rest is skipped. What was done stays done and can be reverted.',
+      'Cancel a run. Running actions are interrupted and the remaining actions are skipped. Completed actions are not undone, but can be reverted.',
     )
     .argument('<execution>', 'name of the execution')
-    .option('--reason <text>', 'why; recorded with the run when its Temporal can be reached')
-    .option('--force', 'also abort a rollback that runs (needs Temporal)')
+    .option('--reason <text>', 'reason for canceling; recorded with the run if Temporal is reachable')
+    .option('--force', 'also abort a rollback in progress (requires access to Temporal)')
     .addOption(
       new Option(
         '--terminate',
-        'the way out of a run that cannot go on: end it without asking it, settle what its actions had begun, and wait for that',
+        'terminate a stuck run without its cooperation, then wait until its interrupted actions are settled',
       ).conflicts(['force', 'reason']),
     )
     .addOption(
       new Option(
         '--temporal-lost',
-        'end an execution whose run is in a Temporal that will not come back (TemporalMismatch); otherwise as without it',
+        'end an execution whose Temporal is permanently lost (TemporalMismatch); any other execution is canceled normally',
       ).conflicts(['force', 'reason', 'terminate']),
     )
     .addOption(yesOption())
@@ -33,12 +32,12 @@ export function addCancel(program: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['cancel shop-switchover-x7k2p --reason "wrong site"', 'stop a run and say why'],
-    ['cancel shop-switchover-x7k2p --terminate', 'end a run whose code no worker can carry on'],
-    ['cancel shop-switchover-x7k2p --temporal-lost', "end a run whose Temporal's data is gone"],
+    ['cancel shop-switchover-x7k2p --reason "wrong site"', 'cancel a run and record the reason'],
+    ['cancel shop-switchover-x7k2p --terminate', 'terminate a run that no worker can resume'],
+    ['cancel shop-switchover-x7k2p --temporal-lost', "end a run whose Temporal data is lost"],
     [
       'kubectl annotate drpx shop-switchover-x7k2p dr.bkbcs.tencent.com/cancel=true',
-      'the same without this command',
+      'do the same with kubectl',
     ],
   ]);
 }

@@ -4,35 +4,34 @@ import type { ClusternetOptions } from '../work/check.js';
 
 const DEFAULT_TIMEOUT_S = 60;
 
-/** `drover check clusternet`. */
 export function addCheck(program: Command, perform: Perform): void {
   const group = program
     .command('check')
-    .summary('try out what plans rely on')
-    .description('Tries out, on a cluster, what plans rely on.');
+    .summary('test the systems that plans depend on')
+    .description('Test the systems in a cluster that plans depend on.');
   const command = group
     .command('clusternet')
-    .summary('whether a Clusternet installation does what Drover takes for granted')
+    .summary('check that a Clusternet installation behaves as Drover expects')
     .description(
-      'Deploys one ConfigMap to one or two member clusters, localizes it, moves it, and removes it again; tells of each thing whether it held. Makes a namespace, a Manifest, a Subscription and Localizations, all named drover-check-…, and the ConfigMap in namespace "default" of the member clusters; removes all of them at the end. Ends with 1 when something did not hold.',
+      'Deploy a ConfigMap to one or two member clusters, then localize, move and remove it, and report the result of each step. The check creates a namespace, a Manifest, a Subscription and Localizations, all named drover-check-…, and the ConfigMap in the "default" namespace of the member clusters. It deletes them all at the end. Exits with code 1 if a check fails.',
     )
     .option(
       '--clusters <names>',
-      'ManagedClusters to try with (default: the first two that are Ready)',
+      'ManagedClusters to test with (default: the first two that are Ready)',
       namesOf,
     )
-    .option('--timeout <seconds>', 'longest wait for one thing', secondsOf, DEFAULT_TIMEOUT_S)
-    .option('--keep', 'leave what was made, to look at it')
+    .option('--timeout <seconds>', 'maximum time to wait for each step', secondsOf, DEFAULT_TIMEOUT_S)
+    .option('--keep', 'keep the created objects for inspection')
     .addOption(yesOption())
     .addOption(outputOption())
     .action((options: ClusternetOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/check.js')).checkClusternet(context, options)),
     );
   addExamples(command, [
-    ['check clusternet --context parent', 'with the first two clusters that are Ready'],
-    ['check clusternet --clusters site-a,site-b --yes -o json', 'for a program'],
+    ['check clusternet --context parent', 'test with the first two clusters that are Ready'],
+    ['check clusternet --clusters site-a,site-b --yes -o json', 'test with specific clusters and print the results as JSON'],
   ]);
-  addExamples(group, [['check clusternet', 'what Drover relies on where Clusternet deploys']]);
+  addExamples(group, [['check clusternet', 'test the Clusternet behavior that Drover depends on']]);
   command.copyInheritedSettings(group);
 }
 
@@ -48,5 +47,5 @@ function namesOf(text: string): string[] {
 function secondsOf(text: string): number {
   const seconds = Number(text);
   if (Number.isInteger(seconds) && seconds >= 1 && seconds <= 3600) return seconds;
-  throw new InvalidArgumentError('expected whole seconds, 1 to 3600.');
+  throw new InvalidArgumentError('expected a whole number of seconds from 1 to 3600.');
 }

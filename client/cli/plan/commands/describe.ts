@@ -2,13 +2,12 @@ import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
 import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
 
-/** `drover describe NAME`. */
 export function addDescribe(program: Command, perform: Perform): void {
   const command = program
     .command('describe')
-    .summary('show a run, a plan, a workflow or a policy')
+    .summary('show details of a run, plan, workflow or policy')
     .description(
-      'Shows an execution, a plan or a workflow: its state, and its stages, workflows and actions as a tree with phases, durations, reasons and messages. A name that several kinds have shows them all; KIND/NAME picks one, and policy/NAME shows a policy.',
+      'Show the state of an execution, plan or workflow, with a tree of its stages, workflows and actions and their phases, durations, reasons and messages. If objects of several kinds have the name, all of them are shown. Use KIND/NAME to select one, or policy/NAME to show a policy.',
     )
     .argument('<name>', 'NAME, execution/NAME, plan/NAME, workflow/NAME or policy/NAME')
     .addOption(outputOption())
@@ -18,7 +17,7 @@ export function addDescribe(program: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['describe shop-switchover-x7k2p', 'a run'],
-    ['describe plan/shop-switchover', 'a plan, and which of its stages could run together'],
+    ['describe shop-switchover-x7k2p', 'describe a run'],
+    ['describe plan/shop-switchover', 'describe a plan, including which of its stages could run in parallel'],
   ]);
 }

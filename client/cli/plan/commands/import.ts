@@ -2,22 +2,21 @@ import type { Command } from 'commander';
 import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
 import type { ImportOptions } from '../work/import.js';
 
-/** `drover import [FILE…]`. */
 export function addImport(program: Command, perform: Perform): void {
   const command = program
     .command('import')
-    .summary("move over from the original controller's plans")
+    .summary('migrate plans from bcs-drplan-controller')
     .description(
-      'Reads workflows, plans and executions of the original controller, from files or a cluster, tells what would behave differently here, and with --to or --write converts them. Changes nothing in a cluster. Ends with 1 when an object is refused.',
+      'Read bcs-drplan-controller workflows, plans and executions from files or a cluster, and report what would behave differently in Drover. With --to or --write, also convert them. The cluster is not modified. Exits with code 1 if an object would be rejected.',
     )
-    .argument('[file...]', 'files, folders, or - for standard input')
-    .option('--cluster', 'read the objects of the cluster')
-    .option('-A, --all-namespaces', 'with --cluster: of all namespaces')
-    .option('--to <dir>', 'write the converted objects into this folder; nothing is overwritten')
-    .option('--write', 'change the files in place')
-    .option('--service-account <name>', 'for plans that name no ServiceAccount')
-    .option('--job-timeout <duration>', 'for Jobs whose timeout is the stored default, such as 1h')
-    .option('--drop-stored-defaults', "drop values that equal the original's stored defaults")
+    .argument('[file...]', 'files, directories, or - for standard input')
+    .option('--cluster', 'read the objects from the cluster')
+    .option('-A, --all-namespaces', 'with --cluster, read from all namespaces')
+    .option('--to <dir>', 'write the converted objects to this directory; existing files are not overwritten')
+    .option('--write', 'convert the files in place')
+    .option('--service-account <name>', 'ServiceAccount for plans that do not specify one')
+    .option('--job-timeout <duration>', 'timeout, such as 1h, for Jobs that have the stored default timeout')
+    .option('--drop-stored-defaults', "remove values that equal the stored defaults of bcs-drplan-controller")
     .addOption(outputOption())
     .action((files: string[], options: ImportOptions, self: Command) =>
       perform(self, async (context) =>
@@ -25,8 +24,8 @@ export function addImport(program: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['import --cluster -A --use-current-cluster', 'what would be different, for all plans of a cluster'],
-    ['import --cluster -n shop --to converted --service-account dr-runner --job-timeout 1h', 'convert'],
+    ['import --cluster -A --use-current-cluster', 'report the differences for all plans in a cluster'],
+    ['import --cluster -n shop --to converted --service-account dr-runner --job-timeout 1h', 'convert the objects of one namespace into a directory'],
     ['import plans/ --write', 'convert files in place'],
   ]);
 }

@@ -1,20 +1,19 @@
 import type { Command } from 'commander';
 import { addExamples, type Perform } from '../../core/commands/shared.js';
 
-/** `drover init [DIR]`. */
 export function addInit(program: Command, perform: Perform): void {
   const command = program
     .command('init')
-    .summary('write a commented workflow, plan, execution and RBAC to start from')
+    .summary('generate a commented starter workflow, plan, execution and RBAC')
     .description(
-      'Writes 00-rbac.yaml, 10-workflow.yaml, 20-plan.yaml and 30-execution.yaml, which run unchanged in the local environment and on a cluster. Their JSON Schemas go into .schemas, so that an editor with yaml-language-server completes and checks the fields; commit that directory with the files. If one of the files exists, nothing is written.',
+      'Write 00-rbac.yaml, 10-workflow.yaml, 20-plan.yaml and 30-execution.yaml, which run unchanged in the local environment and on a cluster. Their JSON Schemas go into .schemas, so that an editor with yaml-language-server completes and checks the fields; commit that directory with the files. If one of the files exists, nothing is written.',
     )
     .argument('[dir]', 'directory to write to; it is created if it is missing', '.')
     .action((dir: string, _options: unknown, self: Command) =>
       perform(self, async (context) => (await import('../work/init.js')).initProject(context, dir)),
     );
   addExamples(command, [
-    ['init', 'in the current directory'],
-    ['init dr/shop', 'in a new directory'],
+    ['init', 'generate the files in the current directory'],
+    ['init dr/shop', 'generate the files in a new directory'],
   ]);
 }

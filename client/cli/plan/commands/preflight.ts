@@ -2,34 +2,33 @@ import { type Command, Option } from 'commander';
 import { addExamples, collect, outputOption, type Perform } from '../../core/commands/shared.js';
 import type { PreflightOptions } from '../work/preflight.js';
 
-/** `drover preflight PLAN`. */
 export function addPreflight(program: Command, perform: Perform): void {
   const command = program
     .command('preflight')
-    .summary('try a plan by server-side dry run')
+    .summary('test a plan with a server-side dry run')
     .description(
-      'Renders every action of a plan and has the API server try it, as the service account that will act, without storing, sending or starting anything: what would be forbidden, invalid, in conflict with other managers, or of a kind that is not there. Ends with 1 when there are problems.',
+      'Render every action of a plan and submit it as a server-side dry run, impersonating the plan\'s ServiceAccount. Nothing is stored, sent or started. Reports requests that would be forbidden or invalid, conflicts with other field managers, and kinds that are not installed. Exits with code 1 if there are problems.',
     )
     .argument('<plan>', 'name of the plan')
-    .option('-p, --param <name=value>', 'parameter; may be given several times', collect)
+    .option('-p, --param <name=value>', 'set a parameter (repeatable)', collect)
     .option(
       '-f, --file <path>',
-      'take the plan or workflows from a file or folder, when they are there',
+      'prefer the plan or workflows in this file or directory to those in the cluster',
       collect,
     )
     .addOption(
-      new Option('--run-mode <mode>', 'what kind of run this is').choices(['Planned', 'Emergency', 'Drill']),
+      new Option('--run-mode <mode>', 'run mode to test').choices(['Planned', 'Emergency', 'Drill']),
     )
-    .option('--service-account <name>', 'account to act as, for a plan that names none')
-    .option('--render', 'also show what would be written, secrets redacted')
-    .option('--strict', 'end with 1 on warnings and on what could not be tried, too')
+    .option('--service-account <name>', 'ServiceAccount to impersonate if the plan does not specify one')
+    .option('--render', 'also print the objects that would be written, with secrets redacted')
+    .option('--strict', 'also exit with code 1 on warnings and on actions that could not be tested')
     .addOption(outputOption())
     .action((plan: string, options: PreflightOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/preflight.js')).check(context, plan, options)),
     );
   addExamples(command, [
-    ['preflight shop-switchover -p to=site-b', 'would this failover go through as things are now?'],
-    ['preflight shop-switchover -f plans/ --render', 'a plan that is not in the cluster yet'],
-    ['preflight shop-switchover -o json', 'for a program'],
+    ['preflight shop-switchover -p to=site-b', 'check whether a failover would succeed right now'],
+    ['preflight shop-switchover -f plans/ --render', 'test a plan that is not in the cluster yet'],
+    ['preflight shop-switchover -o json', 'print the results as JSON'],
   ]);
 }

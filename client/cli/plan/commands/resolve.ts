@@ -3,17 +3,17 @@ import { addExamples, type Perform, yesOption } from '../../core/commands/shared
 import { PAUSE_ANSWERS } from '../pause-answers.js';
 import type { ResolveOptions } from '../work/resolve.js';
 
-/** `drover retry|skip|abort EXECUTION`: answers a run that waits for a person (onFailure: Pause). */
+/** `drover retry|skip|abort EXECUTION`: resolves a run that is paused after a failure (onFailure: Pause). */
 export function addResolve(program: Command, perform: Perform): void {
   for (const answer of ['retry', 'skip', 'abort'] as const) {
     const { summary, effect } = PAUSE_ANSWERS[answer];
     const command = program
       .command(answer)
       .summary(summary)
-      .description(`Answers a run that waits for a person (onFailure: Pause). ${effect}`)
+      .description(`Resolve a run that is paused after a failure (onFailure: Pause). ${effect}`)
       .argument('<execution>', 'name of the execution')
-      .option('--stage <name>', 'only this stage (default: every stage that waits)')
-      .option('--reason <text>', 'why; recorded with the run')
+      .option('--stage <name>', 'apply only to this stage (default: all paused stages)')
+      .option('--reason <text>', 'reason to record with the run')
       .addOption(yesOption())
       .action((execution: string, options: ResolveOptions, self: Command) =>
         perform(self, async (context) =>

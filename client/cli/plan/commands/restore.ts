@@ -2,35 +2,34 @@ import type { Command } from 'commander';
 import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
 import type { RestoreOptions } from '../work/restore.js';
 
-/** `drover restore FILE`. */
 export function addRestore(program: Command, perform: Perform): void {
   const command = program
     .command('restore')
-    .summary('put the objects of an archive back, into a control plane without any')
+    .summary('restore a backup archive into an empty control plane')
     .description(
-      'Checks the whole archive, then restores what "backup" has written. Restored executions are records: they never start, and those that had ended can be reverted. Nothing that is there is changed; a cluster that has plans or executions already is refused, unless --merge is given. The definitions have to be installed before.',
+      'Verify an archive that "backup" wrote, then restore its objects. Restored executions are records: they never start, and those that had finished can be reverted. Existing objects are not modified. If the cluster already has plans or executions, the restore is rejected unless --merge is set. The CRDs must be installed first.',
     )
-    .argument('<file>', 'the archive')
-    .option('--dry-run', 'check everything and show what would be restored; change nothing')
-    .option('--merge', 'restore only what is missing, into a cluster that has objects already')
-    .option('--create-namespaces', 'make namespaces that are missing')
+    .argument('<file>', 'archive to restore')
+    .option('--dry-run', 'run all checks and show what would be restored, without changing anything')
+    .option('--merge', 'restore only the missing objects into a cluster that is not empty')
+    .option('--create-namespaces', 'create missing namespaces')
     .option(
       '--system-namespace <name>',
-      'namespace of the installation (also: DROVER_NAMESPACE; default drover-system)',
+      'namespace in which Drover is installed (env: DROVER_NAMESPACE; default: drover-system)',
     )
     .addOption(yesOption())
     .action((file: string, options: RestoreOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/restore.js')).restore(context, file, options)),
     );
   addExamples(command, [
-    ['restore drover.tar --dry-run --use-current-cluster', 'what is in the archive, and what would be made'],
+    ['restore drover.tar --dry-run --use-current-cluster', 'show what the archive contains and what would be created'],
     [
       'restore drover.tar --create-namespaces --use-current-cluster',
-      'after the loss of a management cluster',
+      'recover from the loss of a management cluster',
     ],
     [
       'restore drover.tar --merge --use-current-cluster',
-      'go on after an interruption, or bring back what was deleted',
+      'resume an interrupted restore, or restore deleted objects',
     ],
   ]);
 }

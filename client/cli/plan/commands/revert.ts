@@ -2,17 +2,16 @@ import type { Command } from 'commander';
 import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
 import type { RevertOptions } from '../work/revert.js';
 
-/** `drover revert EXECUTION`. */
 export function addRevert(program: Command, perform: Perform): void {
   const command = program
     .command('revert')
     .summary('undo a run')
     .description(
-      'Undoes a run that has ended: creates a DRPlanExecution with operationType Revert. Stages are undone in reverse order; it stops at the first undo that fails and can be run again.',
+      'Undo a finished run by creating a DRPlanExecution with operationType Revert. Stages are undone in reverse order. The revert stops at the first failure and can be run again.',
     )
     .argument('<execution>', 'name of the execution to undo')
-    .option('-w, --watch', 'watch the revert until it ends')
-    .option('--force', 'undo it although it is not the newest run that was not reverted')
+    .option('-w, --watch', 'watch the revert until it finishes')
+    .option('--force', 'revert the run even if a newer run has not been reverted')
     .option('--name <name>', 'name of the new execution')
     .addOption(yesOption())
     .addOption(outputOption())
@@ -21,5 +20,5 @@ export function addRevert(program: Command, perform: Perform): void {
         (await import('../work/revert.js')).revert(context, execution, options),
       ),
     );
-  addExamples(command, [['revert shop-switchover-x7k2p --watch', 'undo a run and look on']]);
+  addExamples(command, [['revert shop-switchover-x7k2p --watch', 'revert a run and watch the progress']]);
 }

@@ -3,36 +3,35 @@ import { MODES } from '../../../../api/plan/order/hooks.js';
 import { addExamples, collect, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
 
-/** `drover run PLAN`. */
 export function addRun(program: Command, perform: Perform): void {
   const command = program
     .command('run')
     .summary('execute a plan')
-    .description('Executes a plan: creates a DRPlanExecution, shows what will run and asks first.')
+    .description('Execute a plan by creating a DRPlanExecution. Shows what will run and asks for confirmation first.')
     .argument('<plan>', 'name of the plan')
-    .option('-p, --param <name=value>', 'parameter of this run; may be given several times', collect)
-    .option('-w, --watch', 'watch the run until it ends')
+    .option('-p, --param <name=value>', 'set a parameter for this run (repeatable)', collect)
+    .option('-w, --watch', 'watch the run until it finishes')
     .addOption(
-      new Option('--run-mode <mode>', 'what kind of run this is (conditions can read it)').choices([
+      new Option('--run-mode <mode>', 'type of run; conditions can read it as runMode').choices([
         'Planned',
         'Emergency',
         'Drill',
       ]),
     )
     .addOption(
-      new Option('--mode <mode>', 'what the run is for (conditions and hooks go by it)').choices([...MODES]),
+      new Option('--mode <mode>', 'purpose of the run; selects hooks, and conditions can read it as mode').choices([...MODES]),
     )
-    .option('--name <name>', 'name of the execution (default: the plan and five characters)')
-    .option('--rerun', 'execute an executed plan again without a revert in between')
-    .option('--preflight', 'try every action by server-side dry run first, and stop when one would fail')
+    .option('--name <name>', 'name of the execution (default: the plan name with a random suffix)')
+    .option('--rerun', 'run the plan again even though its last run was not reverted')
+    .option('--preflight', 'test every action with a server-side dry run first, and stop if one would fail')
     .addOption(yesOption())
     .addOption(outputOption())
     .action((plan: string, options: RunOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/run.js')).run(context, plan, options)),
     );
   addExamples(command, [
-    ['run shop-switchover --watch', 'execute a plan and look on'],
-    ['run shop-switchover -p to=site-b -p from=site-a --run-mode Drill', 'with parameters, as a drill'],
-    ['run shop-switchover --yes -o json', 'from a script: no question, the object on standard output'],
+    ['run shop-switchover --watch', 'execute a plan and watch the progress'],
+    ['run shop-switchover -p to=site-b -p from=site-a --run-mode Drill', 'run a drill with parameters'],
+    ['run shop-switchover --yes -o json', 'run from a script: skip the confirmation and print the execution as JSON'],
   ]);
 }

@@ -2,27 +2,26 @@ import type { Command } from 'commander';
 import { addExamples, collect, outputOption, type Perform } from '../../core/commands/shared.js';
 import type { UpgradeOptions } from '../work/upgrade.js';
 
-/** `drover upgrade --check`. */
 export function addUpgrade(program: Command, perform: Perform): void {
   const command = program
     .command('upgrade')
-    .summary('whether an upgrade is safe now')
+    .summary('check whether it is safe to upgrade now')
     .description(
-      'Looks what runs: programs and their versions, definitions, live runs by build and phase. Says whether bridge and worker can be replaced now by those of this release, or by those of an older one. Changes nothing. Ends with 1 when it is not safe.',
+      'Inspect the running components and their versions, the CRDs, and the active runs by build and phase. Reports whether the bridge and worker can be upgraded to this release, or downgraded to an older one, right now. Nothing is modified. Exits with code 1 if it is not safe.',
     )
-    .option('--check', 'look, and say so')
+    .option('--check', 'run the check and print the result')
     .option(
       '--to <version>',
-      'the release that is gone to, for the way back (default: that of this command line)',
+      'target release, to check a downgrade (default: the version of this CLI)',
     )
-    .option('--keep <build>', 'a build whose workers go on afterwards; may be given several times', collect)
+    .option('--keep <build>', 'a build whose workers keep running after the upgrade (repeatable)', collect)
     .addOption(outputOption())
     .action((options: UpgradeOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/upgrade.js')).upgrade(context, options)),
     );
   addExamples(command, [
-    ['upgrade --check', 'with the command line of the new release, before its programs are installed'],
-    ['upgrade --check --to 0.0.9', 'whether there is a way back while these runs are under way'],
-    ['upgrade --check --keep 0.1.0-3f9a60c2b7d1 -o json', 'for a program; workers of that build go on'],
+    ['upgrade --check', 'check with the CLI of the new release, before installing its components'],
+    ['upgrade --check --to 0.0.9', 'check whether a downgrade is safe with the currently active runs'],
+    ['upgrade --check --keep 0.1.0-3f9a60c2b7d1 -o json', 'assume that the workers of one build keep running, and print JSON'],
   ]);
 }

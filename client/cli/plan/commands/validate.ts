@@ -2,18 +2,17 @@ import type { Command } from 'commander';
 import { addExamples, collect, outputOption, type Perform } from '../../core/commands/shared.js';
 import type { ValidateOptions } from '../work/validate.js';
 
-/** `drover validate FILE…`. */
 export function addValidate(program: Command, perform: Perform): void {
   const command = program
     .command('validate')
-    .summary('check files of plans, workflows, executions and policies')
+    .summary('validate plan, workflow, execution and policy manifests')
     .description(
-      'Checks YAML or JSON files as admission would, without a cluster: workflows, plans against the workflows in the files, executions against their plans, policies. Each problem is told with file, line and column. Ends with 1 when there are errors.',
+      'Validate YAML or JSON files as the admission webhook would, without a cluster. Covers workflows, policies, plans (against the workflows in the files) and executions (against their plans). Each problem is reported with its file, line and column. Exits with code 1 if there are errors.',
     )
-    .argument('[file...]', 'files, folders, or - for standard input')
-    .option('-f, --file <path>', 'the same, as kubectl takes it; more than once for several', collect)
-    .option('--strict', 'end with 1 on warnings too')
-    .option('--cluster', 'look up in the cluster what the files do not hold')
+    .argument('[file...]', 'files, directories, or - for standard input')
+    .option('-f, --file <path>', 'file or directory to validate, as in kubectl (repeatable)', collect)
+    .option('--strict', 'also exit with code 1 on warnings')
+    .option('--cluster', 'read referenced objects from the cluster if they are not in the files')
     .addOption(outputOption())
     .action((files: string[], options: ValidateOptions, self: Command) =>
       perform(self, async (context) =>
@@ -21,8 +20,8 @@ export function addValidate(program: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['validate plans/', 'a folder, before it is committed'],
-    ['validate plan.yaml --cluster --context site-a', 'a plan that uses workflows of a cluster'],
-    ['validate - -o json < plan.yaml', 'for a program'],
+    ['validate plans/', 'validate a directory before committing it'],
+    ['validate plan.yaml --cluster --context site-a', 'validate a plan that uses workflows in a cluster'],
+    ['validate - -o json < plan.yaml', 'validate standard input and print the results as JSON'],
   ]);
 }

@@ -2,13 +2,12 @@ import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
 import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
 
-/** `drover watch EXECUTION`. */
 export function addWatch(program: Command, perform: Perform): void {
   const command = program
     .command('watch')
-    .summary('watch a run until it ends')
+    .summary('watch a run until it finishes')
     .description(
-      'Watches a run until it ends: on a terminal a picture that is redrawn, else a line for every change. Ctrl-C stops watching, never the run. The exit code is 0, 1 or 2 for Succeeded, Failed or Cancelled.',
+      'Watch a run until it finishes. A terminal shows a live view; otherwise each change is printed as a line. Ctrl-C stops the watch, not the run. The exit code is 0 for Succeeded, 1 for Failed and 2 for Cancelled.',
     )
     .argument('<execution>', 'name of the execution')
     .addOption(outputOption())
@@ -18,7 +17,7 @@ export function addWatch(program: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['watch shop-switchover-x7k2p', 'look on'],
-    ['watch shop-switchover-x7k2p -o json >result.json', 'wait for the end and keep the final object'],
+    ['watch shop-switchover-x7k2p', 'watch the progress of a run'],
+    ['watch shop-switchover-x7k2p -o json >result.json', 'wait for the run to finish and save the final object'],
   ]);
 }

@@ -10,16 +10,16 @@ import { importPlan } from './rules-plan.js';
 import { importWorkflow } from './rules-workflow.js';
 import { isStored, LAST_APPLIED, writtenIn } from './written.js';
 
-/** An object with what was found and what becomes of it. */
+/** An imported object with its findings and its converted form. */
 export interface ImportedObject {
   source: DrObject;
   findings: Finding[];
   edits: Edit[];
-  /** To be applied; undefined for the record of a run, which must never be created again. */
+  /** The object to apply. Undefined for the record of a past run, which must never be created again. */
   converted: Record<string, unknown> | undefined;
 }
 
-/** The original has no policies: one is what it says. */
+/** bcs-drplan-controller has no policies, so there is nothing to convert. */
 const importPolicy = (): RuleOutput => ({ findings: [], edits: [] });
 
 const RULES = {
@@ -30,8 +30,8 @@ const RULES = {
 };
 
 /**
- * Compares objects of the original controller with what they would mean here, and converts them: only what must change
- * is changed. What is still refused after the conversion is `blocked`.
+ * Reports how bcs-drplan-controller objects would behave differently in Drover, and converts them with the fewest
+ * possible changes. Anything that is still rejected after the conversion is reported as `blocked`.
  */
 export function importObjects(
   objects: readonly DrObject[],
@@ -58,7 +58,7 @@ export function importObjects(
       }
       if (problem.reason !== 'UnknownField') return [];
       const message =
-        'is no field: the original dropped it when it was stored, so it never had an effect; remove it';
+        'is not a known field: bcs-drplan-controller pruned it on write, so it never had an effect; remove it';
       return [{ effect: 'note', code: 'UnknownField', path: problem.path, message }];
     });
     const isRecord = object.kind === 'DRPlanExecution' && (isStored(object.source.value) || hasPhase(object));
@@ -93,7 +93,7 @@ function member(node: unknown, key: string | number): unknown {
     : undefined;
 }
 
-/** What a person would apply: without what clusters add. */
+/** Returns the object as a user would apply it, without the fields that a cluster adds. */
 function applicable({ kind, metadata, spec }: DrObject['object']): Record<string, unknown> {
   const {
     [LAST_APPLIED]: _,
@@ -115,7 +115,7 @@ function applicable({ kind, metadata, spec }: DrObject['object']): Record<string
   };
 }
 
-/** Edits of an object as paths in its document. */
+/** Returns an object's edits with paths relative to its YAML document. */
 export function documentEdits({ source, edits }: ImportedObject): Edit[] {
   const base = segmentsOf(source.source.base);
   return edits.map((edit) => ({ ...edit, path: [...base, ...edit.path] }));

@@ -1,16 +1,16 @@
 import type { DrObject } from '../manifests/objects.js';
 
 /**
- * What a finding means for the person who moves:
+ * What a finding means for the migration:
  *
- * - `blocked`: the object is refused or Invalid until a person changes it;
- * - `differs`: it is accepted and behaves differently than under the original;
- * - `changed`: the conversion takes care of it;
- * - `note`: good to know.
+ * - `blocked`: the object is rejected or Invalid until the user changes it;
+ * - `differs`: it is accepted, but behaves differently than in bcs-drplan-controller;
+ * - `changed`: the conversion handles it;
+ * - `note`: informational.
  */
 export type Effect = 'blocked' | 'differs' | 'changed' | 'note';
 
-/** Something that would be different. */
+/** A difference between bcs-drplan-controller and Drover that affects an object. */
 export interface Finding {
   effect: Effect;
   /** Stable CamelCase code. */
@@ -19,34 +19,35 @@ export interface Finding {
   message: string;
 }
 
-/** One change of a conversion. */
+/** One change that the conversion makes. */
 export type Edit =
   | { op: 'set'; path: readonly (string | number)[]; value: unknown }
   | { op: 'remove'; path: readonly (string | number)[] };
 
-/** What a person has decided beforehand. */
+/** The user's conversion options. */
 export interface ImportChoices {
-  /** ServiceAccount for plans that name none. */
+  /** ServiceAccount for plans that do not specify one. */
   serviceAccount?: string | undefined;
   /** Timeout for Jobs whose timeout is the stored default. */
   jobTimeout?: string | undefined;
-  /** Take values that equal the original's stored defaults for stored defaults, also where nothing proves it. */
+  /** Treats values that equal the stored defaults of bcs-drplan-controller as defaulted, even without proof. */
   dropStoredDefaults?: boolean | undefined;
 }
 
-/** Whether a value was written by a person: the original's CRDs and webhooks fill in defaults that look the same. */
+/**
+ * Whether the user set a value. The CRDs and webhooks of bcs-drplan-controller add defaults that are indistinguishable
+ * from user input.
+ */
 export type Written = 'yes' | 'no' | 'unknown';
 
-/** What rules get. */
 export interface RuleInput {
   object: DrObject;
   choices: ImportChoices;
   written: (path: readonly (string | number)[]) => Written;
-  /** All objects that were read, for what several say together. */
+  /** All imported objects, for rules that span several objects. */
   all: readonly DrObject[];
 }
 
-/** What rules give. */
 export interface RuleOutput {
   findings: Finding[];
   edits: Edit[];

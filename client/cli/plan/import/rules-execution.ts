@@ -4,7 +4,7 @@ import type { Effect, RuleInput, RuleOutput } from './finding.js';
 
 const UNFINISHED = ['', 'Pending', 'Running', 'Unknown'];
 
-/** What a DRPlanExecution of the original, or of its documents, would do differently. */
+/** Import rules for a DRPlanExecution, as bcs-drplan-controller stores it or as its documentation shows it. */
 export function importExecution({ object: { object, namespace } }: RuleInput): RuleOutput {
   const out: RuleOutput = { findings: [], edits: [] };
   const say = (effect: Effect, code: string, path: string, message: string): void =>
@@ -18,7 +18,7 @@ export function importExecution({ object: { object, namespace } }: RuleInput): R
         'blocked',
         'OtherNamespace',
         'spec.planRef',
-        `names a plan in namespace ${other}; an execution and its plan stand in one namespace (this one is in ${namespace}): create it there`,
+        `refers to a plan in namespace ${other}, but an execution must be in the same namespace as its plan (this one is in ${namespace}); create it in the plan's namespace`,
       );
     } else {
       out.edits.push({ op: 'set', path: ['spec', 'planRef'], value: name });
@@ -26,7 +26,7 @@ export function importExecution({ object: { object, namespace } }: RuleInput): R
         'changed',
         'PlanRefShape',
         'spec.planRef',
-        `becomes ${JSON.stringify(name)}: the documents of the original show an object, its definitions had the name`,
+        `becomes ${JSON.stringify(name)}: the bcs-drplan-controller documentation shows an object, but its CRDs take a name`,
       );
     }
   }
@@ -37,7 +37,7 @@ export function importExecution({ object: { object, namespace } }: RuleInput): R
       'changed',
       'OperationName',
       'spec.operation',
-      'becomes operationType, as the definitions of the original had it',
+      'becomes operationType, as in the bcs-drplan-controller CRDs',
     );
   }
   importState(object, say);
@@ -55,7 +55,7 @@ function importState(
       'note',
       'CancelSpelling',
       'status.phase',
-      'is Canceled, which is read as Cancelled; a cancelled execution can be reverted here',
+      'is Canceled, which is read as Cancelled; Drover can revert a cancelled execution',
     );
   }
   if (UNFINISHED.includes(phase)) {
@@ -63,14 +63,14 @@ function importState(
       'differs',
       'Abandoned',
       'status.phase',
-      `is ${phase === '' ? 'empty' : phase}: nobody knows how far it came, so it ends Failed, AbandonedByPreviousController, and frees its plan; let it end under the original, or look at what it has done`,
+      `is ${phase === '' ? 'empty' : phase}: its progress is unknown, so it fails with AbandonedByPreviousController and releases its plan; let it finish under bcs-drplan-controller, or check what it has changed`,
     );
   } else {
     say(
       'note',
       'Record',
       'status',
-      'is the record of a run: it is left as it is and never written again, as creating it would start the plan',
+      'is the record of a past run: it is left unchanged and is not written out, because creating it would start the plan',
     );
   }
   const finalizers = object.metadata.finalizers;
@@ -79,7 +79,7 @@ function importState(
       'note',
       'FinalizerRemoved',
       'metadata.finalizers',
-      `${FINALIZERS.legacyExecution} is removed by the bridge; without it the object could not be deleted once the original is gone`,
+      `${FINALIZERS.legacyExecution} is removed by the bridge; otherwise the object could not be deleted after bcs-drplan-controller is uninstalled`,
     );
   }
 }

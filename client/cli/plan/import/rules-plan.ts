@@ -6,7 +6,7 @@ import type { Effect, RuleInput, RuleOutput } from './finding.js';
 type Loose = Record<string, unknown>;
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? (value as unknown[]) : []);
 
-/** What a DRPlan of the original would do differently. */
+/** Import rules for a DRPlan. */
 export function importPlan(input: RuleInput): RuleOutput {
   const out: RuleOutput = { findings: [], edits: [] };
   const { object, namespace } = input.object;
@@ -23,14 +23,14 @@ export function importPlan(input: RuleInput): RuleOutput {
         'changed',
         'NoServiceAccount',
         path,
-        `becomes ${serviceAccount}: actions act as this ServiceAccount of the plan's namespace, which needs the rights for them`,
+        `becomes ${serviceAccount}: actions run as this ServiceAccount in the plan's namespace, which needs the permissions for them`,
       );
     } else {
       say(
         'differs',
         'NoServiceAccount',
         path,
-        'is missing: the original acted with its own rights; here the plan is Invalid unless it names a ServiceAccount, or the installation sets --default-service-account or --controller-identity',
+        'is missing: bcs-drplan-controller used its own permissions; in Drover the plan is Invalid unless it specifies a ServiceAccount, or the installation sets --default-service-account or --controller-identity',
       );
     }
   }
@@ -41,7 +41,7 @@ export function importPlan(input: RuleInput): RuleOutput {
       'differs',
       'ContinueWorks',
       'spec.failurePolicy',
-      `is Continue: later stages run after a failed one${graph ? ', and stages that depend on it are Skipped; later releases of the original ran them' : ''}, and the run ends Failed; early releases of the original stopped all the same`,
+      `is Continue: later stages run after a failed one${graph ? ', and stages that depend on it are Skipped; later releases of bcs-drplan-controller ran them' : ''}, and the run ends as Failed; early releases of bcs-drplan-controller stopped regardless`,
     );
   }
   for (const [index, stage] of listOf(spec.stages).entries()) {
@@ -62,7 +62,7 @@ function importParams(params: readonly unknown[], path: string, say: Say): void 
         'differs',
         'DefaultCounts',
         `${path}[${index}].default`,
-        `is the value of parameter "${String(entry.name)}" here; the original ignored it in plans, and later releases put an empty text in its place`,
+        `is used as the value of parameter "${String(entry.name)}" in Drover; bcs-drplan-controller ignored it in plans, and its later releases substituted an empty string`,
       );
     }
   }
@@ -73,21 +73,21 @@ function importStage(stage: Loose, path: string, spec: Loose, namespace: string,
   const workflows = listOf(stage.workflows);
   const planPolicy = spec.failurePolicy ?? 'Stop';
   const where = `${path}.failurePolicy`;
-  const never = 'the original stored this field and never read it';
+  const never = 'bcs-drplan-controller stored this field but never read it';
   if (parallel === true && workflows.length > 1) {
     if (failurePolicy === 'FailFast') {
       say(
         'note',
         'StageFailFast',
         where,
-        'is FailFast: a failed workflow cancels the others, as the original always did; Stop would let them finish',
+        'is FailFast: a failed workflow cancels the others, as it always did in bcs-drplan-controller; Stop would let them finish',
       );
     } else {
       say(
         'differs',
         'SiblingsFinish',
         where,
-        `is ${failurePolicy === undefined ? `absent, so the plan's ${show(planPolicy)}` : show(failurePolicy)}: when a workflow fails, those that run beside it finish; the original always cut them off. FailFast does that`,
+        `is ${failurePolicy === undefined ? `not set, so it inherits the plan's ${show(planPolicy)}` : show(failurePolicy)}: if a workflow fails, its parallel workflows run to completion; bcs-drplan-controller always canceled them. Use FailFast to keep that behavior`,
       );
     }
   } else if (failurePolicy !== undefined && failurePolicy !== planPolicy && failurePolicy !== 'FailFast') {
@@ -95,7 +95,7 @@ function importStage(stage: Loose, path: string, spec: Loose, namespace: string,
       'differs',
       'StagePolicyHeeded',
       where,
-      `is ${show(failurePolicy)}, which wins over the plan's ${show(planPolicy)} for this stage; ${never}`,
+      `is ${show(failurePolicy)}, which overrides the plan's ${show(planPolicy)} for this stage; ${never}`,
     );
   }
   for (const [index, use] of workflows.entries()) {
@@ -107,7 +107,7 @@ function importStage(stage: Loose, path: string, spec: Loose, namespace: string,
         'note',
         'WorkflowNamespace',
         `${path}.workflows[${index}].workflowRef`,
-        `names no namespace: the workflow is looked for in ${namespace}, the plan's; where its webhook did not run, the original looked in default`,
+        `has no namespace, so it defaults to the plan's namespace, ${namespace}; without its webhook, bcs-drplan-controller used the default namespace`,
       );
     }
   }
@@ -120,7 +120,7 @@ function importState({ object: { object, name, namespace }, all }: RuleInput, sa
       'differs',
       'TriggerIgnored',
       `metadata.annotations`,
-      `${ANNOTATIONS.trigger} starts nothing; create a DRPlanExecution instead, and remove the annotation`,
+      `${ANNOTATIONS.trigger} does not start a run; create a DRPlanExecution instead, and remove the annotation`,
     );
   }
   const status: Loose = isObject(object.status) ? object.status : {};
@@ -129,7 +129,7 @@ function importState({ object: { object, name, namespace }, all }: RuleInput, sa
       'differs',
       'ExecuteOnce',
       'status.phase',
-      'is Executed and stays so: the plan is executed again only after a revert, or by an execution with rerun: Allowed',
+      'is Executed and stays Executed: the plan can run again only after a revert, or with an execution that sets rerun: Allowed',
     );
   }
   if (isObject(status.currentExecution)) {
@@ -137,7 +137,7 @@ function importState({ object: { object, name, namespace }, all }: RuleInput, sa
       'note',
       'LockHeld',
       'status.currentExecution',
-      `names "${String(status.currentExecution.name)}"; the lock is freed once that execution is found to be over`,
+      `refers to "${String(status.currentExecution.name)}"; the lock is released when that execution is found to be finished`,
     );
   }
   const rows = listOf(status.executionHistory).map((row) => (isObject(row) ? String(row.name) : ''));
@@ -156,7 +156,7 @@ function importState({ object: { object, name, namespace }, all }: RuleInput, sa
       'differs',
       'NameReused',
       'status.executionHistory',
-      `execution name "${reused}" has been used already: an execution that a GitOps tool applies again under a used name is refused here (NameReused); give every run a name of its own`,
+      `execution name "${reused}" has already been used: Drover rejects an execution that a GitOps tool reapplies under a used name (NameReused); give every run a unique name`,
     );
   }
 }

@@ -10,7 +10,7 @@ type Loose = Record<string, unknown>;
 
 const BLOCKS = ['http', 'job', 'localization', 'globalization', 'helmChart', 'subscription', 'resource'];
 
-/** What a DRWorkflow of the original would do differently. */
+/** Import rules for a DRWorkflow. */
 export function importWorkflow(input: RuleInput): RuleOutput {
   const out: RuleOutput = { findings: [], edits: [] };
   const { spec } = input.object.object;
@@ -27,7 +27,7 @@ export function importWorkflow(input: RuleInput): RuleOutput {
   return out;
 }
 
-/** An action, or the rollback of one. */
+/** Applies the rules to an action or to its rollback. */
 function importStep(action: Loose, at: Path, input: RuleInput, out: RuleOutput): void {
   switch (action.type) {
     case 'Job':
@@ -51,9 +51,9 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
   const timeout = typeof action.timeout === 'string' ? action.timeout : undefined;
   const path = [...at, 'timeout'];
   const isDefault = timeout === undefined || parseDuration(timeout) === DEFAULT_TIMEOUT_MS;
-  // A person may have meant five minutes; nobody can tell once the original has stored the same.
+  // The user may have chosen five minutes. Once the same value is stored as a default, the two are indistinguishable.
   const isOwn = timeout !== undefined && written(path) === 'yes';
-  const heeded = 'the original called a Job Succeeded as soon as it was created, and never heeded a timeout';
+  const heeded = 'bcs-drplan-controller marked a Job Succeeded as soon as it was created, and ignored the timeout';
   if (isDefault && !isOwn) {
     const longest = choices.jobTimeout ?? deadlineOf(action);
     if (longest !== undefined) {
@@ -63,7 +63,7 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
         'changed',
         'JobTimeout',
         path,
-        `becomes ${longest}: ${heeded}; here the action waits for the Job`,
+        `becomes ${longest}: ${heeded}; in Drover the action waits for the Job`,
       );
     } else {
       say(
@@ -71,7 +71,7 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
         'differs',
         'JobTimeout',
         path,
-        `is 5m: ${heeded}; here the action waits for the Job, and one that takes longer is deleted and Failed. Write the longest time the Job may take`,
+        `is 5m: ${heeded}; in Drover the action waits for the Job, and a Job that takes longer is deleted and fails. Set it to the longest time the Job may take`,
       );
     }
   } else {
@@ -80,7 +80,7 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
       'differs',
       'JobTimeout',
       path,
-      `is ${String(timeout)}: ${heeded}; here a Job that takes longer is deleted and Failed`,
+      `is ${String(timeout)}: ${heeded}; in Drover a Job that takes longer is deleted and fails`,
     );
   }
   if (isObject(action.retryPolicy) && !isStoredPolicy(action.retryPolicy)) {
@@ -89,7 +89,7 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
       'differs',
       'JobRetried',
       [...at, 'retryPolicy'],
-      'runs a failed Job again, beside the backoffLimit of the Job; the original never did',
+      'reruns a failed Job, in addition to the Job\'s backoffLimit; bcs-drplan-controller never did',
     );
   }
   const job = isObject(action.job) ? action.job : {};
@@ -99,12 +99,12 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
       'differs',
       'JobTemplateFilledIn',
       [...at, 'job', 'template'],
-      'holds placeholders, which are filled in here; the original left the template as it was written',
+      'contains placeholders, which Drover substitutes; bcs-drplan-controller left the template unchanged',
     );
   }
 }
 
-/** The Job's own deadline, when it is longer than the stored default. */
+/** Returns a timeout based on the Job's activeDeadlineSeconds, if that is longer than the stored default. */
 function deadlineOf(action: Loose): string | undefined {
   const job = isObject(action.job) ? action.job : {};
   const template = isObject(job.template) ? job.template : {};
@@ -132,7 +132,7 @@ function importHttp(action: Loose, at: Path, { written }: RuleInput, out: RuleOu
       'differs',
       'NoRetry',
       [...path, 'limit'],
-      'is 0, which means one attempt; for the original it meant the default of three retries',
+      'is 0, which means one attempt; in bcs-drplan-controller it meant the default of three retries',
     );
   } else if (policy !== undefined && written(path) !== 'no' && !isStoredPolicy(policy)) {
     say(
@@ -140,7 +140,7 @@ function importHttp(action: Loose, at: Path, { written }: RuleInput, out: RuleOu
       'differs',
       'ClientErrorsNotRetried',
       path,
-      'repeats on network errors, 408, 425, 429 and 5xx; the original repeated on every other status too',
+      'retries on network errors, 408, 425, 429 and 5xx; bcs-drplan-controller also retried on every other status',
     );
   }
   const timeout = [...at, 'timeout'];
@@ -150,7 +150,7 @@ function importHttp(action: Loose, at: Path, { written }: RuleInput, out: RuleOu
       'note',
       'HttpTimeout',
       timeout,
-      `is ${action.timeout} for each attempt; the original gave each one 30s, whatever was written`,
+      `is ${action.timeout} per attempt; bcs-drplan-controller always used 30s, regardless of this field`,
     );
   }
 }
@@ -166,7 +166,7 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
   const operation =
     typeof block.operation === 'string' && block.operation !== '' ? block.operation : 'Create';
   const where = [...at, field, 'operation'];
-  // Globalizations came with the releases that patch and delete.
+  // Globalization actions exist only in releases that already support Patch and Delete.
   if (action.type === 'Globalization') {
     importOverride(block, [...at, field], operation, input, out);
     return;
@@ -174,18 +174,18 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
   if (operation === 'Patch') {
     const before =
       action.type === 'KubernetesResource'
-        ? 'the original refused it at run time'
+        ? 'bcs-drplan-controller rejected it at run time'
         : action.type === 'Subscription'
-          ? 'the original tried to create the Subscription and failed'
-          : 'early releases of the original created a Localization instead';
-    say(out, 'differs', 'PatchWorks', where, `is Patch, which changes the object here; ${before}`);
+          ? 'bcs-drplan-controller tried to create the Subscription and failed'
+          : 'early releases of bcs-drplan-controller created a Localization instead';
+    say(out, 'differs', 'PatchWorks', where, `is Patch, which patches the object in Drover; ${before}`);
   } else if (operation === 'Delete' && action.type !== 'KubernetesResource') {
     say(
       out,
       'differs',
       'DeleteWorks',
       where,
-      'is Delete, which deletes the object here; early releases of the original created one instead',
+      'is Delete, which deletes the object in Drover; early releases of bcs-drplan-controller created one instead',
     );
   }
   if (
@@ -197,7 +197,7 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
       'differs',
       'SubscribersFilledIn',
       [...at, field],
-      'subscribers hold placeholders, which are filled in here; the original left them as they were written',
+      'subscribers contain placeholders, which Drover substitutes; bcs-drplan-controller left them unchanged',
     );
   }
   if (
@@ -210,7 +210,7 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
       'differs',
       'PerClusterNames',
       [...at, 'clusterExecutionMode'],
-      'writes Subscriptions named <name>--<namespace>.<cluster>; those of the original, <name>--<cluster>, stay beside them: delete them once the new ones are there',
+      'creates Subscriptions named <name>--<namespace>.<cluster>; those of bcs-drplan-controller, named <name>--<cluster>, remain: delete them after the new ones are created',
     );
   }
   if (action.type === 'Localization') importOverride(block, [...at, field], operation, input, out);
@@ -225,16 +225,16 @@ function importOverride(block: Loose, at: Path, operation: string, input: RuleIn
     dropDefault([...base, 'overridePolicy'], input, out, {
       code: 'ApplyLater',
       changed:
-        'is removed: the original stored ApplyLater where nothing was written, and with it an override changes nothing that already runs; absent it means ApplyNow here',
-      kept: 'is ApplyLater, so the override changes nothing that already runs. The original stored this where nothing was written: remove it, unless it was meant',
+        'is removed: bcs-drplan-controller defaulted it to ApplyLater, with which an override does not affect running workloads; in Drover the default is ApplyNow',
+      kept: 'is ApplyLater, so the override does not affect running workloads. bcs-drplan-controller stored this value as a default: remove it unless it is intentional',
     });
   }
   if (operation === 'Patch' && body.priority === 500) {
     dropDefault([...base, 'priority'], input, out, {
       code: 'PatchedPriority',
       changed:
-        'is removed: the original stored 500 where nothing was written, and a patch would reset the priority of the object to it',
-      kept: 'is 500, to which the patch sets the priority of the object. The original stored this where nothing was written: remove it, unless it was meant',
+        'is removed: bcs-drplan-controller defaulted it to 500, and a patch would reset the object\'s priority to that value',
+      kept: 'is 500, so the patch sets the object\'s priority to 500. bcs-drplan-controller stored this value as a default: remove it unless it is intentional',
     });
   }
 }
@@ -280,7 +280,7 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
         'differs',
         'ForeignTemplate',
         path,
-        `holds ${first.slice(0, 60)}, which stays as it is written; early releases of the original read it as a Go template`,
+        `contains ${first.slice(0, 60)}, which is left unchanged; early releases of bcs-drplan-controller evaluated it as a Go template`,
       );
     }
     if (dashed !== undefined) {
@@ -289,7 +289,7 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
         'differs',
         'PlaceholderFilledIn',
         path,
-        `holds ${dashed}, which is filled in; the original left names with "_" or "-" as they were written`,
+        `contains ${dashed}, which Drover substitutes; bcs-drplan-controller did not substitute names that contain "_" or "-"`,
       );
     }
     if (named)
@@ -298,7 +298,7 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
         'differs',
         'PlanNameFilledIn',
         path,
-        'holds planName, which is the name of the plan here; for the original it was empty',
+        'contains planName, which Drover replaces with the name of the plan; in bcs-drplan-controller it was empty',
       );
   }
 }
@@ -316,7 +316,6 @@ function say(
   out.findings.push({ effect, code, path: pathText(path), message });
 }
 
-/** A path as messages show it. */
 export function pathText(path: Path): string {
   return path.reduce<string>(
     (text, segment) =>

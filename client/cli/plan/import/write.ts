@@ -7,11 +7,11 @@ import type { ParsedFile } from '../manifests/parse.js';
 import { documentEdits, type ImportedObject } from './convert.js';
 
 /**
- * Writes every converted object into a file of its own, `<namespace>/<kind>-<name>.yaml`; executions go to a folder of
- * their own, as applying one starts a run. Never overwrites.
+ * Writes each converted object to its own file, `<namespace>/<kind>-<name>.yaml`. Executions go in a separate
+ * directory, because applying one starts a run. Existing files are never overwritten.
  *
- * @returns the files
- * @throws CliError when a file is there already
+ * @returns the written files
+ * @throws CliError if a file already exists
  */
 export async function writeConverted(folder: string, objects: readonly ImportedObject[]): Promise<string[]> {
   const written: string[] = [];
@@ -19,7 +19,7 @@ export async function writeConverted(folder: string, objects: readonly ImportedO
     if (converted === undefined) continue;
     const { kind, name, namespace } = source;
     const part = kind === 'DRPlanExecution' ? 'executions' : '';
-    // Names of files come from objects: made safe, so that none leads out of the folder.
+    // File names come from the objects, so they are sanitized to prevent path traversal.
     const file = join(
       folder,
       shorten(namespace, 63),
@@ -31,8 +31,8 @@ export async function writeConverted(folder: string, objects: readonly ImportedO
       flag: 'wx',
     }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error;
-      throw new CliError(`${file} is there already; nothing is overwritten`, {
-        hints: ['choose another folder with --to DIR, or remove the file'],
+      throw new CliError(`${file} already exists and was not overwritten`, {
+        hints: ['choose another directory with --to DIR, or remove the file'],
       });
     });
     written.push(file);
@@ -41,10 +41,9 @@ export async function writeConverted(folder: string, objects: readonly ImportedO
 }
 
 /**
- * Changes files in place: only the fields of the conversion; comments stay. A file is replaced as a whole or not at
- * all.
+ * Edits files in place, changing only the converted fields and preserving comments. Each file is replaced atomically.
  *
- * @returns the files that have changed
+ * @returns the changed files
  */
 export async function rewriteFiles(
   files: readonly ParsedFile[],

@@ -1,18 +1,19 @@
 import { isObject, parseJson } from '../../../../api/core/json.js';
 import type { Written } from './finding.js';
 
-/** Where kubectl keeps what a person applied, without anything that was filled in later. */
+/** The annotation in which kubectl records what the user applied, without any defaults added later. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Whether an object has been in a cluster: then defaults may have been filled in. */
+/** Reports whether an object was read from a cluster, in which case it may contain defaults. */
 export function isStored(object: Record<string, unknown>): boolean {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   return typeof metadata.uid === 'string' || typeof metadata.resourceVersion === 'string';
 }
 
 /**
- * Says for each field of an object whether a person wrote it. In a file everything is written; in an object of a
- * cluster kubectl's record of what was applied decides, and without one nothing is known.
+ * Returns a function that reports whether the user set a field. In a plain file, every field counts as set by the user.
+ * For an object from a cluster, kubectl's last-applied annotation decides. Without that annotation, the result is
+ * unknown.
  */
 export function writtenIn(object: Record<string, unknown>): (path: readonly (string | number)[]) => Written {
   if (!isStored(object)) return () => 'yes';
@@ -35,7 +36,7 @@ function appliedOf(object: Record<string, unknown>): unknown {
   const text = annotations[LAST_APPLIED];
   if (typeof text !== 'string') return undefined;
   const applied = parseJson(text);
-  // The record must be of this very list of actions or stages, or positions would not match.
+  // The annotation must list the same actions or stages, or the indexes would not match.
   return isObject(applied) && sameLists(applied.spec, object.spec) ? applied : undefined;
 }
 

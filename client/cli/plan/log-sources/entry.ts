@@ -1,22 +1,22 @@
-/** One line of the log of a run. */
+/** One line of a run's log. */
 export interface LogEntry {
   /** RFC 3339. */
   time: string;
   source: 'status' | 'event' | 'temporal' | 'bridge' | 'worker';
   level: 'info' | 'warn' | 'error';
-  /** What it is about: a path such as `drain/switch/tm-drain`, or a name. */
+  /** A path such as `drain/switch/tm-drain`, or a name. */
   subject: string;
   text: string;
-  /** Identifies it where two sources report the same with different times. */
+  /** Deduplicates an entry that two sources report with different timestamps. */
   key?: string;
 }
 
-/** Entries in the order of time; what has the same time keeps its order. */
+/** Sorts entries by time. Entries with the same time keep their order. */
 export function sortEntries(entries: readonly LogEntry[]): LogEntry[] {
   return [...entries].sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
 }
 
-/** Identifies an entry, so that it is printed once. */
+/** Returns the deduplication key of an entry. */
 export function entryKey({ time, source, subject, text, key }: LogEntry): string {
   return key ?? JSON.stringify([time, source, subject, text]);
 }

@@ -2,7 +2,7 @@ import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { LogEntry } from './entry.js';
 
-/** An Event of Kubernetes, core/v1; only what is shown. */
+/** The displayed fields of a core/v1 Event. */
 export interface KubeEvent {
   type?: string;
   reason?: string;
@@ -14,7 +14,6 @@ export interface KubeEvent {
   metadata: { creationTimestamp?: string };
 }
 
-/** The Events that speak of an execution. */
 export async function readEvents(kube: KubeClient, execution: DRPlanExecution): Promise<LogEntry[]> {
   const { namespace = 'default', name, uid } = execution.metadata;
   const list = await kube.list<KubeEvent>(
@@ -24,7 +23,7 @@ export async function readEvents(kube: KubeClient, execution: DRPlanExecution): 
   return list.items.flatMap((event) => eventEntry(event, name));
 }
 
-/** An Event as an entry; none when it carries no time. */
+/** Converts an Event to a log entry. An Event without a timestamp is dropped. */
 export function eventEntry(event: KubeEvent, subject: string): LogEntry[] {
   const time =
     event.lastTimestamp ?? event.eventTime ?? event.firstTimestamp ?? event.metadata.creationTimestamp;

@@ -2,10 +2,10 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogEntry } from './entry.js';
 
-/** Log files may have grown for weeks; what matters of a run is near the end. */
+/** Log files can be weeks old, and the lines of a run are usually near the end. */
 const TAIL_BYTES = 16 << 20;
 
-/** Lines of the bridge's and the worker's logs that speak of a run: those that hold its uid or its workflow id. */
+/** Reads the bridge and worker log lines that contain one of the markers: a run's UID or workflow ID. */
 export async function readLogFiles(folder: string, marks: readonly string[]): Promise<LogEntry[]> {
   const sources = ['bridge', 'worker'] as const;
   const entries = await Promise.all(
@@ -39,12 +39,12 @@ async function tailOf(path: string): Promise<string> {
   }
 }
 
-/** Fields of a line that every line has, or that the marks say already. */
+/** Fields that are on every line, or that only repeat the markers. */
 const BOOKKEEPING = new Set(
   'level time msg pid hostname name component object uid runId workflowId'.split(' '),
 );
 
-/** A line of structured log as an entry; none for a line that is not one. */
+/** Converts a structured log line to an entry. Other lines are dropped. */
 export function logLineEntry(line: string, source: 'bridge' | 'worker'): LogEntry[] {
   let fields: Record<string, unknown>;
   try {
