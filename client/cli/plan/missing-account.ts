@@ -2,8 +2,8 @@ import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 
 /**
- * A warning about the account of a plan, when there is none of that name: every action of a run would be refused, and the
- * bridge, which may not look at accounts, cannot say so before.
+ * Returns a warning if a plan's ServiceAccount does not exist. Every action would be denied, and the bridge cannot warn
+ * in advance because it has no permission to read ServiceAccounts.
  */
 export async function missingAccount(
   kube: KubeClient,
@@ -12,10 +12,10 @@ export async function missingAccount(
   try {
     const found = await kube.get({ apiVersion: 'v1', kind: 'ServiceAccount', namespace, name });
     return found === undefined
-      ? `ServiceAccount "${name}", which the plan acts as, does not exist in namespace ${namespace}: every action will be refused`
+      ? `ServiceAccount "${name}", which the plan runs as, does not exist in namespace ${namespace}: every action will be denied`
       : undefined;
   } catch (error) {
-    // Who may not look at accounts may still run the plan.
+    // A user who cannot read ServiceAccounts may still run the plan.
     if (error instanceof KubeError && error.code === 403) return undefined;
     throw error;
   }

@@ -3,9 +3,9 @@ import { kindOf, wordOf } from './resources.js';
 import type { Kind } from './resources.js';
 
 /**
- * The name in `NAME` or `KIND/NAME`.
+ * Parses a `NAME` or `KIND/NAME` argument.
  *
- * @throws CliError when a kind is given and it is none of the expected ones.
+ * @throws CliError if the kind is not one of the expected kinds
  */
 export function nameOf(text: string, kinds: readonly Kind[]): { kind?: Kind; name: string } {
   const slash = text.indexOf('/');
@@ -15,11 +15,10 @@ export function nameOf(text: string, kinds: readonly Kind[]): { kind?: Kind; nam
     const words = kinds.map(wordOf);
     throw usageError(
       `"${text}" does not name ${words.map((word) => `a ${word}`.replace('a e', 'an e')).join(' or ')}`,
-      `give a name, or ${words.map((word) => `${word}/NAME`).join(' or ')}; a namespace goes after -n`,
+      `specify a name, or ${words.map((word) => `${word}/NAME`).join(' or ')}; use -n for the namespace`,
     );
   }
   return { kind, name: text.slice(slash + 1) };
 }
 
-/** Name of an execution on the command line. */
 export const executionArgument = (text: string): string => nameOf(text, ['DRPlanExecution']).name;

@@ -1,15 +1,15 @@
-/** What a person may answer a run that waits for one. */
+/** The ways in which a user can resolve a paused run. */
 export type PauseAnswer = 'retry' | 'skip' | 'abort';
 
-/** The answers as help and the question before them tell them. */
+/** Texts for the help and the confirmation prompt. */
 export const PAUSE_ANSWERS: Record<PauseAnswer, { summary: string; effect: string }> = {
-  retry: { summary: 'retry what failed in a paused run', effect: 'What failed in the stage is tried again.' },
+  retry: { summary: 'retry the failed actions of a paused run', effect: 'The failed actions of the stage are retried.' },
   skip: {
-    summary: 'skip what failed in a paused run',
-    effect: 'What failed in the stage is left as it is, and the plan goes on.',
+    summary: 'skip the failed actions of a paused run',
+    effect: 'The failed actions of the stage are left as they are, and the plan continues.',
   },
   abort: {
-    summary: 'end a paused run',
-    effect: 'The run ends Failed, as it would have without the pause.',
+    summary: 'abort a paused run',
+    effect: 'The run fails, as it would have without the pause.',
   },
 };

@@ -12,20 +12,18 @@ import { runsControlPlane, type Cluster } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
 import { keyFor } from './resources.js';
 
-/** What is tried. */
 export interface PreflightRequest {
   plan: DRPlan;
-  /** Workflows that are not taken from the cluster. */
+  /** Workflows to use instead of those in the cluster. */
   workflows?: readonly DRWorkflow[];
   params: readonly Parameter[];
   runMode?: 'Planned' | 'Emergency' | 'Drill';
-  /** Account, in the plan's namespace, of a plan that names none. */
+  /** ServiceAccount in the plan's namespace, used if the plan does not specify one. */
   serviceAccount?: string;
-  /** `HOST:PORT` of Temporal, where it is known. */
+  /** `HOST:PORT` of Temporal, if known. */
   temporal?: string | undefined;
 }
 
-/** What was found. */
 export interface PreflightReport {
   identity: string;
   actions: ActionPreflight[];
@@ -35,9 +33,9 @@ export interface PreflightReport {
 }
 
 /**
- * Tries a plan by server-side dry run, as the account that its actions act as.
+ * Tests a plan with a server-side dry run, impersonating the ServiceAccount that its actions run as.
  *
- * @throws CliError when that account is not known, does not exist, or may not be acted as
+ * @throws CliError if that ServiceAccount is unspecified, does not exist or cannot be impersonated
  */
 export async function preflightPlan(cluster: Cluster, request: PreflightRequest): Promise<PreflightReport> {
   const { plan } = request;
@@ -74,12 +72,12 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
     throw new CliError(
       `plan "${plan.metadata.name}" uses workflows that do not exist: ${missing.join(', ')}`,
       {
-        hints: ['create them, correct the references, or give their files with -f'],
+        hints: ['create them, correct the references, or pass their files with -f'],
         exitCode: EXIT.invalid,
       },
     );
   }
-  // Loaded on demand: the code that carries out actions is slow to load, and few commands need it.
+  // Loaded on demand: the action code is slow to load, and few commands need it.
   const { preflight, createPolicies } = await import('../../../activities/plan/preflight/preflight.js');
   const actions = await preflight({
     snapshot,
@@ -108,7 +106,7 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
   };
 }
 
-/** The policy of the workers, as far as it is known here: their lists are, where `up` has started them. */
+/** Reconstructs the workers' egress policy. Their host lists are known only if `up` started them. */
 async function reachOf(
   { kube, embedded }: Cluster,
   temporal: string | undefined,
@@ -134,7 +132,7 @@ async function reachOf(
               never: (own?.never ?? []).flatMap((place) => readPlace(place) ?? []),
             }),
     }),
-    // On a cluster of the user's the worker has them from the environment in which `up` was run.
+    // With the user's own cluster, the worker takes its lists from the environment in which `up` ran.
     listsUnknown: own?.isEmbeddedCluster !== true,
   };
 }
@@ -146,28 +144,28 @@ async function accountOf(
 ): Promise<{ kube: KubeClient; identity: string }> {
   const name = plan.spec.serviceAccountName ?? serviceAccount;
   if (name === undefined) {
-    // The embedded default lets such plans act as the controller, which may do what its administrator may.
+    // In the local environment such plans run as the controller, which has the administrator's permissions.
     if (runsControlPlane(cluster.embedded)) return { kube: cluster.kube, identity: 'the controller' };
-    throw new CliError(`plan "${plan.metadata.name}" names no service account`, {
+    throw new CliError(`plan "${plan.metadata.name}" does not specify a ServiceAccount`, {
       hints: [
-        "give the one that the installation's --default-service-account names, with --service-account NAME",
+        'pass the installation\'s --default-service-account with --service-account NAME',
       ],
     });
   }
   const identity = `system:serviceaccount:${namespace}:${name}`;
-  if (name.trim() === '') throw new CliError('the service account has an empty name');
+  if (name.trim() === '') throw new CliError('the ServiceAccount name is empty');
   const there = await cluster.kube
     .get({ apiVersion: 'v1', kind: 'ServiceAccount', namespace, name })
     .catch((error: unknown) => {
-      // Who may not look may still be allowed to act as it.
+      // A user who cannot read the ServiceAccount may still be allowed to impersonate it.
       if (error instanceof KubeError && error.code === 403) return 'unknown' as const;
       throw error;
     });
   if (there === undefined) {
     throw new CliError(
-      `ServiceAccount "${name}", which the plan names, does not exist in namespace ${namespace}`,
+      `ServiceAccount "${name}", which the plan specifies, does not exist in namespace ${namespace}`,
       {
-        hints: ['create it and give it the rights that the actions need'],
+        hints: ['create it and grant it the permissions that the actions need'],
         exitCode: EXIT.invalid,
       },
     );
@@ -182,21 +180,24 @@ async function accountOf(
     const who = self.status?.userInfo?.username;
     if (who !== identity) {
       throw new CliError(
-        `asked to act as ${identity}, the API server took the request for ${who ?? 'nobody'}'s: something on the way drops impersonation`,
+        `cannot impersonate ${identity}: the API server authenticated the request as ${who ?? 'an unknown user'}; a proxy may be dropping the impersonation headers`,
       );
     }
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) throw error;
-    throw new CliError(`you may not act as ${identity}: ${error.message}`, {
+    throw new CliError(`you are not allowed to impersonate ${identity}: ${error.message}`, {
       hints: [
-        `a preflight needs the verb "impersonate" on serviceaccounts/${name} in namespace ${namespace}, which the ClusterRoles edit and admin have`,
+        `preflight requires the "impersonate" verb on serviceaccounts/${name} in namespace ${namespace}, which the edit and admin ClusterRoles grant`,
       ],
     });
   }
   return { kube, identity };
 }
 
-/** Hides what Secrets hold, and the values of parameters with names of secrets, wherever they stand. */
+/**
+ * Creates a function that redacts Secret data, and the values of parameters with secret-like names, wherever they
+ * appear.
+ */
 function redactorOf(
   objects: readonly KubeObject[],
   params: readonly Parameter[],

@@ -8,13 +8,13 @@ import { openHistory } from './open-history.js';
 
 type Failure = NonNullable<NonNullable<HistoryEvent['activityTaskFailedEventAttributes']>['failure']>;
 
-/** Reads what Temporal knows of a run: attempts, failures, signals; of the run itself and its stages. */
+/** Reads attempts, failures and signals from the Temporal history of a run and its stages. */
 export interface HistoryReader {
-  /** Undefined when Temporal no longer knows the run. `stages` are the names of its stages, by index. */
+  /** Returns undefined if Temporal no longer has the run. `stages` lists the stage names by index. */
   readonly read: (workflowId: string, stages: readonly string[]) => Promise<LogEntry[] | undefined>;
 }
 
-/** A reader that fetches the history of a closed stage once. */
+/** Creates a reader that caches the history of closed stages. */
 export function createHistoryReader(client: Client): HistoryReader {
   const closed = new Map<string, LogEntry[]>();
 
@@ -49,7 +49,7 @@ export function createHistoryReader(client: Client): HistoryReader {
       try {
         const run = await one(workflowId, '');
         const entries = [...run.entries];
-        // One after the other: a run may have 200 stages, and each of them a long history.
+        // Sequential, because a run can have 200 stages, each with a long history.
         for (const child of run.children) {
           const stage = await one(child, `${stageNameOf(child, stages)}/`).catch(unlessGone);
           entries.push(...(stage?.entries ?? []));
@@ -75,19 +75,19 @@ function unlessGone(error: unknown): undefined {
   throw error;
 }
 
-/** What a history says, read a page after the other. */
+/** Converts a workflow history to log entries, page by page. */
 export interface Story {
-  /** What a further page says. */
+  /** Returns the entries for the next page. */
   read: (events: readonly HistoryEvent[]) => LogEntry[];
-  /** Ids of the children that were started so far. */
+  /** IDs of the child workflows started so far. */
   readonly children: readonly string[];
-  /** An activity that was scheduled so far, by its id. */
+  /** Finds an already scheduled activity by ID. */
   activity: (id: string) => Activity | undefined;
 }
 
 /**
- * Reports what the status does not show: further attempts and why, failures, time-outs, signals, cancels. Steps that went
- * well at once are left out, since the status has them.
+ * Reports what the status does not show: retries and their causes, failures, timeouts, signals and cancellations. Steps
+ * that succeeded on the first attempt are omitted, because the status has them.
  */
 export function createStory(label: string): Story {
   const scheduled = new Map<string, Activity>();
@@ -115,7 +115,6 @@ interface Activity {
   id: string;
 }
 
-/** The activity that an event schedules. */
 function scheduledBy({
   activityTaskScheduledEventAttributes: scheduled,
   userMetadata,
@@ -129,7 +128,10 @@ function scheduledBy({
   };
 }
 
-/** A further attempt. The history has it once it has ended, the description while it goes on, under the same key. */
+/**
+ * Reports a retry. It is in the workflow description while it runs and in the history afterward, so both use the same
+ * key.
+ */
 function attemptReport(
   activity: Activity,
   state: { attempt?: number | null; lastFailure?: Failure | null },
@@ -140,7 +142,7 @@ function attemptReport(
   return {
     level: 'warn',
     subject: activity.name,
-    text: `attempt ${attempt}${last === '' ? '' : `; the one before: ${last}`}`,
+    text: `attempt ${attempt}${last === '' ? '' : `; previous failure: ${last}`}`,
     key: `activity ${activity.id} attempt ${attempt}`,
   };
 }
@@ -168,7 +170,7 @@ function reportOf(event: HistoryEvent, names: Map<string, Activity>): Report | u
   }
   const cancelAsked = event.activityTaskCancelRequestedEventAttributes;
   if (cancelAsked) {
-    return { level: 'warn', subject: nameOf(cancelAsked.scheduledEventId), text: 'told to stop' };
+    return { level: 'warn', subject: nameOf(cancelAsked.scheduledEventId), text: 'cancellation requested' };
   }
   const signaled = event.workflowExecutionSignaledEventAttributes;
   if (signaled) {
@@ -193,7 +195,7 @@ function reportOf(event: HistoryEvent, names: Map<string, Activity>): Report | u
   }
   if (event.workflowExecutionTerminatedEventAttributes) {
     const { reason } = event.workflowExecutionTerminatedEventAttributes;
-    return { level: 'error', subject: 'run', text: `terminated from outside${reason ? `: ${reason}` : ''}` };
+    return { level: 'error', subject: 'run', text: `terminated externally${reason ? `: ${reason}` : ''}` };
   }
   const runFailed = event.workflowExecutionFailedEventAttributes;
   if (runFailed) return { level: 'error', subject: 'run', text: `failed: ${failureText(runFailed.failure)}` };
@@ -217,21 +219,21 @@ function timeOf(time: { seconds?: unknown; nanos?: number | null } | null | unde
   return new Date(Number(time.seconds ?? 0) * 1000 + (time.nanos ?? 0) / NANOS_PER_MS).toISOString();
 }
 
-/** The innermost message: outer ones only say that an activity failed. */
+/** Returns the innermost message, because the outer ones only report that an activity failed. */
 function failureText(failure: Failure | null | undefined): string {
   let text = '';
   for (let current = failure; current; current = current.cause) text = current.message || text;
   return text;
 }
 
-/** What a signal carries: the message of a note is for people as it is. */
+/** Formats a signal's argument. The message of a note is already human-readable and is shown as is. */
 function argumentText(argument: unknown): string {
   if (argument === undefined) return '';
   const isNote = isObject(argument) && 'at' in argument && typeof argument.message === 'string';
   return isNote ? `: ${String(argument.message)}` : ` ${JSON.stringify(argument)}`;
 }
 
-/** A payload's value; one that is still encrypted stays closed. */
+/** Decodes a payload. Returns undefined if it is still encrypted. */
 function decode(payload: Payload | null | undefined): unknown {
   if (!payload) return undefined;
   try {

@@ -2,9 +2,8 @@ import type { LoadedDataConverter } from '@temporalio/common';
 import { defaultPayloadConverter, type Payload } from '@temporalio/common';
 
 /**
- * Opens the encrypted payloads of a history, in place, as far as the keys of this command line reach: others stay
- * closed, so that a log is shown without them rather than not at all. Messages of failures come back from the
- * payload they were put into.
+ * Decrypts the payloads of a history in place. Payloads for which the CLI has no key stay encrypted, so the rest of the
+ * log can still be shown. Failure messages are restored from their encoded attributes.
  */
 export async function openHistory(history: object, converter: LoadedDataConverter): Promise<void> {
   if (converter.payloadCodecs.length === 0) return;
@@ -21,7 +20,7 @@ export async function openHistory(history: object, converter: LoadedDataConverte
         for (const codec of [...converter.payloadCodecs].reverse()) opened = await codec.decode(opened);
         Object.assign(payload, { metadata: opened[0]?.metadata, data: opened[0]?.data });
       } catch {
-        // Closed for this command line.
+        // The CLI has no key for this payload.
       }
     }),
   );
@@ -30,7 +29,7 @@ export async function openHistory(history: object, converter: LoadedDataConverte
       const { message } = defaultPayloadConverter.fromPayload<{ message: string }>(failure.encodedAttributes);
       failure.message = message;
     } catch {
-      // Closed for this command line.
+      // The payload is still encrypted.
     }
   }
 }

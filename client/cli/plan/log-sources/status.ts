@@ -6,7 +6,7 @@ import { elapsed } from '../../core/render/time.js';
 import { edgesOf } from '../transitions.js';
 import type { LogEntry } from './entry.js';
 
-/** What the status of an execution says: when the run and each item started and how it ended. */
+/** Builds log entries from an execution's status: when the run and each item started, and how they ended. */
 export function statusEntries(execution: DRPlanExecution): LogEntry[] {
   const { metadata, spec, status = {} } = execution;
   const entries: LogEntry[] = [];
@@ -34,7 +34,7 @@ export function statusEntries(execution: DRPlanExecution): LogEntry[] {
   if (status.cancelRequest !== undefined) {
     const { requestedBy, reason, via, time } = status.cancelRequest;
     const words = [
-      `cancel asked for by ${via ?? 'someone'}`,
+      `cancel requested by ${via ?? 'someone'}`,
       ...(requestedBy === undefined ? [] : [`as ${requestedBy}`]),
       ...(reason === undefined ? [] : [`because: ${reason}`]),
     ];

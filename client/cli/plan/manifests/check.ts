@@ -8,7 +8,7 @@ import { type LocatedProblem, placeProblem } from './place-problem.js';
 import { createCheck } from './rules.js';
 import type { Surroundings } from './surroundings.js';
 
-/** An object with what was found. */
+/** An object with its validation problems. */
 export interface CheckedObject {
   kind: string;
   namespace: string;
@@ -19,9 +19,9 @@ export interface CheckedObject {
 }
 
 /**
- * Checks objects of files together: workflows, plans against the workflows, executions against their plans, and other
- * kinds by their schemas. Every problem has its place in a file; one about a workflow that a plan uses stands where the
- * workflow is written.
+ * Validates the objects in a set of files together: workflows, plans against their workflows, executions against their
+ * plans, and other kinds against their schemas. Every problem has a file location. A problem in a workflow that a plan
+ * uses is located in the workflow's file.
  */
 export function checkObjects(objects: readonly FileObject[], around: Surroundings): CheckedObject[] {
   const files = createFileSet(objects, around);
@@ -29,7 +29,7 @@ export function checkObjects(objects: readonly FileObject[], around: Surrounding
   return objects.map((entry) => {
     const { kind, namespace, name, source } = entry;
     const found = [...checkIdentity(entry, files.find(kind, namespace, name)), ...check(entry)];
-    // What is too deep to be checked is too deep to be walked.
+    // An object that is too deep to validate is also too deep to scan for unknown fields.
     if (!found.some(({ reason }) => reason === 'TooComplex')) found.push(...unknownFieldsOf(entry));
     return {
       kind,

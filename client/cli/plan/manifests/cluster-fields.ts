@@ -11,14 +11,14 @@ import { problemsByDefinitions } from '../../../runs/known-definitions.js';
 import { missingAccount } from '../missing-account.js';
 import type { FileObject } from './objects.js';
 
-/** Definitions that take longer to read count as unknown. */
+/** A schema that takes longer to read is treated as unknown. */
 const DEFINITIONS_TIMEOUT_MS = 10_000;
 
 /**
- * What a cluster says against workflows, by its definitions of the kinds that they write, and against plans, by the
- * accounts that it has. By object.
+ * Validates workflows against the cluster's schemas for the kinds that they write, and checks that the ServiceAccounts
+ * of plans exist. Returns the problems by object.
  *
- * @param accounts service accounts in the files, as `namespace/name`
+ * @param accounts the ServiceAccounts in the files, as `namespace/name`
  */
 export async function findFieldProblems(
   kube: KubeClient,

@@ -10,11 +10,11 @@ import { KubeError } from '../../../../kube/error.js';
 import { readOverrideSources } from '../../../../activities/plan/actions/clusternet/override-sources.js';
 import type { SourcesOf } from './override-sources.js';
 
-/** Feeds that are looked up for one command. */
+/** Maximum number of feeds that one command reads. */
 const MAX_FEEDS = 200;
 const FEED_TIMEOUT_MS = 10_000;
 
-/** What a cluster has about the feeds of the overrides that plans write. */
+/** Reads from the cluster the feeds of the overrides that the plans write. */
 export async function findOverrideSources(
   kube: KubeClient,
   plans: readonly DRPlan[],
@@ -33,7 +33,7 @@ export async function findOverrideSources(
   for (const [key, { kind, namespace, spec }] of [...wanted].slice(0, MAX_FEEDS)) {
     const query = { kind, namespace, feed: spec.feed as Record<string, unknown>, target: true };
     const signal = AbortSignal.timeout(FEED_TIMEOUT_MS);
-    // Who may read plans need not be allowed to read this; it is judged again when the action runs.
+    // A user who can read plans may not be allowed to read this. The override is validated again when the action runs.
     const read = await readOverrideSources(kube, query, { signal }).catch((error: unknown) => {
       if (signal.aborted || error instanceof KubeError) return undefined;
       throw error;

@@ -7,9 +7,9 @@ import { fetchReferenced } from './referenced.js';
 import type { Surroundings } from './surroundings.js';
 
 /**
- * Gets from a cluster what the objects refer to and the files do not hold.
+ * Reads from the cluster the referenced objects that are not in the files.
  *
- * @param accounts service accounts in the files, as `namespace/name`
+ * @param accounts the ServiceAccounts in the files, as `namespace/name`
  */
 export async function surroundingsIn(
   kube: KubeClient,

@@ -2,16 +2,15 @@ import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { FileObject } from './objects.js';
 import type { Surroundings } from './surroundings.js';
 
-/** Objects of files by name. Where two have the same name, the first one counts. */
+/** Indexes the objects in files by name. If two have the same name, the first wins. */
 export interface FileSet {
   find: (kind: string, namespace: string, name: string) => FileObject | undefined;
-  /** A workflow of the files, else of their surroundings. */
+  /** Finds a workflow in the files, then in the external objects. */
   workflow: (namespace: string, name: string) => DRWorkflow | undefined;
-  /** A plan of the files, else of their surroundings. */
+  /** Finds a plan in the files, then in the external objects. */
   plan: (namespace: string, name: string) => DRPlan | undefined;
 }
 
-/** Objects by name, and what is around them. */
 export function createFileSet(
   objects: readonly FileObject[],
   around: Pick<Surroundings, 'workflow' | 'plan'>,

@@ -4,9 +4,9 @@ import { checkName } from '../../../../api/plan/validate/names.js';
 import type { FileObject } from './objects.js';
 
 /**
- * Checks what every object says of itself: its version, name and namespace.
+ * Validates an object's apiVersion, name and namespace.
  *
- * @param first the object that stands first under its kind and name
+ * @param first the first object in the files with the same kind and name
  */
 export function checkIdentity(entry: FileObject, first: FileObject | undefined): Problem[] {
   const { source, kind, descriptor } = entry;
@@ -17,22 +17,22 @@ export function checkIdentity(entry: FileObject, first: FileObject | undefined):
   const fail = (path: string, reason: string, message: string): void =>
     void problems.push({ severity: 'error', path, reason, message });
   if (apiVersion !== wanted) {
-    const found = typeof apiVersion === 'string' ? JSON.stringify(apiVersion.slice(0, 100)) : 'no text';
-    fail('apiVersion', 'InvalidField', `is ${found}; a ${kind} has ${wanted}`);
+    const found = typeof apiVersion === 'string' ? JSON.stringify(apiVersion.slice(0, 100)) : 'not a string';
+    fail('apiVersion', 'InvalidField', `is ${found}; a ${kind} must have ${wanted}`);
   }
   const { name, generateName, namespace } = metadata;
   if (typeof name === 'string' && name !== '')
     problems.push(...checkName(name, 'metadata.name', 'subdomain'));
   else if (typeof generateName !== 'string' || generateName === '') {
-    fail('metadata.name', 'InvalidField', 'is missing; must be text');
+    fail('metadata.name', 'InvalidField', 'is missing; must be a string');
   }
   if (typeof namespace === 'string') problems.push(...checkName(namespace, 'metadata.namespace', 'label'));
   else if (namespace !== undefined && namespace !== null) {
-    fail('metadata.namespace', 'InvalidField', 'must be text');
+    fail('metadata.namespace', 'InvalidField', 'must be a string');
   }
   if (first !== undefined && first !== entry && entry.name !== '') {
     const at = `${first.source.file}:${first.source.locate('').line}`;
-    fail('metadata.name', 'DuplicateObject', `${kind} "${entry.name}" is written at ${at} already; keep one`);
+    fail('metadata.name', 'DuplicateObject', `${kind} "${entry.name}" is already defined at ${at}; remove one of them`);
   }
   return problems;
 }

@@ -1,16 +1,16 @@
 import { isAlias, isMap, isScalar, isSeq, Scalar } from 'yaml';
 import type { Document } from 'yaml';
 
-/** A place in a file: both from 1. */
+/** A 1-based position in a file. */
 export interface Position {
   line: number;
   column: number;
 }
 
-/** Turns offsets of a text into positions. */
+/** Converts a text offset to a position. */
 export type PositionOf = (offset: number) => Position;
 
-/** Names of a field path such as `spec.stages[2].params["a b"]`. */
+/** Splits a field path such as `spec.stages[2].params["a b"]` into segments. */
 export function segmentsOf(path: string): (string | number)[] {
   const pattern = /\[(\d+)\]|\[("(?:[^"\\]|\\.)*")\]|([^.[\]]+)/y;
   const segments: (string | number)[] = [];
@@ -30,9 +30,9 @@ export function segmentsOf(path: string): (string | number)[] {
 }
 
 /**
- * Where a field stands in a document; a field that is missing is where its object stands. A message that begins with
- * `line N` speaks of a text inside the field: then the place is that line of the file, when the text is a literal
- * block.
+ * Returns the position of a field in a document, or of its parent if the field is missing. A message that starts with
+ * `line N` refers to a line of the field's value. If the value is a literal block, the position is that line in the
+ * file.
  */
 export function locate(
   document: Document,
@@ -63,7 +63,7 @@ function step(
 ): { node: unknown; offset: number | undefined } | undefined {
   const node = isAlias(from) ? from.resolve(document) : from;
   if (isMap(node)) {
-    // The last one counts where a key stands twice.
+    // For a duplicate key, the last one wins.
     const pair = node.items.findLast(({ key }) => isScalar(key) && String(key.value) === String(segment));
     return pair && { node: pair.value, offset: offsetOf(pair.key) };
   }

@@ -1,4 +1,4 @@
-/** The objects in files, of every kind that Drover knows. */
+/** Selects the objects of Drover kinds from parsed files. */
 import { nearNames } from '../../../../api/core/near.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
@@ -8,32 +8,30 @@ import type { Kind } from '../resources.js';
 import type { ManifestObject } from './parse.js';
 import type { SourceFault } from './sources.js';
 
-/** An object in a file. */
 export interface FileObject {
   descriptor: KindDescriptor;
   kind: string;
-  /** Empty where its kind has none. */
+  /** Empty for cluster-scoped kinds. */
   namespace: string;
   name: string;
   source: ManifestObject;
-  /** With the namespace it would get, where its kind has them. */
+  /** The object, with its namespace defaulted if the kind is namespaced. */
   object: Record<string, unknown> & { metadata: Record<string, unknown> };
 }
 
-/** An object in a file, of a kind of DR plans. */
+/** A file object of one of the DR plan kinds. */
 export interface DrObject extends FileObject {
   kind: Kind;
 }
 
-/** Whether an object is of a kind of DR plans. */
 export const isDrObject = (entry: FileObject): entry is DrObject =>
   (DR_KINDS as readonly KindDescriptor[]).includes(entry.descriptor);
 
 /**
- * Picks the objects of our kinds, and counts the others by kind. A kind that a group of ours does not have is a fault:
- * the API server refuses such an object, and left out it would look as if it had been checked.
+ * Selects the objects of Drover kinds, and counts the others by kind. An unknown kind in a Drover API group is an
+ * error: the API server would reject it, and skipping it would suggest that it passed validation.
  *
- * @param kinds the kinds there are (default: all)
+ * @param kinds the known kinds (default: all)
  */
 export function pickObjects(
   sources: readonly ManifestObject[],
@@ -46,7 +44,7 @@ export function pickObjects(
   for (const source of sources) {
     const { kind, apiVersion } = source.value;
     const group = groupOf(apiVersion);
-    // One of our kinds without a group is most likely a mistake; in a foreign group it has its own meaning.
+    // A Drover kind without a group is probably a mistake. In another group, it is an unrelated kind.
     const inGroup = kinds.filter((one) => group === undefined || one.group === group);
     const descriptor = inGroup.find((one) => one.kind === kind);
     if (descriptor !== undefined) {
@@ -79,7 +77,7 @@ function fileObject(
   };
 }
 
-/** Undefined where an apiVersion names no group. */
+/** Returns undefined if the apiVersion has no group. */
 const groupOf = (apiVersion: unknown): string | undefined =>
   typeof apiVersion === 'string' && apiVersion.includes('/') ? apiVersion.split('/', 1)[0] : undefined;
 
@@ -88,7 +86,7 @@ function unknownKind(kind: unknown, group: string, kinds: readonly KindDescripto
   if (typeof kind !== 'string' || kind === '') return `kind is missing; ${group} has ${names.join(', ')}`;
   const [near] = nearNames(kind, names, 1);
   const hint = near === undefined ? `it has ${names.join(', ')}` : `did you mean ${near}?`;
-  return `kind ${JSON.stringify(kind.slice(0, 100))} is none of ${group}; ${hint}`;
+  return `kind ${JSON.stringify(kind.slice(0, 100))} does not exist in ${group}; ${hint}`;
 }
 
 const textOr = (value: unknown, fallback: string): string =>

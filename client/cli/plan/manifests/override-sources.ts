@@ -4,14 +4,14 @@ import type { OverrideDocument, OverrideSources } from '../../../../api/plan/act
 import type { WrittenOverride } from '../../../../api/plan/validate/index.js';
 import type { ManifestObject } from './parse.js';
 
-/** Finds what an override is judged by; undefined where nothing is known about its feed. */
+/** Returns the sources against which an override is validated, or undefined if its feed is unknown. */
 export type SourcesOf = (override: WrittenOverride) => OverrideSources | undefined;
 
 const APPS = 'apps.clusternet.io/';
 
 /**
- * What files hold about the feeds of overrides: Manifests of Clusternet, the objects themselves (as they are given to
- * `kubectl clusternet apply`), and other overrides. What the files do not hold is asked of `beyond`.
+ * Finds the sources of overrides in the files: Clusternet Manifests, the feed objects themselves (as passed to `kubectl
+ * clusternet apply`), and other overrides. Anything that is not in the files comes from `fallback`.
  */
 export function sourcesInFiles(
   objects: readonly ManifestObject[],
@@ -28,7 +28,7 @@ export function sourcesInFiles(
       if (kind === 'Localization') local.push(document);
       if (kind === 'Globalization') global.push(document);
       if (kind === 'Manifest' && isObject(value.template)) {
-        targets.set(keyOf(value.template), { name: `its Manifest of ${file}`, document: value.template });
+        targets.set(keyOf(value.template), { name: `its Manifest in ${file}`, document: value.template });
       }
       continue;
     }
@@ -51,7 +51,6 @@ export function sourcesInFiles(
   };
 }
 
-/** Those that no file replaces. */
 const named = (live: readonly OverrideDocument[], files: readonly OverrideDocument[]): OverrideDocument[] =>
   live.filter((one) => !files.some(({ metadata }) => metadata.name === one.metadata.name));
 

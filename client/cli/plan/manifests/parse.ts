@@ -4,19 +4,18 @@ import { findExcess, findUnbounded, KUBECTL_YAML, MAX_YAML_ALIASES } from '../..
 import { locate, type Position, type PositionOf, segmentsOf } from './locate.js';
 import type { SourceFault, SourceText } from './sources.js';
 
-/** An object of a file. */
+/** An object parsed from a file. */
 export interface ManifestObject {
   file: string;
-  /** The YAML document it stands in. */
+  /** The YAML document that contains it. */
   document: Document;
-  /** Where in the document, as a field path: empty, or `items[3]` in a List. */
+  /** Its field path in the document: empty, or `items[3]` in a List. */
   base: string;
   value: Record<string, unknown>;
-  /** Where a field of it stands; a message may name a line inside the field. */
+  /** Returns the position of a field. The message may refer to a line within the field's value. */
   locate(path: string, message?: string): Position;
 }
 
-/** What a file holds. */
 export interface ParsedFile {
   file: string;
   documents: Document[];
@@ -25,17 +24,17 @@ export interface ParsedFile {
 }
 
 const MAX_FAULTS = 20;
-/** What Helm's template language looks like, and no placeholder of a plan does. */
+/** Matches Helm template syntax, but not plan placeholders. */
 const CHART_TEMPLATE =
   /\{\{(?:-|\s*(?:\.(?:Values|Release|Chart|Capabilities|Files|Template)\b|(?:include|template|define|block|if|else|range|with|end|toYaml|fail|required|tpl|lookup)\b|\$|\/\*))/;
 const RENDER_FIRST =
-  'is a template of a chart, not YAML; render it first: helm template CHART | drover validate -';
-/** Deeper than any object is; the library needs stack for each level. */
+  'is a Helm chart template, not YAML; render it first: helm template CHART | drover validate -';
+/** Deeper than any real object. The YAML library uses stack space for each level. */
 const MAX_DEPTH = 500;
 
 /**
- * Reads a file as kubectl does: one or several documents of YAML or JSON, Lists opened. What cannot be read is
- * reported with line and column, and the other documents are read all the same.
+ * Parses a file as kubectl does: one or more YAML or JSON documents, with Lists expanded. A document that cannot be
+ * parsed is reported with its line and column, and the other documents are still parsed.
  */
 export function parseManifests({ file, text }: SourceText): ParsedFile {
   const lines = new LineCounter();
@@ -52,7 +51,7 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
     fault(positionIn(text, hostile.offset), hostile.message);
     return parsed;
   }
-  // A plan may hold such text as a value: only where it is what cannot be read is the file taken for a template.
+  // A plan can contain such text in a value, so the file counts as a template only if a line with `{{` fails to parse.
   const chart = CHART_TEMPLATE.exec(text);
   const textLines = chart === null ? [] : text.split('\n');
   const asChart = (): ParsedFile =>
@@ -82,7 +81,7 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
     if (!isObject(value)) {
       fault(
         positionOf(document.contents?.range?.[0] ?? 0),
-        'is no object; write apiVersion, kind and metadata',
+        'is not an object; it needs apiVersion, kind and metadata',
       );
       continue;
     }
@@ -95,13 +94,13 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
       const at = (path: string, message?: string): Position =>
         locate(document, segmentsOf(base === '' ? path : `${base}.${path}`), positionOf, message);
       if (isObject(object)) parsed.objects.push({ file, document, base, value: object, locate: at });
-      else fault(at(''), 'is no object; every entry of a List must be one');
+      else fault(at(''), 'is not an object; every item of a List must be an object');
     }
   }
   return asChart();
 }
 
-/** The content of a document, unless something is wrong with it. */
+/** Returns the content of a document, or undefined if it is invalid. */
 function read(document: Document, fault: (offset: number, message: string) => void): unknown {
   let broken = false;
   let aliases = 0;
@@ -120,14 +119,14 @@ function read(document: Document, fault: (offset: number, message: string) => vo
         const seen = new Set<string>();
         for (const { key } of map.items) {
           if (!isScalar(key)) {
-            reject(key ?? map, 'a key must be a single text');
+            reject(key ?? map, 'a key must be a plain string');
             continue;
           }
           // A symbol is the merge key.
           if (typeof key.value === 'symbol') continue;
           const name = String(key.value);
           if (seen.has(name)) {
-            reject(key, `key ${JSON.stringify(short(name))} stands twice in its map; remove one`);
+            reject(key, `duplicate key ${JSON.stringify(short(name))}; remove one`);
           }
           seen.add(name);
         }
@@ -140,14 +139,14 @@ function read(document: Document, fault: (offset: number, message: string) => vo
         else
           reject(
             node,
-            `${short(node.source ?? 'the number')} cannot be kept exactly as a number; write it in quotes`,
+            `${short(node.source ?? 'the number')} cannot be represented exactly as a number; put it in quotes`,
           );
       },
       Alias(_key, node) {
-        // Counted before they are resolved, which takes time for each of them.
+        // Aliases are counted before they are resolved, because resolving each one is expensive.
         aliases += 1;
         if (aliases === MAX_YAML_ALIASES + 1) {
-          reject(node, `has more than ${MAX_YAML_ALIASES} aliases; write out what they stand for`);
+          reject(node, `has more than ${MAX_YAML_ALIASES} aliases; replace them with their values`);
         }
       },
     });
@@ -162,7 +161,7 @@ function read(document: Document, fault: (offset: number, message: string) => vo
   }
 }
 
-/** What no reader should be given: control characters, and brackets nested as no object is. Takes linear time. */
+/** Finds input that is unsafe to parse: control characters and excessive nesting. Runs in linear time. */
 function findHostile(text: string): { offset: number; message: string } | undefined {
   // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
   const control = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/.exec(text);
@@ -170,10 +169,10 @@ function findHostile(text: string): { offset: number; message: string } | undefi
     const code = control[0].charCodeAt(0).toString(16).padStart(2, '0');
     return {
       offset: control.index,
-      message: `holds the control character \\x${code}, which YAML does not allow; remove it, or write it as an escape in double quotes`,
+      message: `contains the control character \\x${code}, which YAML does not allow; remove it, or escape it in a double-quoted string`,
     };
   }
-  // A text in quotes may hold brackets, but hardly hundreds without one that closes.
+  // A quoted string can contain brackets, but is unlikely to contain hundreds of unclosed ones.
   let depth = 0;
   for (let at = 0; at < text.length; at += 1) {
     const char = text.charCodeAt(at);
@@ -199,13 +198,12 @@ function positionIn(text: string, offset: number): Position {
 function reasonOf(error: unknown): string {
   if (error instanceof RangeError) return 'is nested too deeply; flatten it';
   if (error instanceof ReferenceError && error.message.startsWith('Excessive')) {
-    return `${firstLine(error.message)}: a few aliases stand for too much; write out what they stand for`;
+    return `${firstLine(error.message)}: the aliases expand to too much data; replace them with their values`;
   }
   if (error instanceof Error) return plainly(error.message);
   return String(error);
 }
 
-/** A message of the YAML library, for a person. */
 const plainly = (message: string): string =>
   message.startsWith('Maximum call stack') ? 'is nested too deeply; flatten it' : firstLine(message);
 const firstLine = (text: string): string => short(text.split('\n', 1)[0] ?? '', 300);

@@ -5,10 +5,12 @@ import type { FileObject } from './objects.js';
 import type { ManifestObject } from './parse.js';
 import type { Place } from './place.js';
 
-/** A problem with its place. */
 export type LocatedProblem = Problem & Place;
 
-/** Where a problem of an object stands: what a path says of a workflow or a plan stands where that is written. */
+/**
+ * Adds a file location to a problem. A path that leads into a referenced workflow or plan is located in that object's
+ * file.
+ */
 export function placeProblem(entry: FileObject, problem: Problem, files: FileSet): LocatedProblem {
   const { source, path } = ownerOf(entry, problem.path, files);
   const at = source?.locate(path, problem.message);
@@ -16,7 +18,10 @@ export function placeProblem(entry: FileObject, problem: Problem, files: FileSet
   return { ...problem, file, ...(at ?? entry.source.locate('spec')) };
 }
 
-/** The object that a path leads into, and the path inside it. No source: it is not among the files. */
+/**
+ * Resolves a path to the object that contains it and the path within that object. `source` is undefined if the object
+ * is not in the files.
+ */
 function ownerOf(
   entry: FileObject,
   path: string,

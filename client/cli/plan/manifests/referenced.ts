@@ -9,18 +9,18 @@ import { createFileSet } from './file-set.js';
 import type { FileObject } from './objects.js';
 import { referencesOf } from './references.js';
 
-/** What a cluster has of what files refer to. */
+/** Objects in the cluster that the files refer to. */
 export interface Referenced {
-  /** Plans and workflows that no file holds, by `namespace/name`. */
+  /** Plans and workflows that are not in the files, by `namespace/name`. */
   plans: ReadonlyMap<string, DRPlan>;
   workflows: ReadonlyMap<string, DRWorkflow>;
-  /** A workflow of the files, else of the cluster. */
+  /** Finds a workflow in the files, then in the cluster. */
   workflow: (namespace: string, name: string) => DRWorkflow | undefined;
 }
 
 /**
- * Gets the plans of executions, the plans that plans run as parts of themselves, and the workflows of all of them, as far
- * as the files do not hold them.
+ * Fetches the plans of executions, their nested plans, and the workflows of all those plans, unless they are in the
+ * files.
  */
 export async function fetchReferenced(kube: KubeClient, objects: readonly FileObject[]): Promise<Referenced> {
   const plans = new Map<string, DRPlan>();
@@ -34,7 +34,7 @@ export async function fetchReferenced(kube: KubeClient, objects: readonly FileOb
     return Array.isArray(found?.spec?.actions) ? found.spec : undefined;
   };
 
-  /** @returns undefined where the plan is known already, or does not exist */
+  /** @returns undefined if the plan is already known or does not exist */
   async function fetchPlan(namespace: string, name: string): Promise<DRPlan | undefined> {
     if (known.plan(namespace, name) !== undefined) return undefined;
     const found = await kube.get<DRPlan>(keyFor('DRPlan', namespace, name));

@@ -1,6 +1,6 @@
 import { isObject } from '../../../../api/core/json.js';
 
-/** Workflows that a plan refers to; tolerates a spec of any shape. */
+/** Returns the workflows that a plan refers to. Tolerates a malformed spec. */
 export function referencesOf(plan: {
   namespace: string;
   spec: unknown;

@@ -1,4 +1,4 @@
-/** What each kind demands of its objects, checked with the functions that admission and the bridge use. */
+/** Validation rules for each kind. They use the same functions as the admission webhook and the bridge. */
 import { isObject } from '../../../../api/core/json.js';
 import { errorsOf, type Problem } from '../../../../api/core/problem.js';
 import { specProblems } from '../../../../api/core/spec-problems.js';
@@ -21,27 +21,26 @@ import { type FileObject, isDrObject } from './objects.js';
 import { referencesOf } from './references.js';
 import type { Surroundings } from './surroundings.js';
 
-/** Finds everything that is wrong, or doubtful, in an object. */
+/** Returns all errors and warnings for an object. */
 export type Check = (entry: FileObject) => Problem[];
 
-/** What the rules look things up in. */
 interface Context {
   files: FileSet;
   around: Surroundings;
-  /** Problems of a workflow, found once however many plans use it. */
+  /** Returns a workflow's problems. Cached, because many plans can use the same workflow. */
   workflowProblems: (workflow: DRWorkflow) => readonly Problem[];
-  /** Whether a plan of the files uses a workflow. */
+  /** Reports whether a plan in the files uses the workflow. */
   isUsed: (namespace: string, name: string) => boolean;
 }
 
-/** Kinds with rules of their own. An object of any other kind is checked by the schema of its descriptor. */
+/** Kinds that have their own rules. Other kinds are validated against the schema in their descriptor. */
 const RULES: Partial<Record<DrKind, (entry: FileObject, context: Context) => Problem[]>> = {
   DRWorkflow: checkWorkflow,
   DRPlan: checkPlan,
   DRPlanExecution: checkExecution,
 };
 
-/** The check of objects that are read together. */
+/** Creates the validator for a set of objects that were read together. */
 export function createCheck(objects: readonly FileObject[], files: FileSet, around: Surroundings): Check {
   const known = new Map<DRWorkflow, readonly Problem[]>();
   const used = new Set(
@@ -74,7 +73,7 @@ function checkWorkflow({ namespace, name, object }: FileObject, context: Context
   return [
     ...problems,
     ...(around.fields?.(object) ?? []),
-    // Where a plan uses it, its overrides are judged with the values that the plan gives.
+    // If a plan uses the workflow, its overrides are validated with that plan's parameter values instead.
     ...(context.isUsed(namespace, name) ? [] : overridePathsOfWorkflow(workflow, context)),
   ];
 }
@@ -110,19 +109,19 @@ function checkPlanRef(spec: unknown, namespace: string, { files, around }: Conte
   if (files.plan(namespace, planRef) !== undefined) return [];
   const message = around.complete
     ? `plan "${namespace}/${planRef}" does not exist; create it or correct the name`
-    : `plan "${namespace}/${planRef}" is not among the files, so the parameters of the execution could not be checked`;
+    : `plan "${namespace}/${planRef}" is not in the files, so the execution's parameters could not be validated`;
   const severity = around.complete ? 'error' : 'warning';
   return [{ severity, path: 'spec.planRef', reason: 'PlanNotFound', message }];
 }
 
-/** What the bridge would say at the start of an execution. */
+/** Returns the problems that the bridge would report when it starts the execution. */
 function checkStart(execution: DRPlanExecution, namespace: string, context: Context): Problem[] {
   const { files, workflowProblems } = context;
   const { planRef, operationType } = execution.spec;
   const plan = files.plan(namespace, planRef);
   if (plan === undefined || operationType === 'Revert') return [];
   if (errorsOf(validatePlan(plan, files.workflow, { workflowProblems }).map(asAdmitted)).length > 0) {
-    const message = `plan "${namespace}/${planRef}" is invalid, so the execution would fail; see what is said about it`;
+    const message = `plan "${namespace}/${planRef}" is invalid, so the execution would fail; fix the plan's errors`;
     return [{ severity: 'error', path: 'spec.planRef', reason: 'PlanInvalid', message }];
   }
   const { snapshot } = takeSnapshot({ plan, execution, lookup: files.workflow });
@@ -162,28 +161,28 @@ function overridePathsOfWorkflow({ spec }: DRWorkflow, { around: { overrides } }
 const textOf = ({ path, message }: Problem): string => `${path}\n${message}`;
 
 /**
- * Objects are applied in any order, so a plan is admitted before its workflows and the plans that it runs; it is Invalid
- * until they exist.
+ * Objects can be applied in any order, so a plan is admitted before its workflows and nested plans exist. It is Invalid
+ * until they do.
  */
 function asAdmitted(problem: Problem): Problem {
   const isLater = problem.reason === 'WorkflowNotFound' || problem.reason === 'NestedPlanNotFound';
   return isLater ? { ...problem, severity: 'warning' } : problem;
 }
 
-/** Files alone do not show that something does not exist. */
+/** Without a cluster, a missing workflow may still exist, so the message must not claim otherwise. */
 function asFarAsFiles(problem: Problem): Problem {
   if (problem.reason !== 'WorkflowNotFound') return problem;
   const message = problem.message.replace(
     'does not exist; create it or correct the reference',
-    'is not among the files; add its file, correct the reference, or look it up with --cluster',
+    'is not in the files; add its file, correct the reference, or look it up with --cluster',
   );
   return { ...problem, message };
 }
 
-/** Whether this is an error depends on how the installation is set up (S1.5). */
+/** Whether this is an error depends on the installation's configuration (S1.5). */
 function checkAccount(plan: Record<string, unknown>): Problem[] {
   if (!isObject(plan.spec) || Boolean(plan.spec.serviceAccountName)) return [];
   const message =
-    'is missing: the plan is Ready only where the installation sets --default-service-account or --controller-identity; name the ServiceAccount that the actions act as';
+    'is missing: the plan becomes Ready only if the installation sets --default-service-account or --controller-identity; specify the ServiceAccount that the actions run as';
   return [{ severity: 'warning', path: 'spec.serviceAccountName', reason: 'NoServiceAccount', message }];
 }

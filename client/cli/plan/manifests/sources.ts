@@ -2,32 +2,33 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CliError } from '../../core/cli-error.js';
 
-/** A file of objects, as text. */
+/** The text of a manifest file. */
 export interface SourceText {
-  /** As the person named it; `stdin` for standard input. */
+  /** The path as the user gave it, or `stdin`. */
   file: string;
   text: string;
 }
 
-/** Something that keeps a file, or a part of it, from being read as objects. */
+/** An error that prevents a file, or part of it, from being read as objects. */
 export interface SourceFault {
   file: string;
   line: number;
   column: number;
   message: string;
-  /** Absent: the file cannot be read. */
+  /** Absent if the file cannot be parsed. */
   reason?: 'UnknownKind';
 }
 
-/** A file that is larger is no set of plans, and would take minutes to read. */
+/** A larger file is unlikely to contain plans, and would take minutes to parse. */
 export const MAX_SOURCE_BYTES = 8 * 1024 * 1024;
 const MAX_FILES = 5000;
 const SUFFIXES = ['.yaml', '.yml', '.json'];
 
 /**
- * Reads files, folders (all YAML and JSON files in them) and, for `-`, standard input. What is no text is a fault.
+ * Reads files, directories (all YAML and JSON files in them) and, for `-`, standard input. Input that is not text is
+ * returned as a fault.
  *
- * @throws CliError for a path that is not there or cannot be read, and for a folder without such files.
+ * @throws CliError if a path is missing or unreadable, or a directory has no such files
  */
 export async function readSources(
   paths: readonly string[],
@@ -62,7 +63,7 @@ async function filesOf(path: string): Promise<string[]> {
   const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
     const why = error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.message}`;
     throw new CliError(`${path} ${why}`, {
-      hints: ['give files, folders, or - for standard input'],
+      hints: ['specify files, directories, or - for standard input'],
       cause: error,
     });
   });
@@ -74,13 +75,13 @@ async function filesOf(path: string): Promise<string[]> {
     .filter((file) => !file.slice(path.length).split(/[\\/]/).some(isHidden))
     .sort();
   if (files.length === 0) {
-    throw new CliError(`folder ${path} has no ${SUFFIXES.join(', ')} file`, {
-      hints: ['name the files, or another folder'],
+    throw new CliError(`directory ${path} contains no ${SUFFIXES.join(', ')} files`, {
+      hints: ['specify the files, or another directory'],
     });
   }
   if (files.length > MAX_FILES) {
-    throw new CliError(`folder ${path} has ${files.length} files; at most ${MAX_FILES} are read at once`, {
-      hints: ['name a folder further down'],
+    throw new CliError(`directory ${path} contains ${files.length} files; the limit is ${MAX_FILES}`, {
+      hints: ['specify a subdirectory'],
     });
   }
   return files;
@@ -96,7 +97,7 @@ function decode(bytes: Uint8Array): { text: string } | { fault: string } {
     return { fault: 'is UTF-16; save it as UTF-8' };
   }
   try {
-    // Takes a byte order mark away, as kubectl does.
+    // Strips a byte order mark, as kubectl does.
     return { text: new TextDecoder('utf-8', { fatal: true }).decode(bytes) };
   } catch {
     return { fault: 'is not UTF-8 text; save it as UTF-8, or leave the file out' };
@@ -104,9 +105,8 @@ function decode(bytes: Uint8Array): { text: string } | { fault: string } {
 }
 
 const tooLarge = (bytes: number): string =>
-  `has ${(bytes / 1024 / 1024).toFixed(1)} MiB; at most ${MAX_SOURCE_BYTES / 1024 / 1024} MiB are read: split it`;
+  `is ${(bytes / 1024 / 1024).toFixed(1)} MiB, but the limit is ${MAX_SOURCE_BYTES / 1024 / 1024} MiB; split it`;
 
-/** Everything that comes from standard input. */
 export async function readStdin(stream: AsyncIterable<unknown>): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let size = 0;

@@ -3,7 +3,7 @@ import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { Condition } from '../../../../api/core/schema.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 
-/** Conditions that are good when True; all others, when True, ask for attention. */
+/** Conditions that are healthy when True. Any other condition needs attention when True. */
 const GOOD_WHEN_TRUE = new Set([
   'Succeeded',
   'Finished',
@@ -12,12 +12,12 @@ const GOOD_WHEN_TRUE = new Set([
   'RolledBack',
   'Ready',
 ]);
-/** Conditions whose False only says what the phase says too. */
+/** Conditions whose False status only repeats the phase. */
 const SAID_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);
 
 /**
- * Conditions that a person should look at, such as Progressing=False (no worker) or FullyReverted=False. On a run that
- * has ended, that it does not progress is no news.
+ * Returns the conditions that need the user's attention, such as Progressing=False (no worker) or FullyReverted=False.
+ * Progressing is ignored for a finished run.
  */
 export function attentionOf(conditions: readonly Condition[], ended: boolean): Condition[] {
   return conditions.filter(({ type, status }) => {
@@ -27,21 +27,23 @@ export function attentionOf(conditions: readonly Condition[], ended: boolean): C
   });
 }
 
-/** A condition in one line: `Progressing=False NoWorker: no worker has asked for work for 30 s`. */
+/** Formats a condition on one line: `Progressing=False NoWorker: <message>`. */
 export function describeCondition({ type, status, reason, message }: Condition): string {
   return `${type}=${status} ${[reason, message].filter((part) => part !== '').join(': ')}`.trim();
 }
 
-/** What to type when a run waits for a person (onFailure: Pause, Approval); undefined when it does not. */
+/**
+ * Returns the command that continues a run that is waiting for a user (onFailure: Pause, Approval), if it is waiting.
+ */
 export function pauseHint(execution: DRPlanExecution, say: (command: string) => string): string | undefined {
   if (isTerminalExecution(execution.status?.phase)) return undefined;
   const isPaused = execution.status?.conditions?.some(
     ({ type, status, reason }) => type === 'Progressing' && status === 'False' && reason === 'Paused',
   );
   if (pendingApprovals(execution.status?.stageStatuses ?? []).length > 0) {
-    return `to answer: ${say(`approve ${execution.metadata.name}`)} (or reject)`;
+    return `to approve: ${say(`approve ${execution.metadata.name}`)} (or reject)`;
   }
   return isPaused === true
-    ? `to go on: ${say(`retry ${execution.metadata.name}`)} (or skip, or abort)`
+    ? `to continue: ${say(`retry ${execution.metadata.name}`)} (or skip, or abort)`
     : undefined;
 }

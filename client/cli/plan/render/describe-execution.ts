@@ -13,19 +13,18 @@ import { age, elapsed } from '../../core/render/time.js';
 import { renderTree } from '../../core/render/tree.js';
 import { describeWaves } from './waves.js';
 
-/** What a description needs beside the object. */
 export interface DescribeOptions {
   style: Style;
   now: number;
-  /** Columns of the terminal; undefined when it is not one. */
+  /** Terminal width in columns, or undefined if the output is not a terminal. */
   width: number | undefined;
-  /** Address of the Web UI, when it is known. */
+  /** Address of the Temporal Web UI, if known. */
   temporalUi?: string;
-  /** What Temporal itself says about the run. */
+  /** The run's state as reported by Temporal. */
   temporalState?: string;
 }
 
-/** An execution, whole: who, when, how far, and its stages, workflows and actions as a tree. */
+/** Renders the details of an execution, with a tree of its stages, workflows and actions. */
 export function describeExecution(execution: DRPlanExecution, options: DescribeOptions): string[] {
   const { style, now, width } = options;
   const { metadata, spec, status = {} } = execution;
@@ -58,7 +57,7 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
         ['Run', status.temporal?.workflowId],
         ['Web UI', webUiAddress(execution, options.temporalUi)],
         ['Temporal', options.temporalState],
-        ['Could run together', waves],
+        ['Could run in parallel', waves],
       ],
       style,
     ),
@@ -81,7 +80,7 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
   return lines;
 }
 
-/** The action of another execution that this one was made for. */
+/** For a nested execution, describes the parent execution and action. */
 function nestingText({ metadata }: DRPlanExecution): string | undefined {
   const nesting = readNesting(metadata.annotations?.[ANNOTATIONS.nestedIn]);
   return nesting && `execution ${oneLine(nesting.parent.name)}, action ${oneLine(nesting.at)}`;
@@ -103,7 +102,7 @@ function cancelText(request: NonNullable<DRPlanExecution['status']>['cancelReque
   ].join('');
 }
 
-/** Page of a run in the Web UI. */
+/** Returns the URL of the run's page in the Temporal Web UI. */
 export function webUiAddress(execution: DRPlanExecution, webUi: string | undefined): string | undefined {
   const temporal = execution.status?.temporal;
   if (webUi === undefined || temporal === undefined) return undefined;
