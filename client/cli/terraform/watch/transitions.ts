@@ -24,7 +24,7 @@ export function transitionLines(
   lines.push(...triggerLines(before, after));
   const waiting = waitingOf(after);
   if (waiting !== undefined && waiting !== (before === undefined ? undefined : waitingOf(before)))
-    lines.push(`${style.warn(`waiting: ${waiting}`)}`);
+    lines.push(`  ${style.warn(`waiting: ${waiting}`)}`);
   return lines;
 }
 
