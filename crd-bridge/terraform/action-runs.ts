@@ -1,4 +1,7 @@
-/** Runs that actions of plans make, follow and cancel (T14): what plans know of runs of workspaces. */
+/**
+ * Lets plan actions create, watch and cancel Terraform runs (T14). This is the only interface between plans and
+ * workspace runs.
+ */
 import type { Refusal } from '../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import type { RunOrigin } from '../../api/terraform/annotations.js';
@@ -20,42 +23,44 @@ import { findWorkspace, liveWorkspace } from './start/find-workspace.js';
 import { noWorkspace } from './start/prepare.js';
 import type { CachedRun, IacDeps } from './types.js';
 
-/** What an action makes a run for. */
+/** The origin of a run that a plan action creates. */
 export type ActionOrigin = Extract<RunOrigin, { kind: 'action' }>;
 
-/** A run that an action wants. */
+/** A run that an action wants to create. */
 export interface ActionRun {
   namespace: string;
   name: string;
   spec: TerraformRunSpec;
   origin: ActionOrigin;
-  /** The execution of the plan. */
+  /** The plan execution that owns the run. */
   owner: OwnerReference;
   labels: Record<string, string>;
-  /** Who asked for the execution; undefined where that is not known. */
+  /** The user who requested the execution, if known. */
   requester: Subject | undefined;
-  /** Whether that person needs the verbs of the run: not for taking back what the run of the plan itself has done. */
+  /**
+   * Whether the requester needs permission for the run. False when the run rolls back the plan execution's own changes.
+   */
   needsRights: boolean;
 }
 
-/** What plans do with runs. */
+/** The operations that plans perform on Terraform runs. */
 export interface ActionRuns {
-  /** As it is now: a cache may be behind, and one that was just made is looked for first. */
+  /** Reads the run from the API server, because the cache may not have a newly created run yet. */
   find(namespace: string, name: string): Promise<TerraformRun | undefined>;
   workspace(namespace: string, name: string): Promise<Workspace | undefined>;
   /**
-   * Makes the run, or says why it may not be made; what is only warned of is told to the owner of the run.
+   * Creates the run, or returns the reason that it is rejected. Warnings are reported to the run's owner.
    *
-   * @param warn told what would be refused, where the installation only warns
+   * @param warn called with a rejection that the installation is configured to treat as a warning
    */
   create(run: ActionRun, warn: (refusal: Refusal) => void): Promise<TerraformRun | Refusal>;
-  /** Has it cancelled, once: repeating that has no effect. An apply that goes on is not stopped by it (T15.3). */
+  /** Requests cancellation. Idempotent. Does not stop an apply in progress (T15.3). */
   cancel(run: TerraformRun, by: string): Promise<void>;
-  /** Whether the workflow of a run whose object is gone still goes on. */
+  /** Whether the workflow of a deleted run is still running. */
   isOpen(run: { namespace: string; name: string; uid: string }): Promise<boolean>;
 }
 
-/** Whether a run was made for this effect. */
+/** Whether a run was created for this effect. */
 export function isRunOf(
   run: TerraformRun,
   { key }: Pick<ActionOrigin, 'key'>,
@@ -69,7 +74,7 @@ export function isRunOf(
   );
 }
 
-/** Over the API server and Temporal. */
+/** Implements {@link ActionRuns} on the API server and Temporal. */
 export function createActionRuns(deps: IacDeps, authority: IacAuthority): ActionRuns {
   const { kube, caches, writer, runs, cluster, sealer } = deps;
   const find = (namespace: string, name: string): Promise<CachedRun | undefined> =>
@@ -88,12 +93,12 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
       } catch (error) {
         if (!(error instanceof KubeError) || isRetryable(error)) throw error;
         const reason = error.reason === '' ? 'Refused' : error.reason;
-        return { reason, message: `run "${run.name}" could not be made: ${error.message}` };
+        return { reason, message: `cannot create run "${run.name}": ${error.message}` };
       }
       const made = await find(run.namespace, run.name);
       if (made !== undefined) caches.runs.learn(made);
       return (
-        made ?? { reason: 'RunDeleted', message: `run "${run.name}" was deleted as soon as it was made` }
+        made ?? { reason: 'RunDeleted', message: `run "${run.name}" was deleted immediately after it was created` }
       );
     },
     async cancel(run, by) {
@@ -117,7 +122,7 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
   };
 }
 
-/** As admission would, had the requester made the run (T14.2). */
+/** Runs the checks that admission would run if the requester had created the run (T14.2). */
 async function judge(
   deps: IacDeps,
   authority: IacAuthority,
@@ -131,7 +136,7 @@ async function judge(
   const by = requester === undefined || !needsRights ? undefined : { subject: requester, namespace };
   const isEnforced = authority.mode === 'Enforce';
   const refusal = by && (await checkRights(authority, by, run));
-  // Nobody learns of a workspace that they may not use.
+  // Do not reveal whether a workspace exists to a user who may not use it.
   if (refusal !== undefined && isEnforced) return refusal;
   const workspace = await findWorkspace(deps, namespace, spec.workspaceRef.name);
   if (workspace === undefined) return noWorkspace(namespace, spec.workspaceRef.name);

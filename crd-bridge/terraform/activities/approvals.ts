@@ -1,4 +1,4 @@
-/** What an answer to a plan is worth (T6.4, T6.5). Pure. */
+/** Validates approvals and rejections of a plan (T6.4, T6.5). Pure. */
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { readIacRequest } from '../../../api/terraform/requests.js';
@@ -7,21 +7,21 @@ import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 import { UNVERIFIED_USER } from '../../core/requests.js';
 import type { RequestRecord } from '../../core/requests.js';
 
-/** A plan that waits for answers. */
+/** A plan that is waiting for approval. */
 export interface PendingPlan {
-  /** Phase of the run, and digest of the plan. */
+  /** The run's phase and the plan's digest. */
   phase: string;
   planDigest: string;
   approval: WorkspaceSpec['approval'];
-  /** Who asked for the run. */
+  /** The user who requested the run. */
   requester: string;
-  /** What an approval has to say that it has seen, and why. */
+  /** The acknowledgments that an approval must include, with the reason for each. */
   acks: { word: Acknowledgement; why: string }[];
 }
 
 type Answer = Extract<IacRequest, { verb: 'approve' | 'reject' }>;
 
-/** Why an answer does not count; undefined where it does. */
+/** Returns the reason that an approval or rejection is invalid, or undefined if it is valid. */
 export function judgeAnswer(
   answer: Answer,
   { user, groups }: Pick<RequestRecord, 'user' | 'groups'>,
@@ -31,13 +31,13 @@ export function judgeAnswer(
   if (phase !== 'apply_pending' || planDigest === '') {
     return {
       reason: 'NotApplyPending',
-      message: `no plan waits for an answer: the run is ${phase}; allowed is apply_pending`,
+      message: `no plan is waiting for approval: the run is ${phase}, not apply_pending`,
     };
   }
   if (!planDigest.startsWith(answer.digest)) {
     return {
       reason: 'PlanDigestMismatch',
-      message: `${answer.digest} is the digest of another plan; the one that waits is ${planDigest.slice(0, 12)}: look at it, then answer again`,
+      message: `digest ${answer.digest} does not match the pending plan ${planDigest.slice(0, 12)}; review that plan and try again`,
     };
   }
   const { users = [], groups: approving = [] } = approval?.approvers ?? {};
@@ -46,25 +46,25 @@ export function judgeAnswer(
     const named = [...users, ...approving.map((group) => `group ${group}`)].join(', ');
     return {
       reason: 'NotApprover',
-      message: `${user} is no approver of this workspace; allowed are ${named === '' ? 'nobody' : named}`,
+      message: `${user} is not an approver of this workspace; approvers: ${named === '' ? 'none' : named}`,
     };
   }
   if (answer.verb === 'reject') return undefined;
   if (approval?.excludeRequester === true && user === requester) {
     return {
       reason: 'RequesterMayNotApprove',
-      message: `${user} has asked for this run, and the workspace lets nobody approve a run of their own (spec.approval.excludeRequester)`,
+      message: `${user} requested this run, and the workspace does not allow requesters to approve their own runs (spec.approval.excludeRequester)`,
     };
   }
   const missing = plan.acks.filter(({ word }) => !answer.acknowledged.includes(word));
   if (missing.length === 0) return undefined;
   return {
     reason: 'Acknowledge',
-    message: `${missing.map(({ why }) => why).join('; ')}: look at that, then approve with "${answer.digest} ack=${plan.acks.map(({ word }) => word).join(',')}"`,
+    message: `${missing.map(({ why }) => why).join('; ')}; review this, then approve with "${answer.digest} ack=${plan.acks.map(({ word }) => word).join(',')}"`,
   };
 }
 
-/** An approval that counts. */
+/** A valid approval. */
 export interface Approval {
   id: string;
   user: string;
@@ -73,8 +73,8 @@ export interface Approval {
 }
 
 /**
- * Approvals of a plan that count among the requests at a run: one of each user, oldest first. Of whom nobody knows who they are,
- * each counts as one person, as the installation wants it.
+ * Returns the valid approvals among a run's requests, one per user, oldest first. If the installation allows unverified
+ * requests, each of them counts as a separate user.
  */
 export function approvalsOf(requests: readonly RequestRecord[], plan: PendingPlan): Approval[] {
   const counted = new Map<string, Approval>();
@@ -91,7 +91,7 @@ export function approvalsOf(requests: readonly RequestRecord[], plan: PendingPla
   return [...counted.values()];
 }
 
-/** What of a workspace decides how its plans are made and carried out. */
+/** The workspace fields that affect how plans are created and applied. */
 const DECIDING = [
   'configuration',
   'engine',
@@ -106,11 +106,11 @@ const DECIDING = [
   'planOnly',
 ] as const satisfies readonly (keyof WorkspaceSpec)[];
 
-/** Fields of a workspace that are others now than when the run was pinned. */
+/** Returns the workspace fields that have changed since the run was pinned. */
 export const changedSince = (pinned: WorkspaceSpec, now: WorkspaceSpec): string[] =>
   DECIDING.filter((field) => canonicalJson(pinned[field] ?? null) !== canonicalJson(now[field] ?? null));
 
-/** What an approval has to acknowledge. */
+/** Lists what an approval must acknowledge. */
 export function acksFor(of: { changed: readonly string[]; inDoubt: readonly string[] }): PendingPlan['acks'] {
   const { changed, inDoubt } = of;
   const named = inDoubt.slice(0, 3).join(', ');
@@ -119,7 +119,7 @@ export function acksFor(of: { changed: readonly string[]; inDoubt: readonly stri
       ? [
           {
             word: 'WorkspaceChanged' as const,
-            why: `the workspace has another ${changed.join(', ')} now than the plan was made with`,
+            why: `the workspace's ${changed.join(', ')} changed after the plan was created`,
           },
         ]
       : []),
@@ -127,7 +127,7 @@ export function acksFor(of: { changed: readonly string[]; inDoubt: readonly stri
       ? [
           {
             word: 'InDoubt' as const,
-            why: `the plan creates ${named}${inDoubt.length > 3 ? ` and ${inDoubt.length - 3} more` : ''}, which may exist already`,
+            why: `the plan creates ${named}${inDoubt.length > 3 ? ` and ${inDoubt.length - 3} more` : ''}, which may already exist`,
           },
         ]
       : []),

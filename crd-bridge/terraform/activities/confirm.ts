@@ -1,6 +1,6 @@
 /**
- * Requests of people at a run: judged by the record that admission has made, which is read live, and by what the server has.
- * What only the bridge may do is done here: permit, interrupt, kill, release, override (T1.8, T2.6).
+ * Validates manual requests on a run against the admission record, which is read live, and against the server's data.
+ * Also performs the steps that only the bridge may take: permit, interrupt, kill, release and override (T1.8, T2.6).
  */
 import { formatDuration } from '../../../api/core/duration.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -25,7 +25,7 @@ import { appliesAlone } from './pin-summary.js';
 import { refused } from './pin.js';
 import { keepUnverified, readRunRequests } from './run-requests.js';
 
-/** What a request is judged with. */
+/** The inputs for handling one request. */
 interface Asked {
   deps: IacDeps;
   server: IacServer;
@@ -36,9 +36,9 @@ interface Asked {
 }
 
 /**
- * Judges a request, and does the bridge's part of it.
+ * Validates a request and performs the bridge's part of it.
  *
- * @param asked.context how far the run is, as it says itself; absent: its workflow is no more
+ * @param request.context the run's progress as reported by its workflow; absent if the workflow has closed
  */
 export async function confirmRequest(
   deps: IacDeps,
@@ -79,23 +79,23 @@ async function confirm(
   try {
     return await carryOut(judged, read.request);
   } catch (error) {
-    // What the server refuses is told to who asked; it would refuse it again.
+    // Report the server's rejection to the requester, because a retry would be rejected too.
     if (error instanceof ServerRefused) return refused({ reason: error.reason, message: error.message });
     throw error;
   }
 }
 
-/** What may be asked of a run whose workflow is no more. */
+/** The verbs that are allowed on a run whose workflow has closed. */
 const ALONE: readonly string[] = ['cancel', 'kill', 'release'];
 const RUN_CLOSED: Refusal = {
   reason: 'RunClosed',
   message:
-    'the workflow of the run is no more, so it can only be interrupted, killed or released: a new run has to be made',
+    'the run\'s workflow has closed, so the run can only be interrupted, killed or released; create a new run',
 };
 
 /**
- * Of a run whose workflow is no more (T16.3). Its apply may go on, on a host that nobody reaches: interrupting it, killing
- * it, or saying that it is dead stays a person's to do; then the workspace settles the run.
+ * Builds the context for a run whose workflow has closed (T16.3). Its apply may still be running on an unreachable
+ * host. A user must interrupt it, kill it or declare it dead, and then the workspace settles the run.
  */
 function contextAlone({ metadata, status }: CachedRun, requests: readonly RequestRecord[]): RequestContext {
   const interrupted = requests.find(({ verb, text }) => verb === 'cancel' && text.includes('interrupt'));
@@ -109,7 +109,7 @@ function contextAlone({ metadata, status }: CachedRun, requests: readonly Reques
 
 const unverified = (id: string): Refusal => ({
   reason: 'Unverified',
-  message: `nobody has recorded request "${id}" at the run: people ask by an annotation of the run, with admission on`,
+  message: `request "${id}" is not recorded on the run; submit requests by annotating the run, with the admission webhook enabled`,
 });
 
 function carryOut(asked: Asked, request: IacRequest): Promise<ConfirmedRequest> {
@@ -128,7 +128,7 @@ function carryOut(asked: Asked, request: IacRequest): Promise<ConfirmedRequest> 
     case 'release':
       return release(asked, request.reason);
     case 'resolve':
-      return Promise.resolve(refused({ reason: 'BadRequest', message: 'resolve is for a workspace' }));
+      return Promise.resolve(refused({ reason: 'BadRequest', message: 'resolve applies only to workspaces' }));
   }
 }
 
@@ -157,18 +157,22 @@ async function answer(
   const said = { ...({ kind: 'answer', user, at } as const), ...(comment !== undefined && { comment }) };
   if (verb === 'reject') return { ...said, answer: 'reject', permitted: permit !== undefined };
   const approvals = approvalsOf(requests, plan);
-  // Enough is enough, also where an earlier approval of this user has come to count: its ack is no longer needed.
+  // Reaching the quorum is sufficient, even if it comes from this user's earlier approval, which became valid because
+  // its ack is no longer required.
   if (approvals.length < (pin?.specs?.workspace.approval?.quorum ?? 1)) {
-    // Asked again after an answer that was lost, it is the same approval.
+    // A retry after a lost response is the same approval.
     return approvals.some((each) => each.id === record.id)
       ? { ...said, answer: 'approve', permitted: false }
-      : refused({ reason: 'AlreadyAnswered', message: `${user} has approved this plan already` });
+      : refused({ reason: 'AlreadyAnswered', message: `${user} has already approved this plan` });
   }
   const given = await server.permit(uid, { planDigest, answers: approvals });
   return { ...said, answer: 'approve', permitted: given.planDigest === planDigest };
 }
 
-/** A plan is not permitted on a store that knows less than was seen: it would do again what is done (T9.5). */
+/**
+ * Never permit a plan when the store has an older state than was last observed, because it would repeat completed work
+ * (T9.5).
+ */
 async function storeWentBack(deps: IacDeps, server: IacServer, pin: RunPin): Promise<Refusal | undefined> {
   const workspace = await liveWorkspace(deps, pin.namespace, pin.workspaceName);
   if (workspace === undefined || workspace.metadata.uid !== pin.workspace) return undefined;
@@ -176,9 +180,10 @@ async function storeWentBack(deps: IacDeps, server: IacServer, pin: RunPin): Pro
 }
 
 /**
- * The plan of a run, and what an approval of it has to say.
+ * Loads a run's plan and the acknowledgments that an approval must include.
  *
- * @param of.inDoubt what the run itself knows to be in doubt; what the workspace says now counts whatever that is
+ * @param of.inDoubt the addresses that the run knows to be in doubt; those in the workspace's current status always
+ *   count too
  */
 export async function pendingPlan(
   deps: Pick<IacDeps, 'kube'>,
@@ -200,7 +205,7 @@ export async function pendingPlan(
   };
 }
 
-/** The permit of a workspace that applies by itself (T6.6). */
+/** Issues the apply permit for a workspace with autoApply (T6.6). */
 export async function autoPermit(
   deps: IacDeps,
   run: CachedRun | undefined,
@@ -218,7 +223,7 @@ export async function autoPermit(
   if (pin === undefined || made === undefined)
     return waits({ reason: 'NotStored', message: 'the run has no plan' });
   if (!appliesAlone(pin))
-    return waits({ reason: 'ApprovalPending', message: 'the plan waits for an approval' });
+    return waits({ reason: 'ApprovalPending', message: 'the plan is waiting for approval' });
   const { acks } = await pendingPlan(deps, pin, { made, phase: 'apply_pending', inDoubt: inDoubtCreated });
   const back = await storeWentBack(deps, server, pin);
   if (back !== undefined) return waits(back);
@@ -228,7 +233,7 @@ export async function autoPermit(
   const given = await server.permit(uid, { planDigest, answers: [] });
   return given.planDigest === planDigest
     ? { kind: 'permitted' }
-    : waits({ reason: 'PlanDigestMismatch', message: 'another plan of the run was permitted' });
+    : waits({ reason: 'PlanDigestMismatch', message: 'a different plan of this run was already permitted' });
 }
 
 async function override(
@@ -242,14 +247,14 @@ async function override(
   if (stage === undefined || !allowed.includes(task)) {
     return refused({
       reason: 'NotOverridable',
-      message: `task "${task}" does not hold the run back now; allowed are ${allowed.length === 0 ? 'none' : allowed.join(', ')}`,
+      message: `task "${task}" is not blocking the run; tasks that can be overridden: ${allowed.length === 0 ? 'none' : allowed.join(', ')}`,
     });
   }
   const pin = await server.pinOf(uid);
   if (pin?.about?.requester === user) {
     return refused({
       reason: 'RequesterMayNotOverride',
-      message: `${user} has asked for this run; somebody else with the verb override has to answer for task "${task}"`,
+      message: `${user} requested this run; another user with the override verb must override task "${task}"`,
     });
   }
   await server.override(uid, stage as TaskStageName, task, { by: user, comment });
@@ -266,11 +271,11 @@ async function trigger(
   if (names.includes(name)) return { kind: 'trigger', name, isOn, user, at };
   return refused({
     reason: 'UnknownTrigger',
-    message: `the run has no trigger "${name}"; allowed are ${names.length === 0 ? 'none' : names.join(', ')}`,
+    message: `the run has no trigger "${name}"; available triggers: ${names.length === 0 ? 'none' : names.join(', ')}`,
   });
 }
 
-/** The operation of the run that goes on; another's is none. */
+/** Returns the run's operation in progress. An operation that belongs to another run is ignored. */
 function operationOf({
   run,
   context,
@@ -289,7 +294,7 @@ async function cancel(
   const { user } = record;
   const operation = operationOf(asked);
   if (interrupt && operation?.isApply === true) {
-    const reason = `${user} has interrupted it`;
+    const reason = `interrupted by ${user}`;
     await server.control(operation.id, { kind: 'interrupt', order: { by: 'request', reason } });
   }
   return { kind: 'cancel', user, interrupt };
@@ -297,7 +302,7 @@ async function cancel(
 
 const nothingRuns: Refusal = {
   reason: 'NothingRuns',
-  message: 'no engine of this run is at work; to end the run, annotate it with cancel',
+  message: 'no engine is running for this run; to end the run, annotate it with cancel',
 };
 
 async function kill(asked: Asked, reason: string): Promise<ConfirmedRequest> {
@@ -307,10 +312,10 @@ async function kill(asked: Asked, reason: string): Promise<ConfirmedRequest> {
   const since = Date.parse(operation.interruptedAt ?? '');
   const left = Number.isNaN(since) ? undefined : since + deps.settings.killAfterMs - deps.now().getTime();
   if (left === undefined || left > 0) {
-    const when = left === undefined ? 'interrupt it first' : `it may in ${Math.ceil(left / 1000)} s`;
+    const when = left === undefined ? 'interrupt it first' : `try again in ${Math.ceil(left / 1000)} s`;
     return refused({
       reason: 'InterruptFirst',
-      message: `an engine is killed ${formatDuration(deps.settings.killAfterMs)} after its interrupt at the earliest, as it saves its state in that time: ${when}`,
+      message: `an engine cannot be killed until ${formatDuration(deps.settings.killAfterMs)} after its interrupt, so that it has time to save its state; ${when}`,
     });
   }
   await server.control(operation.id, {
@@ -321,7 +326,7 @@ async function kill(asked: Asked, reason: string): Promise<ConfirmedRequest> {
   return { kind: 'kill', user: record.user, reason };
 }
 
-/** A person's word that nobody works on it any more (T7.5). */
+/** Accepts a user's statement that no engine is working on the operation anymore (T7.5). */
 async function release(asked: Asked, reason: string): Promise<ConfirmedRequest> {
   const { server, record } = asked;
   const { user } = record;
@@ -339,6 +344,6 @@ function tell({ events }: IacDeps, run: CachedRun, id: string, answer: Confirmed
     return;
   }
   const what = answer.kind === 'answer' ? answer.answer : answer.kind;
-  const message = `${answer.user} has asked for it: ${what}`;
+  const message = `${answer.user} requested ${what}`;
   events.record(run, { type: 'Normal', reason: 'Requested', action: 'Request', message, key: id });
 }

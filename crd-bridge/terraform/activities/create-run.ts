@@ -1,4 +1,6 @@
-/** Runs that the bridge creates by deterministic names, with a stamp of admission that it makes itself. */
+/**
+ * Creates runs on behalf of the bridge, with deterministic names and an admission stamp that the bridge signs itself.
+ */
 import { createHash } from 'node:crypto';
 import { parseJson } from '../../../api/core/json.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -13,32 +15,30 @@ import { writeRequester } from '../../core/requester.js';
 import { runStamps } from '../start/run-stamps.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
-/** An object that another one goes with. */
 export type OwnerReference = NonNullable<KubeMeta['ownerReferences']>[number];
 
-/** A run to be created. */
 export interface NewRun {
   namespace: string;
   name: string;
   spec: TerraformRunSpec;
   origin: RunOrigin;
-  /** For whom; whose rights were asked. */
+  /** The user on whose behalf the run is created, and whose permissions were checked. */
   requester: Subject;
-  /** With whom it goes. */
+  /** The run is garbage collected with its owner. */
   owner?: OwnerReference;
   labels?: Record<string, string>;
 }
 
-/** Who asks for what nobody has asked for. */
+/** The requester of runs that no user requested. */
 export const DROVER: Subject = { user: 'system:drover' };
 
 const MAX_NAME = 253;
 
-/** A name that fits: of a long one the end, which tells it from others, stays. */
+/** Appends a suffix, truncating the name if needed. The suffix is kept because it makes the name unique. */
 export const nameWith = (name: string, suffix: string): string =>
   `${name.slice(0, MAX_NAME - suffix.length)}${suffix}`;
 
-/** Creates a run; one of that name which is for the same is that run. */
+/** Creates a run. Idempotent: an existing run with the same name and origin counts as created. */
 export async function createRun(
   deps: Pick<IacDeps, 'kube' | 'sealer' | 'now'>,
   run: NewRun,
@@ -79,20 +79,20 @@ export async function createRun(
     const there = await kube.get<CachedRun>(key);
     if (there?.metadata.annotations?.[IAC_ANNOTATIONS.origin] === origin)
       return created(there.metadata.uid ?? '');
-    const message = `run "${namespace}/${name}" is there already, and is another one`;
+    const message = `run "${namespace}/${name}" already exists and was created for another purpose`;
     return { kind: 'refused', reason: 'NameTaken', message };
   }
 }
 
-/** Why a run was created; undefined of one that a person has created. */
+/** Returns why a run was created, or undefined if a user created it. */
 export function originOf({ metadata }: Pick<CachedRun, 'metadata'>): RunOrigin | undefined {
   const origin = parseJson(metadata.annotations?.[IAC_ANNOTATIONS.origin] ?? '');
   return (origin ?? undefined) as RunOrigin | undefined;
 }
 
-/** Ten digits that stand for some words. */
+/** Returns a ten-digit hex hash of the parts. */
 export const digitsOf = (...words: string[]): string =>
   createHash('sha256').update(words.join('\n')).digest('hex').slice(0, 10);
 
-/** A run that is not created, and why. */
+/** The result for a run that is not created, with the reason. */
 export const skipped = ({ reason, message }: Refusal): CreatedRun => ({ kind: 'skipped', reason, message });

@@ -1,4 +1,4 @@
-/** A check for drift, or why there is none (T13.2). */
+/** Creates drift check runs (T13.2). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { SlotView } from '../../../api/terraform/run-pin.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
@@ -12,7 +12,7 @@ import type { CachedRun, IacDeps } from '../types.js';
 import { createRun, DROVER, nameWith, skipped } from './create-run.js';
 import { refused } from './pin.js';
 
-/** Creates the check, or shows why not. */
+/** Creates a drift check, or records in the workspace's status why it was skipped. */
 export async function createDriftRun(
   deps: IacDeps,
   server: IacServer,
@@ -20,7 +20,7 @@ export async function createDriftRun(
 ): Promise<CreatedRun> {
   const { namespace = '', name, uid = '' } = workspace.metadata;
   const time = Date.parse(at);
-  if (Number.isNaN(time)) return refused({ reason: 'BadRequest', message: `${at} is no time` });
+  if (Number.isNaN(time)) return refused({ reason: 'BadRequest', message: `${at} is not a valid timestamp` });
   const moment = new Date(time).toISOString();
   const suffix = `-drift-${moment.replaceAll(/\D/g, '').slice(0, 12)}`;
   const runs = deps.runIndex.of(namespace, name);
@@ -35,23 +35,23 @@ export async function createDriftRun(
   return createRun(deps, {
     namespace,
     name: nameWith(name, suffix),
-    spec: { workspaceRef: { name }, type: 'drift_check', description: `check for drift of ${moment}` },
+    spec: { workspaceRef: { name }, type: 'drift_check', description: `drift check for ${moment}` },
     origin: { kind: 'drift', at: moment },
     requester: DROVER,
   });
 }
 
-/** Pure. */
+/** Returns the reason to skip a drift check, if any. Pure. */
 export function whyNot(
   { metadata, spec, status }: Workspace,
   { slot, runs, live }: { slot: SlotView; runs: readonly CachedRun[]; live: readonly CachedRun[] },
 ): Refusal | undefined {
   if (metadata.deletionTimestamp !== undefined)
-    return { reason: 'WorkspaceDeleted', message: 'it is being deleted' };
-  if (slot.state === undefined) return { reason: 'NeverApplied', message: 'nothing was applied yet' };
+    return { reason: 'WorkspaceDeleted', message: 'the workspace is being deleted' };
+  if (slot.state === undefined) return { reason: 'NeverApplied', message: 'nothing has been applied yet' };
   if (spec.locked === true) return { reason: 'Locked', message: 'the workspace is locked' };
   const [run] = live;
-  if (run !== undefined) return { reason: 'RunLive', message: `run "${run.metadata.name}" has not ended` };
+  if (run !== undefined) return { reason: 'RunLive', message: `run "${run.metadata.name}" has not finished` };
   const { hasDrift, lastCheckAt = '' } = status?.drift ?? {};
   const isOlder = !runs.some(
     (each) =>
@@ -60,7 +60,7 @@ export function whyNot(
       (each.status?.completionTime ?? '') > lastCheckAt,
   );
   return hasDrift === true && isOlder
-    ? { reason: 'KnownDrift', message: 'the drift that was found stands, and no run has ended since' }
+    ? { reason: 'KnownDrift', message: 'drift was already detected, and no run has finished since' }
     : undefined;
 }
 

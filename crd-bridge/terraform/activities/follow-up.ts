@@ -1,4 +1,4 @@
-/** Runs that follow another one: reconciling what it has left, or started by a trigger (T8.8, T12). */
+/** Creates follow-up runs: reconcile runs and runs started by a trigger (T8.8, T12). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { OperationRecord } from '../../../api/terraform/operation.js';
@@ -15,7 +15,6 @@ import type { CachedRun, IacDeps } from '../types.js';
 import { createRun, digitsOf, DROVER, nameWith, originOf, skipped } from './create-run.js';
 import { refused } from './pin.js';
 
-/** Creates a run that follows another one. */
 export async function followUp(
   deps: IacDeps,
   authority: IacAuthority,
@@ -29,21 +28,21 @@ export async function followUp(
     case 'trigger':
       return fire(deps, authority, run, create.trigger);
     case 'drift':
-      return refused({ reason: 'BadRequest', message: 'a check for drift follows no run' });
+      return refused({ reason: 'BadRequest', message: 'a drift check cannot be a follow-up run' });
   }
 }
 
-/** Only where the slot is kept for a recovery of this run: the server has judged that. */
+/** Creates a reconcile run, but only if the server has reserved the slot for recovering this run. */
 export async function reconcile(deps: IacDeps, run: CachedRun): Promise<CreatedRun> {
   const { uid = '', namespace = '', name } = run.metadata;
   const { workspaceRef, isDestroy } = run.spec;
   if (deps.server === undefined) return refused(NO_SERVER);
   const workspace = await liveWorkspace(deps, namespace, workspaceRef.name);
   if (workspace === undefined)
-    return skipped({ reason: 'WorkspaceNotFound', message: 'the workspace is gone' });
+    return skipped({ reason: 'WorkspaceNotFound', message: 'the workspace no longer exists' });
   const { held } = await deps.server.slot(workspace.metadata.uid ?? '');
   if (held?.kind !== 'recovery' || held.holder !== uid)
-    return skipped({ reason: 'NoRecovery', message: 'the slot is not kept for a recovery of this run' });
+    return skipped({ reason: 'NoRecovery', message: 'the slot is not reserved for recovering this run' });
   return createRun(deps, {
     namespace,
     name: nameWith(name, '-reconcile'),
@@ -52,7 +51,7 @@ export async function reconcile(deps: IacDeps, run: CachedRun): Promise<CreatedR
       type: 'plan_and_apply',
       reconcile: true,
       ...(isDestroy === true && { isDestroy }),
-      description: `finds out what run ${name} has left`,
+      description: `determines the outcome of run ${name}`,
     },
     origin: { kind: 'reconcile', run: uid },
     requester: requesterOf(deps, run) ?? DROVER,
@@ -70,7 +69,7 @@ async function fire(
   const pinned = pin?.specs?.triggers?.find((each) => each.name === name);
   if (pinned === undefined)
     return refused({ reason: 'UnknownTrigger', message: `the run has no trigger "${name}"` });
-  // Whoever says so: only what was applied is followed.
+  // Regardless of what the caller claims, triggers fire only after a successful apply.
   if (!wasApplied(await deps.server?.applyOf(uid)))
     return skipped({ reason: 'NotApplied', message: 'the run was not applied' });
   const { items } = await deps.kube.list<RunTrigger>({ apiVersion: TERRAFORM_API, kind: 'RunTrigger' });
@@ -86,14 +85,14 @@ async function fire(
   if (workspace === undefined || workspace.metadata.deletionTimestamp !== undefined)
     return skipped({
       reason: 'WorkspaceNotFound',
-      message: `there is no workspace "${target.namespace}/${target.name}"`,
+      message: `workspace "${target.namespace}/${target.name}" not found`,
     });
   const origin = originOf(run);
   const depth = (origin?.kind === 'trigger' ? origin.depth : 0) + 1;
   if (depth > MAX_DEPTH)
     return skipped({
       reason: 'TooDeep',
-      message: `${MAX_DEPTH} runs have followed each other by triggers; this would be one more`,
+      message: `the trigger chain has reached its limit of ${MAX_DEPTH} runs`,
     });
   return createRun(deps, {
     namespace: target.namespace,
@@ -101,14 +100,13 @@ async function fire(
     spec: {
       workspaceRef: { name: target.name },
       type: 'plan_and_apply',
-      description: `follows run ${namespace}/${run.metadata.name} by trigger ${name}`,
+      description: `started by trigger ${name} after run ${namespace}/${run.metadata.name}`,
     },
     origin: { kind: 'trigger', run: uid, trigger: pinned.uid, depth },
     requester: requesterOf(deps, run) ?? DROVER,
   });
 }
 
-/** Whether an apply has ended well. */
 function wasApplied(record: OperationRecord | undefined): boolean {
   const result =
     record?.state === 'ended' ? record.result : record?.state === 'lost' ? record.found : undefined;
@@ -122,12 +120,12 @@ function checkTrigger(
 ): Refusal | undefined {
   if (trigger === undefined) return { reason: 'TriggerGone', message: `trigger "${name}" was deleted` };
   if (trigger.spec.enabled === false)
-    return { reason: 'TriggerDisabled', message: `trigger "${name}" is switched off` };
+    return { reason: 'TriggerDisabled', message: `trigger "${name}" is disabled` };
   const circle = circles.get(uid);
   return circle === undefined ? undefined : { reason: 'Cycle', message: circleMessage(circle) };
 }
 
-/** Who wrote the trigger, and who asked for the run, need the rights now (T12.1). */
+/** The trigger's author and the run's requester must both still have the required permissions (T12.1). */
 async function checkRights(
   deps: IacDeps,
   authority: IacAuthority,
@@ -137,7 +135,7 @@ async function checkRights(
   const target = { namespace: trigger.metadata.namespace ?? '', name: trigger.spec.target.name };
   if (authority.mode !== 'Enforce') return undefined;
   for (const subject of [requesterOf(deps, trigger), requesterOf(deps, run)]) {
-    // Where no admission looks nobody is known, and nobody's rights are asked. What the bridge does is its own.
+    // Without admission the user is unknown, so no permissions are checked. The bridge's own runs need none.
     if (subject === undefined || subject.user === DROVER.user) continue;
     const refusal =
       (await authority.onWorkspace(subject, ['trigger'], source)) ??

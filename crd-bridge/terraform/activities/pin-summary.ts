@@ -4,7 +4,7 @@ import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import { msOf } from '../kinds/workspace.js';
 
-/** What a run has to know of its pin: nothing but what is pinned, so that it is the same each time. Pure. */
+/** Summarizes a pin for the run's workflow. Uses only pinned data, so the result is always the same. Pure. */
 export function summaryOf(pin: RunPin): PinSummary {
   const { specs, tasks = [], notifications = [] } = pin;
   const approval = specs?.workspace.approval;
@@ -38,7 +38,7 @@ export function summaryOf(pin: RunPin): PinSummary {
   };
 }
 
-/** Whether a plan of the run may be applied without a person (T6.6). */
+/** Whether the run's plan may be applied without approval (T6.6). */
 export const appliesAlone = ({ specs, type, isReconcile }: RunPin): boolean =>
   type === 'plan_and_apply' &&
   specs?.workspace.autoApply === true &&

@@ -1,4 +1,7 @@
-/** The pin of a run: what it is to do, read from live objects once, after its grant (T5.1). */
+/**
+ * Creates a run's pin: a snapshot of what it must do, read once from the live objects after the run is granted its turn
+ * (T5.1).
+ */
 import { describeProblems } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
@@ -27,10 +30,10 @@ import { targetsOf, tasksOf } from './pinned-tasks.js';
 import type { Offered } from './pinned-tasks.js';
 import { sourcesOf } from './remote-data.js';
 
-/** A refusal as an answer. */
+/** Wraps a refusal as an activity result. */
 export const refused = ({ reason, message }: Refusal): Refused => ({ kind: 'refused', reason, message });
 
-/** Pins a run that a workflow of ours asks for. */
+/** Pins a run at the request of its verified workflow. */
 export async function pinRun(
   deps: IacDeps,
   found: CachedRun | undefined,
@@ -49,7 +52,7 @@ export async function pinRun(
   if (workspace === undefined) return refused(noWorkspace(namespace, name));
   const unfit =
     checkWorkspace(deps, workspace, run) ??
-    // Nothing is granted then; who sends a grant by hand gets nothing either (T9.5).
+    // No turn is granted in this situation, and a grant that is sent by hand must not get a pin either (T9.5).
     checkState(workspace, await slotOf(server, workspace));
   if (unfit !== undefined) return refused(unfit);
   const pin = await makePin(deps, run, workspace);
@@ -57,17 +60,17 @@ export async function pinRun(
   try {
     return { kind: 'pinned', pin: await summary(deps, await server.pin(pin)) };
   } catch (error) {
-    // It would refuse the same pin again, as one with more tasks than it takes.
+    // The server would reject the same pin again, for example because it has too many tasks.
     if (error instanceof ServerRefused && NEVER_PINNED.has(error.reason))
-      return refused({ reason: 'NotPinned', message: `drover-server refuses the pin: ${error.message}` });
+      return refused({ reason: 'NotPinned', message: `drover-server rejected the pin: ${error.message}` });
     throw error;
   }
 }
 
-/** Refusals of a pin that stay. */
+/** Rejection reasons for which a retry cannot succeed. */
 const NEVER_PINNED: ReadonlySet<string> = new Set(['BadRequest', 'TooLarge', 'UnknownOperation']);
 
-/** With what is known of the workspace now: what is in doubt may have been resolved since. */
+/** Adds the workspace's current status, because resources in doubt may have been resolved since the pin. */
 async function summary(deps: IacDeps, pin: RunPin): Promise<PinSummary> {
   const workspace = await liveWorkspace(deps, pin.namespace, pin.workspaceName);
   const { inDoubt = [], drift } = workspace?.status ?? {};
@@ -90,7 +93,7 @@ async function checkRun(deps: IacDeps, run: CachedRun): Promise<Refusal | undefi
     case 'admitted':
       return undefined;
     case 'unknownKey':
-      throw new Error(`the stamp of run ${metadata.name} is of key "${stamp.keyId}", which is not here yet`);
+      throw new Error(`the stamp of run ${metadata.name} was signed with key "${stamp.keyId}", which is not in the keyring yet`);
     case 'copy':
     case 'refused':
       return stamp.refusal;
@@ -103,7 +106,7 @@ function checkWorkspace(
   run: CachedRun,
 ): Refusal | undefined {
   if (metadata.deletionTimestamp !== undefined && run.spec.isDestroy !== true) {
-    const message = `workspace "${metadata.name}" is being deleted; only a run with isDestroy may go on there`;
+    const message = `workspace "${metadata.name}" is being deleted; only runs with isDestroy are allowed`;
     return { reason: 'WorkspaceDeleted', message };
   }
   const problems = workspaceProblems(spec);
@@ -111,7 +114,7 @@ function checkWorkspace(
   return checkPlanOnly(spec, run, metadata.name) ?? checkAccount(spec, settings);
 }
 
-/** A workspace may say that nothing is applied there. */
+/** Rejects a run that applies if the workspace is `planOnly`. */
 export function checkPlanOnly(
   { planOnly }: Pick<Workspace['spec'], 'planOnly'>,
   { spec }: Pick<CachedRun, 'spec'>,
@@ -120,7 +123,7 @@ export function checkPlanOnly(
   return planOnly === true && typeOf(spec) === 'plan_and_apply'
     ? {
         reason: 'PlanOnly',
-        message: `spec.type: is plan_and_apply, and workspace "${workspace}" has planOnly; allowed are plan_only and drift_check`,
+        message: `spec.type: is plan_and_apply, but workspace "${workspace}" has planOnly set; use plan_only or drift_check`,
       }
     : undefined;
 }
@@ -162,7 +165,7 @@ async function makePin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pro
       createdAt: new Date(creationTimestamp).toISOString(),
       ...(description !== undefined && { description }),
     },
-    // A check for drift is nobody's to judge (T4.1).
+    // Run tasks do not apply to drift checks (T4.1).
     tasks: type === 'drift_check' ? [] : tasks,
     notifications: targetsOf(workspace.spec, targets),
     specs: {
@@ -176,7 +179,10 @@ async function makePin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pro
   };
 }
 
-/** Of the namespace of the workspace, and of the global one. Read live: a gate that was just made counts. */
+/**
+ * Lists objects in the workspace's namespace and the global namespace. Reads live, so that a newly created gate
+ * applies.
+ */
 async function offered<T>(deps: IacDeps, kind: string, namespace: string): Promise<Offered<T>> {
   const { globalNamespace } = deps.settings;
   const list = async (of: string): Promise<T[]> =>
@@ -185,7 +191,7 @@ async function offered<T>(deps: IacDeps, kind: string, namespace: string): Promi
   return { own: await list(namespace), platform: isOwn ? [] : await list(globalNamespace) };
 }
 
-/** Rights and circles are asked again when they fire. */
+/** Permissions and cycles are checked again when a trigger fires. */
 function triggersOf({ caches }: IacDeps, { metadata }: Workspace): PinnedTrigger[] {
   const { namespace: own = '', name } = metadata;
   return caches.triggers

@@ -1,4 +1,4 @@
-/** Which tasks and targets count for a workspace (T1.4). Pure. */
+/** Selects the run tasks and notification targets that apply to a workspace (T1.4). Pure. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { PinnedRunTask, PinnedTarget } from '../../../api/terraform/run-pin.js';
 import { DEFAULT_EVENTS } from '../../../api/terraform/schema/common.js';
@@ -6,7 +6,7 @@ import type { NotificationTarget } from '../../../api/terraform/schema/notificat
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 
-/** Objects of a kind in the namespace of a workspace, and in the global one where that is another. */
+/** The objects of a kind in the workspace's namespace, and in the global namespace if that is a different one. */
 export interface Offered<T> {
   own: readonly T[];
   platform: readonly T[];
@@ -16,10 +16,10 @@ const TASK = { timeoutSeconds: 600, maxRunSeconds: 3600 } as const;
 const TARGET = { retryCount: 3, retryIntervalSeconds: 30, timeoutSeconds: 30 } as const;
 
 /**
- * Tasks of a run. An entry of the workspace stands in the place of a global task of its name, even if it is switched off;
- * nothing stands in the place of a mandatory one of the platform.
+ * Selects the tasks of a run. A workspace entry overrides a global task of the same name, even if the entry is
+ * disabled. A mandatory platform task cannot be overridden.
  *
- * @returns a refusal where an entry that is mandatory names no task
+ * @returns a refusal if a mandatory entry names a task that does not exist
  */
 export function tasksOf(
   spec: Pick<WorkspaceSpec, 'runTasks'>,
@@ -35,7 +35,7 @@ export function tasksOf(
     } else if (enforcementLevel === 'mandatory' && enabled) {
       return {
         reason: 'RunTaskNotFound',
-        message: `spec.runTasks: "${name}" is mandatory, and there is no such RunTask in the namespace of the workspace; create it, or take the entry away`,
+        message: `spec.runTasks: mandatory RunTask "${name}" not found in the workspace's namespace; create it or remove the entry`,
       };
     }
   }
@@ -53,14 +53,14 @@ export function tasksOf(
       enabled: task.spec.enabled !== false,
     }),
   );
-  // A mandatory task of the platform counts as the platform says, whatever an entry says of it.
+  // A mandatory platform task keeps the platform's settings, regardless of any workspace entry.
   const keys = new Set(global.map(keyOf));
   return [...named.filter((task) => !keys.has(keyOf(task))), ...global];
 }
 
 const keyOf = ({ namespace, name }: { namespace: string; name: string }): string => `${namespace}/${name}`;
 
-/** What an entry names: of its own namespace first, else a global one of the platform. */
+/** Resolves an entry's name in the workspace's namespace first, then among the platform's global objects. */
 const namedOf = <T extends { metadata: { name: string }; spec: { isGlobal?: boolean | undefined } }>(
   own: readonly T[],
   platform: readonly T[],
@@ -87,7 +87,10 @@ function pinTask(
   };
 }
 
-/** Targets of a run, by the same rule. An entry that names none is left out: nothing waits for it. */
+/**
+ * Selects a run's targets by the same rule. An entry whose target does not exist is skipped, because nothing waits for
+ * it.
+ */
 export function targetsOf(
   spec: Pick<WorkspaceSpec, 'notifications'>,
   { own, platform }: Offered<NotificationTarget>,

@@ -1,11 +1,11 @@
-/** Workspaces whose outputs another one reads (T9.4). */
+/** Resolves the workspaces whose outputs a workspace reads (T9.4). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { liveWorkspace } from '../start/find-workspace.js';
 import type { IacDeps } from '../types.js';
 
-/** The sources of a workspace; a refusal where one does not share its outputs with it. */
+/** Returns a workspace's remote data sources, or a refusal if one of them does not share its outputs with it. */
 export async function sourcesOf(
   deps: Pick<IacDeps, 'kube'>,
   { metadata, spec }: Workspace,
@@ -37,7 +37,6 @@ function placeOf(text: string, namespace: string): Place {
   return second === undefined ? { namespace, name: first } : { namespace: first, name: second };
 }
 
-/** Whether a workspace shares its outputs with another. */
 function shares({ metadata, spec }: Workspace, reader: Place): boolean {
   switch (spec.outputsSharing) {
     case 'all':

@@ -1,4 +1,4 @@
-/** A person's word that a workspace is as its state says (T8.8, T9.5). */
+/** Handles a `resolve` request, in which a user confirms that the workspace matches its state (T8.8, T9.5). */
 import { readIacRequest } from '../../../api/terraform/requests.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import type { RequestOutcome } from '../../../workflows/terraform/contract.js';
@@ -10,7 +10,10 @@ import type { IacServer } from '../server.js';
 import { keepUnverified } from './run-requests.js';
 import type { IacDeps } from '../types.js';
 
-/** Frees a slot that is kept for a recovery, accepts a store that went back, and declines the state of a former workspace. */
+/**
+ * Frees a slot that is reserved for recovery, accepts a store that has an older state, and declines the state of a
+ * former workspace.
+ */
 export async function resolveWorkspace(
   deps: IacDeps,
   server: IacServer,
@@ -28,7 +31,7 @@ export async function resolveWorkspace(
     return {
       kind: 'refused',
       reason: 'Unverified',
-      message: `nobody has recorded request "${id}" at the workspace: people ask by an annotation, with admission on`,
+      message: `request "${id}" is not recorded on the workspace; submit requests as annotations, with the admission webhook enabled`,
     };
   const record = await keepUnverified(
     deps,
@@ -40,11 +43,11 @@ export async function resolveWorkspace(
     return {
       kind: 'refused',
       reason: 'BadRequest',
-      message: read.kind === 'bad' ? read.message : 'allowed is resolve',
+      message: read.kind === 'bad' ? read.message : 'only resolve is allowed',
     };
   const slot = await server.slot(uid);
   const { held, turn } = slot;
-  // What somebody said before this recovery began is not about it: a request may be sent again.
+  // A request can be redelivered, so one that predates this recovery must not apply to it.
   const isOld = held?.kind === 'recovery' && record.at !== '' && record.at < held.since;
   const isFreed = held?.kind === 'recovery' && !isOld;
   const now = isFreed ? await server.free(uid, turn) : slot;
@@ -60,7 +63,7 @@ export async function resolveWorkspace(
     });
   }
   const message = isFreed
-    ? `the slot was kept for a recovery, and is free: ${read.request.reason}`
+    ? `released the slot that was reserved for recovery: ${read.request.reason}`
     : read.request.reason;
   deps.events.record(workspace, {
     type: 'Normal',
@@ -72,7 +75,7 @@ export async function resolveWorkspace(
   return { kind: 'done', message, request: 'resolve' };
 }
 
-/** Whether somebody who spoke then had seen this reason. */
+/** Whether the Ready condition already had this reason when the request was made. */
 function isAbout(reason: string, status: WorkspaceStatus | undefined, at: string): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.reason === reason && (at === '' || at >= ready.lastTransitionTime);

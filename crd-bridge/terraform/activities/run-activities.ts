@@ -1,4 +1,4 @@
-/** What the bridge does for workflows of runs; each verifies first that it is the recorded workflow which asks. */
+/** The bridge's activities for run workflows. Each one first verifies that the caller is the recorded workflow. */
 import { ApplicationFailure } from '@temporalio/common';
 import { parseOperationId } from '../../../api/terraform/operation-terms.js';
 import type { TfRunBridgeActivities } from '../../../workflows/terraform/contract-bridge.js';
@@ -13,7 +13,6 @@ import { autoPermit, confirmRequest } from './confirm.js';
 import { followUp } from './follow-up.js';
 import { pinRun } from './pin.js';
 
-/** Activities for runs. */
 export function createRunActivities(
   deps: IacDeps,
   { vouching, authority }: { vouching: RunVouching; authority: IacAuthority },
@@ -23,7 +22,8 @@ export function createRunActivities(
     async tfTellWorkspace({ object, signal }) {
       const found = await vouching.vouch(object);
       if (found === undefined) return { kind: 'gone' };
-      // Workflows ask for their turns in any order, above all after a worker has died: each brings those ahead of it along.
+      // Workflows request their turns in any order, especially after a worker crash, so each also enqueues the runs
+      // ahead of it.
       const ahead = (signal === 'enqueue' ? runsAhead(deps, found) : [])
         .filter(({ status }) => status?.temporal !== undefined && !isQueued(status))
         .map((other) => queuedRun(deps, other));
@@ -38,7 +38,7 @@ export function createRunActivities(
       const parsed = parseOperationId(operation);
       if (parsed?.run !== object.uid || parsed.kind !== 'plan')
         throw ApplicationFailure.nonRetryable(
-          `${operation} is no plan of this run: an apply is interrupted by a person`,
+          `${operation} is not a plan of this run; only a user can interrupt an apply`,
           'NotAPlan',
         );
       await deps.server?.control(
@@ -53,6 +53,6 @@ export function createRunActivities(
   };
 }
 
-/** The workspace has answered it, so it is in the queue. */
+/** These reasons show that the workspace has replied, so the run is in its queue. */
 const isQueued = ({ conditions }: TerraformRunStatus): boolean =>
   ['Queued', 'Locked', 'NeedsReconcile'].includes(findCondition(conditions, 'Progressing')?.reason ?? '');

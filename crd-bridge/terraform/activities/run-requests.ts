@@ -1,4 +1,4 @@
-/** The requests at a run, and at a workspace, as they are stored (T1.8). */
+/** Reads and records the manual requests stored on runs and workspaces (T1.8). */
 import type { KubeMeta } from '../../../kube/object.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
 import { refOf } from '../../core/object-ref.js';
@@ -7,7 +7,9 @@ import type { FoundRequests, RequestRecord, RequestRules } from '../../core/requ
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import type { IacDeps } from '../types.js';
 
-/** Requests at a run that somebody vouches for: admission, the bridge, or nobody where the installation lets that count. */
+/**
+ * Reads a run's requests that admission or the bridge has signed, plus unverified ones if the installation allows them.
+ */
 export const readRunRequests = (
   { sealer, settings }: Pick<IacDeps, 'sealer' | 'settings'>,
   metadata: Pick<KubeMeta, 'uid' | 'annotations'>,
@@ -19,9 +21,10 @@ export const readRunRequests = (
   });
 
 /**
- * Records a request that no admission has seen and takes it off, so that somebody else can ask for the same.
+ * Records a request that bypassed admission and removes its annotation, so that another user can submit the same
+ * request.
  *
- * @returns the request as it is recorded
+ * @returns the request as recorded
  */
 export async function keepUnverified<T extends Cacheable>(
   { writer, sealer, now }: Pick<IacDeps, 'writer' | 'sealer' | 'now'>,

@@ -1,4 +1,6 @@
-/** What the bridge does for workflows of workspaces; each verifies first that it is the recorded workflow which asks. */
+/**
+ * The bridge's activities for workspace workflows. Each one first verifies that the caller is the recorded workflow.
+ */
 import { ApplicationFailure } from '@temporalio/common';
 import type { ControlRequest } from '../../../api/terraform/operation.js';
 import { operationId } from '../../../api/terraform/operation-terms.js';
@@ -33,7 +35,7 @@ import { reconcile } from './follow-up.js';
 import { resolveWorkspace } from './resolve.js';
 import { queuedRun } from '../start/order.js';
 
-/** Activities for workspaces. @param vouch verifies who asks, as the mirror of workspaces does */
+/** @param verify authenticates the caller in the same way as the workspace mirror */
 export function createWorkspaceActivities(
   deps: IacDeps,
   vouch: (said: MirrorEnvelope) => Promise<void>,
@@ -45,7 +47,7 @@ export function createWorkspaceActivities(
     const { namespace, name, uid } = said.object;
     const workspace = await liveWorkspace(deps, namespace, name);
     if (workspace?.metadata.uid !== uid || workspace === undefined)
-      throw ApplicationFailure.nonRetryable(`workspace ${namespace}/${name} is gone`, 'WorkspaceGone');
+      throw ApplicationFailure.nonRetryable(`workspace ${namespace}/${name} no longer exists`, 'WorkspaceGone');
     if (deps.server === undefined) throw ApplicationFailure.retryable(NO_SERVER.message, NO_SERVER.reason);
     return { workspace, content: said.update.content, server: deps.server };
   }
@@ -72,7 +74,7 @@ export function createWorkspaceActivities(
       const { workspace, content, server } = await open(said);
       const { run, order, how } = content;
       if ((await confirmClosed(deps, server, { workspace, said: content })).kind !== 'closed') return;
-      const reason = `its run has no workflow any more: ${how}`;
+      const reason = `the run's workflow has closed: ${how}`;
       const control: ControlRequest =
         order === 'kill'
           ? { kind: 'kill', reason, afterMs: deps.settings.killAfterMs }
@@ -90,7 +92,7 @@ export function createWorkspaceActivities(
       if (!isEnd(run.status?.phase)) {
         const found = await deps.runs.describe(workflowIdOf(deps, run));
         if (found?.state === 'Running')
-          throw ApplicationFailure.nonRetryable(`run ${content.run.name} goes on`, 'RunGoesOn');
+          throw ApplicationFailure.nonRetryable(`run ${content.run.name} is still running`, 'RunGoesOn');
         const { run: ref, ...end } = content;
         const ended = await endRun(deps, ref, end);
         if (ended !== undefined) await conclude(ended);
@@ -110,7 +112,7 @@ const workflowIdOf = (
   { metadata: { namespace = '', name, uid = '' } }: CachedRun,
 ): string => runWorkflowId(cluster, { namespace, name, uid });
 
-/** Whether a run that is said to have no workflow has none, and what is known of it. */
+/** Verifies a report that a run's workflow has closed, and returns what is known about the run. */
 async function confirmClosed(
   deps: IacDeps,
   server: IacServer,
@@ -137,13 +139,13 @@ async function confirmClosed(
   return closed(typeOf(run.spec), isFormer ? await formerOf(server, pin) : undefined);
 }
 
-/** The workspace that a run was pinned to, before another one was made by its name. */
+/** Returns the workspace that a run was pinned to before a new workspace was created with the same name. */
 async function formerOf(server: IacServer, { workspace, run }: RunPin): Promise<FormerWorkspace> {
   const { held, turn } = await server.slot(workspace);
   return { uid: workspace, ...(held?.kind === 'run' && held.holder === run && { turn }) };
 }
 
-/** Where the operations of a run are carried out. */
+/** Returns where a run's operations execute. */
 function placeOf(pin: RunPin | undefined): ExecutionPlace | undefined {
   switch (pin?.executionMode) {
     case 'local':
@@ -156,7 +158,7 @@ function placeOf(pin: RunPin | undefined): ExecutionPlace | undefined {
   }
 }
 
-/** A run of this workspace, as it is stored now. */
+/** Reads a run live, provided that it belongs to this workspace. */
 async function ownRun(
   deps: IacDeps,
   { metadata: { namespace = '', name: workspace } }: Workspace,
@@ -167,7 +169,7 @@ async function ownRun(
   return run?.spec.workspaceRef.name === workspace ? run : undefined;
 }
 
-/** What a new epoch goes on from: a live list, and the row of the store (T3.5). */
+/** Reads the starting point of a new epoch: a live list of runs and the workspace's record in the store (T3.5). */
 async function lookAt(deps: IacDeps, server: IacServer, workspace: Workspace): Promise<WorkspaceFound> {
   const { namespace = '', name } = workspace.metadata;
   const slot = await slotOf(server, workspace);
@@ -203,8 +205,9 @@ async function lookAt(deps: IacDeps, server: IacServer, workspace: Workspace): P
 }
 
 /**
- * A run that has the slot and will not give it back: its object is gone or has ended, and nobody carries it on. As after its
- * deletion by force, when its workflow is ended from outside or lost with Temporal's data, or the cluster is restored (T16.3).
+ * Finds a run that holds the slot and will never release it, because its object is deleted or finished and no workflow
+ * is running for it. This happens after a forced deletion, when the workflow is terminated or lost with Temporal's
+ * data, or when the cluster is restored (T16.3).
  */
 async function lostHolder(
   deps: IacDeps,
@@ -217,14 +220,14 @@ async function lostHolder(
   if (pin === undefined) return undefined;
   const object = { namespace: pin.namespace, name: pin.runName, uid };
   const live = await liveRun(deps, { metadata: object });
-  // One that goes on is told of by its own row.
+  // An unfinished run is reported by the run controller instead.
   if (live !== undefined && !isEnd(live.status?.phase)) return undefined;
   const workflowId = runWorkflowId(deps.cluster, object);
   const found = await deps.runs.describe(workflowId);
   return found?.state === 'Running' ? undefined : { run: uid, name: pin.runName, workflowId, how: 'lost' };
 }
 
-/** One that has the slot, or plans beside it. */
+/** Whether a run holds the slot or, for a run that only plans, has started alongside the holder. */
 const isGranted = (
   { metadata, status, spec }: CachedRun,
   held: { kind: string; holder: string } | undefined,

@@ -2,13 +2,16 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 import type { IacSettings } from '../types.js';
 
-/** The account that reads for a workspace; undefined: the worker itself, where the installation allows that. */
+/**
+ * Returns the ServiceAccount used to read a workspace's inputs. Undefined means the worker's own identity, if the
+ * installation allows it.
+ */
 export const accountOf = (
   { serviceAccountName }: Pick<WorkspaceSpec, 'serviceAccountName'>,
   { defaultServiceAccount }: IacSettings,
 ): string | undefined => serviceAccountName ?? defaultServiceAccount;
 
-/** A workspace must say whom it acts as, or the settings must (semantics S1.5). */
+/** Either the workspace or the bridge's settings must name a ServiceAccount (semantics S1.5). */
 export function checkAccount(
   spec: Pick<WorkspaceSpec, 'serviceAccountName'>,
   settings: IacSettings,
@@ -17,6 +20,6 @@ export function checkAccount(
   return {
     reason: 'NoServiceAccount',
     message:
-      'spec.serviceAccountName: is missing; it names the account that reads configuration and variables (or set --default-service-account of the bridge)',
+      'spec.serviceAccountName: is missing; set it to the ServiceAccount that reads the configuration and variables, or start the bridge with --default-service-account',
   };
 }

@@ -1,9 +1,9 @@
-/** Whether an object of a kind with a status can be used: its condition `Ready`. */
+/** Maintains the `Ready` condition, which reports whether an object can be used. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { Condition } from '../../../api/core/schema.js';
 import { setCondition } from '../../core/conditions.js';
 
-/** What a look at an object found: why it cannot be used, or undefined. */
+/** The reason that an object is not ready, or undefined if it is ready. */
 export type Unready = Refusal | undefined;
 
 interface Status {
@@ -11,7 +11,7 @@ interface Status {
   conditions?: Condition[];
 }
 
-/** The status with the condition; undefined where it shows that already. Pure. */
+/** Returns the status with an updated `Ready` condition, or undefined if nothing changed. Pure. */
 export function withReady<S extends Status>(
   { status, metadata }: { status?: S; metadata: { generation?: number } },
   unready: Unready,
@@ -19,7 +19,7 @@ export function withReady<S extends Status>(
 ): S | undefined {
   const { generation } = metadata;
   const observed = generation === undefined ? {} : { observedGeneration: generation };
-  const { reason, message } = unready ?? { reason: 'Valid', message: 'it can be used' };
+  const { reason, message } = unready ?? { reason: 'Valid', message: 'ready for use' };
   const known = status?.conditions?.find(({ type }) => type === 'Ready');
   const value = unready === undefined ? 'True' : 'False';
   const isSame =

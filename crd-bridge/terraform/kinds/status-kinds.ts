@@ -1,4 +1,4 @@
-/** Rows of the kinds that are only looked at: run tasks, triggers, notification targets. */
+/** Controllers for the kinds that only get a `Ready` condition: RunTask, RunTrigger and NotificationTarget. */
 import { errorMessage } from '../../../api/core/errors.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { Condition } from '../../../api/core/schema.js';
@@ -20,11 +20,11 @@ import { NO_SERVER } from '../types.js';
 import type { IacDeps } from '../types.js';
 import { withReady } from './ready.js';
 
-/** Why an object cannot be used, or that this is not known yet. */
+/** The reason that an object is not ready, or `pending` if that is not known yet. */
 type Looked = Refusal | 'pending';
 
 const PENDING_LOOK_MS = 1_000;
-/** Time between two looks at something that the server says. */
+/** How often readiness that depends on the server is checked again. */
 const LOOK_MS = 600_000;
 const RETRY_MS = 30_000;
 
@@ -33,7 +33,6 @@ interface Viewed {
   status?: { observedGeneration?: number | undefined; conditions?: Condition[] | undefined } | undefined;
 }
 
-/** Makes them. */
 export function statusRows(services: Services, deps: IacDeps, review: () => KindReview): Row[] {
   const { tasks, triggers, targets, workspaces } = deps.caches;
   const row = <T extends Viewed>(
@@ -63,7 +62,7 @@ export function statusRows(services: Services, deps: IacDeps, review: () => Kind
   return [
     row<RunTask>(tasks, (task) => checkTask(deps, task)),
     row<RunTrigger>(triggers, (trigger) => checkTrigger(deps, trigger), [
-      // Another trigger may close a circle, or no longer.
+      // A change to another trigger can create or break a cycle.
       wakeOn(triggers, (change) =>
         change.kind === 'set' && change.previous?.metadata.generation === change.object.metadata.generation
           ? []
@@ -91,10 +90,10 @@ const triggersOf = (
     })
     .map(keyOf);
 
-/** What is signed, or read from a Secret, is read as an account. */
+/** Signing keys and other Secret values are read as a ServiceAccount, so one is required. */
 const checkKey = (account: string | undefined, field: string): Refusal => ({
   reason: 'NoServiceAccount',
-  message: `spec.serviceAccountName: is ${account === undefined ? 'missing' : `"${account}"`}; it names the account that reads ${field}`,
+  message: `spec.serviceAccountName: is ${account === undefined ? 'missing' : `"${account}"`}; a ServiceAccount is required to read ${field}`,
 });
 
 async function checkTask(deps: IacDeps, task: RunTask): Promise<Looked | undefined> {
@@ -108,17 +107,17 @@ async function checkTask(deps: IacDeps, task: RunTask): Promise<Looked | undefin
     if (publicUrl === undefined) {
       return {
         reason: 'NoPublicUrl',
-        message: 'drover-server has no --public-url, so a task could not answer: set it (DROVER_PUBLIC_URL)',
+        message: 'drover-server has no public URL, so the task cannot send its result; set --public-url (DROVER_PUBLIC_URL)',
       };
     }
   } catch (error) {
     const message = errorMessage(error);
-    return { reason: 'ServerUnavailable', message: `drover-server does not answer: ${message}` };
+    return { reason: 'ServerUnavailable', message: `drover-server is not responding: ${message}` };
   }
   return ping(deps, task);
 }
 
-/** The worker calls it: the bridge has no way out of the cluster, and reads no keys (T10.1). */
+/** The worker sends the ping, because the bridge has no egress from the cluster and reads no keys (T10.1). */
 async function ping(
   { cluster, workflows }: IacDeps,
   { metadata: { namespace = '', name, uid = '', generation = 1 } }: RunTask,
@@ -139,7 +138,7 @@ async function ping(
     case undefined:
       return {
         reason: 'NotAnswered',
-        message: 'nobody has seen an answer to a ping; change the task to ping it again',
+        message: 'no response to the ping was recorded; update the task to ping it again',
       };
   }
 }
@@ -154,7 +153,7 @@ async function checkTrigger(deps: IacDeps, trigger: RunTrigger): Promise<Refusal
     ['spec.target', namespace, target.name],
   ] as const) {
     if ((await findWorkspace(deps, of, name)) === undefined)
-      return { reason: 'WorkspaceNotFound', message: `${path}.name: there is no workspace "${of}/${name}"` };
+      return { reason: 'WorkspaceNotFound', message: `${path}.name: workspace "${of}/${name}" not found` };
   }
   return undefined;
 }
