@@ -1,4 +1,4 @@
-/** What the command line shows of kinds for which it has no words of its own: their printer columns, and their fields. */
+/** Generic output for kinds that have no dedicated renderer, based on their printer columns and fields. */
 import { isObject } from '../../../api/core/json.js';
 import { findByPath, readJsonPath } from '../../../api/core/json-path.js';
 import type { KindDescriptor, PrinterColumn } from '../../../api/core/kind-descriptor.js';
@@ -11,7 +11,7 @@ import type { Style } from './render/style.js';
 import { oneLine } from './render/text.js';
 import { age } from './render/time.js';
 
-/** All objects of a kind, in a namespace or (undefined) in all, in the order of their names. */
+/** Lists all objects of a kind, sorted by namespace and name. An undefined namespace means all namespaces. */
 export async function listAny(
   kube: KubeClient,
   { group, version, kind, scope }: KindDescriptor,
@@ -27,9 +27,9 @@ export async function listAny(
 }
 
 /**
- * An object by name.
+ * Gets an object by name.
  *
- * @throws CliError when it is not there
+ * @throws CliError if the object does not exist
  */
 export async function getAny(
   kube: KubeClient,
@@ -45,12 +45,12 @@ export async function getAny(
   });
   if (found !== undefined) return found;
   const where = scope === 'Namespaced' ? ` in namespace ${at.namespace}` : '';
-  throw new CliError(`there is no ${word} "${at.name}"${where}`, {
-    hints: [`see what is there: ${at.say(`get ${words}`)}`],
+  throw new CliError(`${word} "${at.name}" not found${where}`, {
+    hints: [`to list them, run: ${at.say(`get ${words}`)}`],
   });
 }
 
-/** Header and rows of objects, as `kubectl get` would show them. */
+/** Builds the table header and rows as `kubectl get` would show them. */
 export function rowsOfAny(
   { columns }: KindDescriptor,
   objects: readonly KubeObject[],
@@ -67,7 +67,7 @@ export function rowsOfAny(
   };
 }
 
-/** An object: what it is, all its columns, and its conditions. */
+/** Describes an object: its name, all printer columns, and its conditions. */
 export function describeAny(
   { word, columns }: KindDescriptor,
   object: KubeObject,

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** Puts `--` after the command `kubectl`, so that what follows is kubectl's, options and all. */
+/** Inserts `--` after the `kubectl` subcommand so that all remaining arguments, including flags, go to kubectl. */
 export function guardPassThrough({ options }: Pick<Command, 'options'>, args: readonly string[]): string[] {
   const takesNext = (word: string): boolean =>
     options.some(({ required, long, short }) => required && (word === long || word === short));

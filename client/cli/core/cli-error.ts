@@ -1,9 +1,9 @@
 import { EXIT } from './exit-codes.js';
 
-/** A failure that a person can read and act on: printed without a stack trace. */
+/** A user-facing error, printed without a stack trace. */
 export class CliError extends Error {
   override readonly name = 'CliError';
-  /** What to do about it, one suggestion a line. */
+  /** Suggested fixes, one per line. */
   readonly hints: readonly string[];
   readonly exitCode: number;
 
@@ -17,7 +17,7 @@ export class CliError extends Error {
   }
 }
 
-/** A command line that makes no sense. */
+/** Creates the error for an invalid command line. */
 export function usageError(message: string, ...hints: string[]): CliError {
   return new CliError(message, { hints, exitCode: EXIT.usage });
 }

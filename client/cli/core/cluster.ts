@@ -7,7 +7,7 @@ import { type DataPaths, dataPaths } from '../../../local/paths.js';
 import { CliError, usageError } from './cli-error.js';
 import { programName } from './program-name.js';
 
-/** How the command line says which cluster is meant. */
+/** The flags that select a cluster. */
 export interface ClusterChoice {
   dataDir?: string;
   kubeconfig?: string;
@@ -18,45 +18,44 @@ export interface ClusterChoice {
   temporal?: string;
 }
 
-/** The cluster a command works on. */
+/** The cluster that a command operates on. */
 export interface Cluster {
   kube: KubeClient;
   context: string;
   namespace: string;
-  /** The data dir in which `up` runs Drover for it, where the choice leads there. */
+  /** The data directory in which `up` runs Drover for this cluster, if the flags select one. */
   embedded: { paths: DataPaths; endpoints: Endpoints } | undefined;
 }
 
-/** Whether `up` runs the control plane too, and not only Drover for a cluster of the user's. */
+/** Whether `up` also runs the control plane, as opposed to running only Drover against the user's cluster. */
 export const runsControlPlane = (embedded: Cluster['embedded']): boolean =>
   typeof embedded?.endpoints.pids.apiserver === 'number';
 
-/** Data dir when none is given. */
 export const DEFAULT_DATA_DIR = '.drover';
 
-/** Where a command looks for its cluster. */
+/** The parts of the process environment that affect cluster selection. */
 export interface ClusterEnvironment {
   env: NodeJS.ProcessEnv;
-  /** Whether the program was started as `kubectl dr`: then kubectl's own configuration counts. */
+  /** Whether the CLI was invoked as `kubectl dr`, in which case kubectl's own configuration applies. */
   asKubectlPlugin: boolean;
 }
 
-/** What kubeconfig a choice leads to, before anything is read. */
+/** The selected kubeconfig, before it is loaded. */
 export type KubeconfigSource =
   | { kind: 'file'; file: string }
   | { kind: 'user' }
   | { kind: 'embedded'; paths: DataPaths; endpoints: Endpoints };
 
 /**
- * Finds the cluster: what the flags say, else the data dir when it is up, else (as `kubectl dr`) what kubectl would
- * use. A KUBECONFIG in the environment alone is never used otherwise, so that nobody's production is touched by
- * accident.
+ * Selects the cluster from the flags, then from the data directory if it is running, then (as `kubectl dr`) from
+ * kubectl's configuration. Otherwise KUBECONFIG alone never selects a cluster, so that a production cluster is not
+ * changed by accident.
  *
- * @throws CliError saying what to do when there is none.
+ * @throws CliError with hints if no cluster is selected.
  */
 export async function openCluster(choice: ClusterChoice, environment: ClusterEnvironment): Promise<Cluster> {
   const source = await chooseKubeconfig(choice, environment);
-  // Loaded on demand: it takes longer than all the rest of a short command.
+  // Imported lazily because loading these modules takes longer than the rest of a short command.
   const [{ KubeConfig }, { createKubeClient }] = await Promise.all([
     import('../../../kube/client-node.js'),
     import('../../../kube/kubeconfig-client.js'),
@@ -67,7 +66,7 @@ export async function openCluster(choice: ClusterChoice, environment: ClusterEnv
   const context = config.getContextObject(config.getCurrentContext());
   if (context === null || config.getCurrentCluster() === null) {
     throw new CliError(`${file} has no current context`, {
-      hints: ['choose one with --context NAME, or "kubectl config use-context NAME"'],
+      hints: ['select one with --context NAME or "kubectl config use-context NAME"'],
     });
   }
   const kube = createKubeClient(config);
@@ -82,7 +81,9 @@ export async function openCluster(choice: ClusterChoice, environment: ClusterEnv
   };
 }
 
-/** After `up --use-current-cluster` people go on giving that flag, and mean the Temporal and the keys that `up` has. */
+/**
+ * After `up --use-current-cluster`, users keep passing that flag and expect the Temporal server and keys of that `up`.
+ */
 async function dataDirServing(server: string, choice: ClusterChoice): Promise<Cluster['embedded']> {
   if (choice.useCurrentCluster !== true) return undefined;
   const paths = dataPaths(choice.dataDir ?? DEFAULT_DATA_DIR);
@@ -91,25 +92,25 @@ async function dataDirServing(server: string, choice: ClusterChoice): Promise<Cl
 }
 
 /**
- * Decides which kubeconfig is used; see {@link openCluster}.
+ * Selects the kubeconfig. See {@link openCluster}.
  *
- * @throws CliError when flags contradict each other or nothing is there to use.
+ * @throws CliError if the flags conflict or no cluster is available.
  */
 export async function chooseKubeconfig(
   choice: ClusterChoice,
   environment: ClusterEnvironment,
 ): Promise<KubeconfigSource> {
   if (choice.kubeconfig !== undefined && choice.useCurrentCluster === true) {
-    throw usageError('--kubeconfig and --use-current-cluster contradict each other', 'give one of them');
+    throw usageError('--kubeconfig and --use-current-cluster are mutually exclusive', 'specify only one of them');
   }
   if (choice.kubeconfig !== undefined) return { kind: 'file', file: choice.kubeconfig };
   if (choice.useCurrentCluster === true) return { kind: 'user' };
-  // A kubectl plugin acts where kubectl acts: a data dir must be named to be meant.
+  // As a kubectl plugin, use kubectl's cluster unless a data directory is named explicitly.
   if (environment.asKubectlPlugin && choice.dataDir === undefined) return { kind: 'user' };
   const paths = dataPaths(choice.dataDir ?? DEFAULT_DATA_DIR);
   const endpoints = await readEndpoints(paths.endpoints);
   if (endpoints !== undefined && existsSync(paths.kubeconfig)) {
-    // A context that the data dir does not have can only be meant for the user's own kubeconfig.
+    // Without --data-dir, --context can only refer to the user's own kubeconfig.
     if (choice.context === undefined || choice.dataDir !== undefined) {
       return { kind: 'embedded', paths, endpoints };
     }
@@ -122,16 +123,16 @@ export async function chooseKubeconfig(
 
 function notUp(root: string, environment: ClusterEnvironment): CliError {
   const kubeconfig = environment.env['KUBECONFIG'];
-  return new CliError(`no cluster to work on: nothing is up in ${root}`, {
+  return new CliError(`no cluster selected: nothing is running in ${root}`, {
     hints: [
-      `bring up the embedded default with "${programName(environment)} up", or name the data dir of one with --data-dir DIR`,
-      'for your own cluster pass --kubeconfig FILE, --context NAME or --use-current-cluster',
+      `start the local environment with "${programName(environment)} up", or select an existing one with --data-dir DIR`,
+      'to use your own cluster, pass --kubeconfig FILE, --context NAME or --use-current-cluster',
       ...(kubeconfig ? [`KUBECONFIG=${kubeconfig} is not used unless you pass --use-current-cluster`] : []),
     ],
   });
 }
 
-/** Loads a kubeconfig and names where it came from. */
+/** Loads a kubeconfig and returns a description of its source. */
 function load(config: KubeConfig, source: KubeconfigSource, env: NodeJS.ProcessEnv): string {
   const file =
     source.kind === 'file' ? source.file : source.kind === 'embedded' ? source.paths.kubeconfig : undefined;
@@ -140,19 +141,19 @@ function load(config: KubeConfig, source: KubeconfigSource, env: NodeJS.ProcessE
     try {
       config.loadFromDefault();
     } catch (error) {
-      throw new CliError(`${where} cannot be read: ${reasonOf(error)}`, { cause: error });
+      throw new CliError(`cannot read ${where}: ${reasonOf(error)}`, { cause: error });
     }
     return where;
   }
   if (!existsSync(file)) {
-    throw new CliError(`there is no kubeconfig file ${file}`, {
-      hints: ['check the path after --kubeconfig'],
+    throw new CliError(`kubeconfig file ${file} not found`, {
+      hints: ['check the path passed to --kubeconfig'],
     });
   }
   try {
     config.loadFromFile(file);
   } catch (error) {
-    throw new CliError(`kubeconfig ${file} cannot be read: ${reasonOf(error)}`, { cause: error });
+    throw new CliError(`cannot read kubeconfig ${file}: ${reasonOf(error)}`, { cause: error });
   }
   return file;
 }
@@ -161,7 +162,7 @@ function useContext(config: KubeConfig, name: string, file: string): void {
   const known = config.getContexts().map((context) => context.name);
   if (!known.includes(name)) {
     throw new CliError(`${file} has no context "${name}"`, {
-      hints: [known.length === 0 ? 'it has none at all' : `it has: ${known.join(', ')}`],
+      hints: [known.length === 0 ? 'it defines no contexts' : `available contexts: ${known.join(', ')}`],
     });
   }
   config.setCurrentContext(name);

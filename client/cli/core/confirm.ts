@@ -6,18 +6,18 @@ import type { Terminal } from './terminal.js';
 
 /** What a mutating command is about to do. */
 export interface Intent {
-  /** `Start this run?` */
+  /** For example, `Start this run?`. */
   question: string;
-  /** Name and value of what it touches, in order. */
+  /** Name and value pairs that describe the affected objects, in display order. */
   facts: readonly (readonly [string, string])[];
-  /** What a person should think of before. */
+  /** Warnings to show before the prompt. */
   warnings?: readonly string[];
 }
 
 /**
- * Shows what is about to be done and asks. `--yes` answers beforehand.
+ * Shows what the command is about to do and asks for confirmation, unless `--yes` was passed.
  *
- * @throws CliError when the answer is no, or nobody can be asked.
+ * @throws CliError if the user declines or the terminal is not interactive.
  */
 export async function confirmIntent(terminal: Terminal, intent: Intent, yes: boolean): Promise<void> {
   const width = Math.max(...intent.facts.map(([name]) => name.length));
@@ -28,8 +28,8 @@ export async function confirmIntent(terminal: Terminal, intent: Intent, yes: boo
     terminal.note(`  ${terminal.noteStyle.warn(`warning: ${warning}`)}`);
   if (yes) return;
   if (!terminal.interactive) {
-    throw new CliError('this needs a confirmation, and there is no terminal to ask on', {
-      hints: ['pass --yes to go ahead without being asked'],
+    throw new CliError('confirmation is required, but the terminal is not interactive', {
+      hints: ['pass --yes to skip the confirmation prompt'],
       exitCode: EXIT.notConfirmed,
     });
   }
@@ -37,14 +37,13 @@ export async function confirmIntent(terminal: Terminal, intent: Intent, yes: boo
   if (!answer) throw new CliError('not confirmed; nothing was changed', { exitCode: EXIT.notConfirmed });
 }
 
-/** Where a question is asked. */
 interface Streams {
   /** Default: standard input. */
   input?: NodeJS.ReadableStream;
   output: NodeJS.WritableStream;
 }
 
-/** Asks a question with yes and no. One that is interrupted, or that nobody is there to answer, is answered with no. */
+/** Asks a yes/no question. Ctrl-C and end of input count as no. */
 export async function ask(question: string, style: Style, streams: Streams): Promise<boolean> {
   const { input = process.stdin, output } = streams;
   const lines = createInterface({ input, output });

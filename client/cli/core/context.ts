@@ -8,29 +8,27 @@ import {
 import { programName } from './program-name.js';
 import type { Terminal } from './terminal.js';
 
-/** Options that every command takes. */
 export type GlobalOptions = ClusterChoice & {
   color?: boolean;
-  /** Folder, or `secret:NAMESPACE/NAME`, of the keys of encrypted payloads. */
+  /** Location of the payload encryption keys: a directory or `secret:NAMESPACE/NAME`. */
   encryptionKeys?: string;
 };
 
-/** What every command gets. */
+/** The context passed to every command. */
 export interface CommandContext {
   terminal: Terminal;
-  /** How the program is called, such as `drover` or `kubectl dr`. */
+  /** The name that the CLI was invoked by, such as `drover` or `kubectl dr`. */
   program: string;
   environment: ClusterEnvironment;
   options: GlobalOptions;
-  /** Folder of the data dir, chosen or default. */
+  /** The data directory from `--data-dir`, or the default. */
   dataDir: string;
   readonly now: () => number;
   readonly openCluster: () => Promise<Cluster>;
-  /** A command line to type next, with the flags that lead to the same cluster. */
+  /** Formats a suggested command line, adding the CLI's name and the flags that select the same cluster. */
   readonly say: (command: string) => string;
 }
 
-/** Builds what a command gets. */
 export function createContext(parts: {
   terminal: Terminal;
   environment: ClusterEnvironment;
@@ -50,7 +48,7 @@ export function createContext(parts: {
   };
 }
 
-/** `HOST:PORT` of Temporal, where an option or a variable gives it. */
+/** Temporal's `HOST:PORT` from `--temporal` or TEMPORAL_ADDRESS, if set. */
 export const temporalAddress = ({
   options,
   environment,
@@ -71,6 +69,6 @@ function clusterFlags(options: GlobalOptions): string[] {
   return flags;
 }
 
-/** A word as a shell reads it back. */
+/** Quotes a word for the shell, if needed. */
 export const quoted = (word: string): string =>
   /^[A-Za-z0-9_./:@%+,=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -9,7 +9,7 @@ const versionOf = ({ group, version }: KindDescriptor): string => `${group}/${ve
 const kindsOf = (apiVersion: string): KindDescriptor[] =>
   KINDS.filter((kind) => versionOf(kind) === apiVersion);
 
-/** How the definitions of all our kinds in a cluster differ from those of this release. Each group has a document of its own. */
+/** Compares the cluster's Drover CRDs with those of this release. Each API group has its own OpenAPI document. */
 export async function readDefinitionGaps(kube: Pick<KubeClient, 'raw'>): Promise<DefinitionGap[]> {
   const openApi = createOpenApi(kube, (schemas, apiVersion) => definitionGaps(kindsOf(apiVersion), schemas));
   const versions = [...new Set(KINDS.map(versionOf))];

@@ -8,11 +8,11 @@ import type { CommandContext } from './context.js';
 const SECRET_PREFIX = 'secret:';
 
 /**
- * Where the command line finds the keys of encrypted payloads: `--encryption-keys`, else DROVER_ENCRYPTION_KEYS. A
- * folder, or `secret:NAMESPACE/NAME`: then whoever may read that Secret may read what runs carry.
+ * Resolves the source of the payload encryption keys from `--encryption-keys`, then DROVER_ENCRYPTION_KEYS. The value
+ * is a directory or `secret:NAMESPACE/NAME`. With a Secret, anyone who can read it can read the payloads.
  *
- * @returns undefined when neither is given
- * @throws CliError when the text makes no sense
+ * @returns undefined if neither is set
+ * @throws CliError if the value is malformed
  */
 export function keySourceOf(
   context: Pick<CommandContext, 'options' | 'environment'>,
@@ -23,8 +23,8 @@ export function keySourceOf(
   if (!text.startsWith(SECRET_PREFIX)) return text;
   const [namespace, name, ...rest] = text.slice(SECRET_PREFIX.length).split('/');
   if (!namespace || !name || rest.length > 0) {
-    throw new CliError(`encryption keys "${text}"`, {
-      hints: ['give a folder of keys, or secret:NAMESPACE/NAME of a Secret'],
+    throw new CliError(`invalid encryption key source "${text}"`, {
+      hints: ['specify a directory of keys, or a Secret as secret:NAMESPACE/NAME'],
     });
   }
   return async () => {
@@ -36,7 +36,7 @@ export function keySourceOf(
       namespace,
       name,
     });
-    if (secret === undefined) throw new CliError(`there is no Secret "${name}" in namespace "${namespace}"`);
+    if (secret === undefined) throw new CliError(`Secret "${name}" not found in namespace "${namespace}"`);
     return Object.fromEntries(
       Object.entries(secret.data ?? {}).map(([key, value]) => [
         key,
@@ -47,9 +47,9 @@ export function keySourceOf(
 }
 
 /**
- * The data converter of the command line.
+ * Creates the CLI's data converter.
  *
- * @throws CliError saying what is wrong with the keys
+ * @throws CliError if the keys cannot be loaded
  */
 export async function clientDataConverter(
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
@@ -61,7 +61,7 @@ export async function clientDataConverter(
     return await createDataConverter({
       keys,
       onFault: (error) => {
-        context.terminal.note(`encryption keys cannot be read again: ${String(error)}`);
+        context.terminal.note(`cannot reload the encryption keys: ${String(error)}`);
       },
     });
   } catch (error) {

@@ -1,38 +1,37 @@
-/** Exit codes of the command line; `--help` lists them. */
+/** The CLI's exit codes, as listed by `--help`. */
 export const EXIT = {
-  /** Done; with --watch: the run Succeeded. */
+  /** Success. With --watch: the run Succeeded. */
   ok: 0,
   /** With --watch: the run Failed. */
   runFailed: 1,
-  /** What was checked has errors, or is not safe. */
+  /** Validation found errors, or the operation is not safe. */
   invalid: 1,
   /** With --watch: the run was Cancelled. */
   runCancelled: 2,
-  /** The command could not be carried out. */
+  /** The command failed. */
   error: 3,
-  /** A person did not confirm, or could not be asked. */
+  /** The user declined, or the terminal is not interactive. */
   notConfirmed: 4,
-  /** The run waits for a person. */
+  /** The run is waiting for user action. */
   waits: 5,
-  /** The command line was wrong. */
+  /** Invalid command line. */
   usage: 64,
-  /** Ctrl-C: the command stopped looking; the run goes on. */
+  /** Ctrl-C stopped the command. The run continues. */
   interrupted: 130,
 } as const;
 
-/** The lines that `--help` shows. */
 export const EXIT_CODE_HELP = `Exit codes:
-  0    done; with --watch: the run Succeeded
+  0    success; with --watch: the run Succeeded
   1    with --watch: the run Failed; validate, preflight, import: errors were found;
        upgrade --check: not safe now
   2    with --watch: the run was Cancelled
-  3    the command could not be carried out (nothing found, refused, unreachable)
+  3    the command failed (not found, rejected or unreachable)
   4    not confirmed
-  5    tf run, tf watch, placement watch: it waits for a person, such as for an approval
-  64   wrong command line
-  130  stopped by Ctrl-C; a run that was being watched goes on`;
+  5    tf run, tf watch, placement watch: waiting for user action, such as an approval
+  64   invalid command line
+  130  interrupted by Ctrl-C; a watched run continues`;
 
-/** Exit code for the end of a run. */
+/** Maps a run's terminal phase to an exit code. */
 export function exitCodeOf(phase: string | undefined): number {
   switch (phase) {
     case 'Succeeded':

@@ -5,14 +5,14 @@ import { CliError } from './cli-error.js';
 import { EXIT } from './exit-codes.js';
 import { shippedArgument } from './shipped-argument.js';
 
-/** A failure as it is shown. */
+/** An error, prepared for display. */
 export interface Failure {
   message: string;
   hints: readonly string[];
   exitCode: number;
 }
 
-/** What went wrong and what to do about it, for any error that a command ends with. */
+/** Converts any error thrown by a command into a message, hints and an exit code. */
 export function describeFailure(error: unknown, options: { program: string; verbose: boolean }): Failure {
   const { program, verbose } = options;
   const trace = verbose && error instanceof Error && error.stack !== undefined ? [error.stack] : [];
@@ -23,11 +23,11 @@ export function describeFailure(error: unknown, options: { program: string; verb
   if (silent !== undefined) {
     return {
       message:
-        'the bridge does not answer, and without it nothing can be created or changed; nothing was done',
+        'the bridge is not responding, so objects cannot be created or updated; nothing was changed',
       hints: [
-        `is it up? "${program} status" says; "${program} up" starts again what has died`,
-        'on a cluster of your own: kubectl -n drover-system get pods; if the bridge is ready there, the API server does not reach it: let it through firewalls and NetworkPolicies to the port of the webhooks (9443)',
-        `what the API server says: ${silent}`,
+        `check it with "${program} status"; "${program} up" restarts processes that have exited`,
+        'on your own cluster, run kubectl -n drover-system get pods; if the bridge is ready, the API server cannot reach it: allow traffic to the webhook port (9443) in firewalls and NetworkPolicies',
+        `API server error: ${silent}`,
         ...trace,
       ],
       exitCode: EXIT.error,
@@ -43,53 +43,56 @@ export function describeFailure(error: unknown, options: { program: string; verb
 
 const isOurs = (webhook: string): boolean => webhook.endsWith(`.${GROUP}`) || webhook.endsWith('.drover.dev');
 
-/** How the API server reports that a webhook has refused, and why. */
+/** The API server's message when a webhook denies a request. */
 const DENIAL = /^admission webhook "([^"]*)" denied the request: (.*)$/s;
 
-/** Why Drover's own admission has refused, without the API server's words around it. */
+/** Extracts the reason for a denial by Drover's admission webhook, without the API server's prefix. */
 function ownRefusal({ message }: KubeError): string | undefined {
   const [, webhook = '', why = ''] = DENIAL.exec(message) ?? [];
-  return isOurs(webhook) ? `refused: ${why}` : undefined;
+  return isOurs(webhook) ? `rejected: ${why}` : undefined;
 }
 
-/** How the API server reports that it cannot call a webhook. */
+/** The API server's message when it cannot call a webhook. */
 const CALL_FAILED = /failed calling webhook "([^"]*)": (.*)$/s;
 
-/** Why the API server cannot call Drover's own admission, which the bridge serves; undefined for all other errors. */
+/**
+ * Extracts why the API server could not call Drover's admission webhook, which the bridge serves. Returns undefined for
+ * other errors.
+ */
 export function whyNotCalled({ message }: KubeError): string | undefined {
   const [, webhook = '', why = ''] = CALL_FAILED.exec(message) ?? [];
   return isOurs(webhook) ? why.replace(/^failed to call webhook: /, '') : undefined;
 }
 
-/** A refusal by admission has the code of a missing right, and nothing to do with rights. */
+/** An admission denial has the same status code (403) as an RBAC denial, but needs different hints. */
 function forbiddenHints(error: KubeError): string[] {
   if (ownRefusal(error) !== undefined) return [];
   const [, webhook] = DENIAL.exec(error.message) ?? [];
   if (webhook !== undefined || error.message.startsWith('ValidatingAdmissionPolicy'))
     return [
-      `a rule of this cluster refuses it${webhook === undefined ? '' : `: webhook ${webhook}`}; ask who keeps it`,
+      `an admission policy of this cluster rejected the request${webhook === undefined ? '' : `: webhook ${webhook}`}; contact your cluster administrator`,
     ];
-  return ['ask for the right, or use a --context that has it'];
+  return ['request the permission from your cluster administrator, or use a --context that has it'];
 }
 
 function kubeHints(error: KubeError, program: string): string[] {
   if (error.reason === 'KindNotFound') {
     return [
-      `the definitions are missing: "${program} up" applies them, or use kubectl apply -f ${shippedArgument('deploy/crds')}`,
+      `the CRDs are not installed: run "${program} up", or kubectl apply -f ${shippedArgument('deploy/crds')}`,
     ];
   }
   if (error.reason === 'Unreachable') {
-    return [`is it up? "${program} status" says; "${program} up" starts again what has died`];
+    return [`check it with "${program} status"; "${program} up" restarts processes that have exited`];
   }
   switch (error.code) {
     case 401:
       return [
-        'the credentials of the kubeconfig are not accepted; log in again, or choose another --context',
+        'the kubeconfig\'s credentials were rejected; log in again, or use another --context',
       ];
     case 403:
       return forbiddenHints(error);
     default:
-      // Admission's message already says what the causes say one by one.
+      // Skip causes that the admission message already includes.
       return (error.details?.causes ?? [])
         .filter(({ message = '' }) => message === '' || !error.message.includes(message))
         .map(({ field, message }) => `${field ?? ''}: ${message ?? ''}`);

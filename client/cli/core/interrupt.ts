@@ -1,4 +1,4 @@
-/** Turns Ctrl-C and SIGTERM into an abort. The second Ctrl-C ends the program at once, as it always does. */
+/** Turns Ctrl-C and SIGTERM into an abort signal. A second Ctrl-C terminates the process immediately. */
 export function onInterrupt(): { signal: AbortSignal; interrupted(): boolean; dispose(): void } {
   const controller = new AbortController();
   let wasInterrupted = false;

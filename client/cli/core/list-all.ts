@@ -8,10 +8,10 @@ interface Type {
 }
 
 /**
- * Reads all objects of a kind page by page, and holds only what `keep` makes of each page. The items of a list come without
- * apiVersion and kind; they are added.
+ * Lists all objects of a kind page by page and retains only what `keep` returns for each page. Adds apiVersion and
+ * kind, which list items lack.
  *
- * @param options.namespace undefined: all
+ * @param options.namespace undefined means all namespaces
  */
 export async function collect<T extends object, Kept>(
   kube: KubeClient,
@@ -32,7 +32,7 @@ export async function collect<T extends object, Kept>(
   return kept;
 }
 
-/** All objects of a kind, whole, in a namespace or (undefined) in all. */
+/** Lists all objects of a kind. An undefined namespace means all namespaces. */
 export const listAll = <T extends object>(
   kube: KubeClient,
   type: Type,

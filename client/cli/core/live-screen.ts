@@ -7,14 +7,14 @@ const CLEAR_BELOW = '\u001b[J';
 const CLEAR_SCREEN = '\u001b[2J\u001b[H';
 const up = (lines: number): string => (lines === 0 ? '\r' : `\u001b[${lines}A\r`);
 
-/** A block of lines at the end of the terminal that is drawn over and over. */
+/** A block of lines at the bottom of the terminal that is redrawn in place. */
 export interface LiveScreen {
   draw(lines: readonly string[]): void;
-  /** Takes the block away and gives the cursor back. */
+  /** Erases the block and restores the cursor. */
   close(): void;
 }
 
-/** A live block; it must never be higher than the screen, or the top would stay behind. */
+/** Creates a live block. It must not be taller than the screen, because lines that scroll off cannot be erased. */
 export function createLiveScreen(screen: Screen): LiveScreen {
   let height = 0;
   let last = '';
@@ -23,7 +23,7 @@ export function createLiveScreen(screen: Screen): LiveScreen {
 
   function write(text: string, lines: number): void {
     const size = sizeOf(screen);
-    // A terminal that changed its size has broken the lines anew: nobody knows where the block begins.
+    // After a resize, the terminal has rewrapped the lines, so the start of the block is unknown.
     const back = size === lastSize ? up(height) : CLEAR_SCREEN;
     if (text === last && size === lastSize) return;
     screen.write(`${back}${text}${CLEAR_BELOW}`);

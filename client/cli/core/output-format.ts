@@ -1,4 +1,3 @@
-/** Formats for programs. */
+/** Machine-readable output formats. */
 export const OUTPUT_FORMATS = ['json', 'yaml'] as const;
-/** A format for programs. */
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];

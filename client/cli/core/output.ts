@@ -1,7 +1,7 @@
 import type { OutputFormat } from './output-format.js';
 import type { Terminal } from './terminal.js';
 
-/** Writes a value to standard output, whole, in a format for programs. */
+/** Writes a complete value to standard output in a machine-readable format. */
 export async function printValue(terminal: Terminal, value: unknown, format: OutputFormat): Promise<void> {
   if (format === 'json') {
     terminal.out(JSON.stringify(value, null, 2));
@@ -11,10 +11,9 @@ export async function printValue(terminal: Terminal, value: unknown, format: Out
   terminal.out(stringify(value, { lineWidth: 0 }).trimEnd());
 }
 
-/** Objects of one or several kinds as kubectl gives them: a List. */
+/** Wraps objects of any kinds in a List, as kubectl does. */
 export const asList = (items: readonly unknown[]): unknown => ({ apiVersion: 'v1', kind: 'List', items });
 
-/** An object without the bookkeeping of field managers, which nobody wants to read. */
 export function withoutManagedFields<T extends { metadata: { managedFields?: unknown } }>(object: T): T {
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata };

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../../runtime/package-root.js';
 
-/** How this program was called, and so how the commands it suggests begin. */
+/** Returns the name that the CLI was invoked by, which prefixes the commands that it suggests. */
 export function programName(environment: { env: NodeJS.ProcessEnv; asKubectlPlugin: boolean }): string {
   if (environment.asKubectlPlugin) return 'kubectl dr';
   const { npm_command: command, npm_lifecycle_event: script = '' } = environment.env;

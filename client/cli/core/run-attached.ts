@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 
-/** A shell reports a process that a signal ended as this number plus the signal's. */
+/** Shells report a process killed by a signal as this number plus the signal number. */
 const SIGNAL_BASE = 128;
 
 /** Runs a program on this terminal and returns its exit code. The terminal delivers Ctrl-C to it; SIGTERM is forwarded. */

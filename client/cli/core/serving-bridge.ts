@@ -1,4 +1,4 @@
-/** Whether a bridge still serves, wherever it runs: one that runs outside the cluster is no Deployment that could be removed. */
+/** Detects a running bridge wherever it runs. A bridge outside the cluster has no Deployment that could be deleted. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { API_VERSION, GROUP } from '../../../api/core/group.js';
 import { CLAIM_CONFIG_MAP } from '../../../kube/claim-words.js';
@@ -9,23 +9,23 @@ import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 type Claim = KubeObject & { data?: Record<string, string> };
 
-/** A bridge renews its claim every 20 s, or 30 s after another replica has died. */
+/** A bridge renews its claim every 20 s, or after 30 s when it takes over from a crashed replica. */
 const CLAIM_LIVES_MS = 45_000;
 const FIELD_MANAGER = 'drover-uninstall';
 const NAMESPACE = 'default';
 
 /**
- * Looks for a bridge that serves: one that answers for the webhooks, or renews the claim to the cluster's id.
+ * Detects a running bridge: one that serves the admission webhooks or renews the claim on the cluster ID.
  *
- * @param options.claimLivesMs a claim not renewed for this long belongs to a bridge that is gone (default 45 s)
- * @param options.onWait called when a claim is fresh, so that its next renewal is awaited
- * @returns how it was noticed, for people; undefined where none was
+ * @param options.claimLivesMs a claim that has not been renewed for this long is stale (default 45 s)
+ * @param options.onWait called before waiting for the next renewal of a fresh claim
+ * @returns a user-facing description of the evidence, or undefined if no bridge was found
  */
 export async function findServingBridge(
   kube: KubeClient,
   options: { claimLivesMs?: number; everyMs?: number; onWait?: (seconds: number) => void } = {},
 ): Promise<string | undefined> {
-  if ((await askWebhooks(kube)).kind === 'answered') return 'a bridge answers for the webhooks';
+  if ((await askWebhooks(kube)).kind === 'answered') return 'a bridge is serving the admission webhooks';
   const { claimLivesMs = CLAIM_LIVES_MS, everyMs = 500, onWait } = options;
   const before = await findClaims(kube);
   const ages = await Promise.all(before.map((claim) => ageOf(kube, claim)));
@@ -40,16 +40,19 @@ export async function findServingBridge(
       (claim) => known.get(claim.metadata.uid) !== wordsOf(claim),
     );
     if (renewed !== undefined) {
-      return `a bridge renews ConfigMap ${renewed.metadata.namespace}/${CLAIM_CONFIG_MAP}`;
+      return `a bridge is renewing ConfigMap ${renewed.metadata.namespace}/${CLAIM_CONFIG_MAP}`;
     }
   }
   return undefined;
 }
 
-/** Whether reviews are answered. `unknown`: nobody is asked, or the caller may not create. */
+/**
+ * Whether the admission webhook responds. `unknown` means that no webhook was called or the caller lacks permission to
+ * create.
+ */
 export type WebhookAnswer = { kind: 'answered' } | { kind: 'unreachable'; why: string } | { kind: 'unknown' };
 
-/** Asks for a review of a workflow that is refused, for what only a review finds. Nothing is stored. */
+/** Probes the webhook with a dry-run create of a workflow that only the webhook rejects. Nothing is stored. */
 export async function askWebhooks(kube: KubeClient): Promise<WebhookAnswer> {
   const workflow = {
     apiVersion: API_VERSION,
@@ -63,7 +66,7 @@ export async function askWebhooks(kube: KubeClient): Promise<WebhookAnswer> {
     if (!(error instanceof KubeError)) throw error;
     if (error.message.includes(`admission webhook "validate.${GROUP}" denied`)) return { kind: 'answered' };
     const why = whyNotCalled(error);
-    // No right to create, and a kind that is gone, are no answer.
+    // A missing permission or CRD is inconclusive.
     return why === undefined ? { kind: 'unknown' } : { kind: 'unreachable', why };
   }
   return { kind: 'unknown' };
@@ -79,7 +82,7 @@ async function findClaims(kube: KubeClient): Promise<Claim[]> {
 
 const wordsOf = ({ data }: Claim): string => data?.['words'] ?? '';
 
-/** How long ago somebody else wrote it, by the clock of the API server alone. */
+/** Returns the time since another field manager last wrote the claim, using only the API server's clock. */
 async function ageOf(kube: KubeClient, { metadata }: Claim): Promise<number> {
   const key: ObjectKey = {
     apiVersion: 'v1',

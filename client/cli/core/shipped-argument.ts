@@ -1,5 +1,5 @@
 import { shippedPath } from '../../../runtime/shipped-path.js';
 import { quoted } from './context.js';
 
-/** A file of the package as an argument of a suggested command: its real path, quoted for the shell. */
+/** Returns the real path of a packaged file, shell-quoted for use in a suggested command. */
 export const shippedArgument = (file: string): string => quoted(shippedPath(file));

@@ -6,7 +6,7 @@ import type { CommandContext } from './context.js';
 import { clientDataConverter } from './encryption.js';
 import type { Runs } from '../../runs/runs.js';
 
-/** A Temporal that a command talks to. */
+/** A command's connection to Temporal. */
 export interface TemporalAccess {
   client: Client;
   runs: Runs;
@@ -14,11 +14,11 @@ export interface TemporalAccess {
   close(): Promise<void>;
 }
 
-/** Where a run's Temporal is. */
+/** The Temporal server and namespace of a run. */
 export interface TemporalTarget {
   address: string;
   namespace: string;
-  /** Whether the standard TEMPORAL_* configuration gives the rest: TLS, API key, headers. */
+  /** Whether TLS, API key and headers come from the standard TEMPORAL_* configuration. */
   fromEnvironment: boolean;
 }
 
@@ -26,10 +26,10 @@ const CONNECT_TIMEOUT_MS = 3000;
 const DEFAULT_NAMESPACE = 'default';
 
 /**
- * Finds the Temporal of a run: `--temporal`, else the one of the data dir, else the standard TEMPORAL_* variables.
- * Undefined when none of them names one.
+ * Resolves the Temporal server from `--temporal`, then the data directory, then the standard TEMPORAL_* variables.
+ * Returns undefined if none is set.
  *
- * @param recorded the namespace that a status names
+ * @param recorded the Temporal namespace recorded in an object's status
  */
 export function temporalTarget(
   context: Pick<CommandContext, 'options' | 'environment'>,
@@ -58,11 +58,11 @@ export function temporalTarget(
 }
 
 /**
- * Connects to a Temporal.
+ * Connects to Temporal.
  *
- * @param of.recordedNamespace the namespace that a status names; absent: that of the configuration
- * @param of.whose for messages
- * @throws CliError when it is not known or does not answer.
+ * @param of.recordedNamespace the namespace recorded in an object's status; defaults to the configured namespace
+ * @param of.whose the object's description, for error messages
+ * @throws CliError if the address is unknown or the server is unreachable.
  */
 export async function openTemporalOf(
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
@@ -71,11 +71,11 @@ export async function openTemporalOf(
 ): Promise<TemporalAccess> {
   const target = temporalTarget(context, cluster, of.recordedNamespace);
   if (target === undefined) {
-    throw new CliError(`it is not known where the Temporal of ${of.whose} is`, {
+    throw new CliError(`the Temporal address for ${of.whose} is unknown`, {
       hints: ['pass --temporal HOST:PORT, or set TEMPORAL_ADDRESS (and TEMPORAL_NAMESPACE)'],
     });
   }
-  // Loaded on demand: most commands need Kubernetes alone.
+  // Imported lazily because most commands need only Kubernetes.
   const [
     { Client, Connection },
     { readTemporalConfig },
@@ -102,8 +102,8 @@ export async function openTemporalOf(
     const why =
       (await explainUnreachable({ address, connectionOptions: standard }, CONNECT_TIMEOUT_MS)) ??
       errorMessage(error);
-    throw new CliError(`Temporal at ${address} does not answer: ${why}`, {
-      hints: ['check the address, and that it runs ("drover status", "drover doctor")'],
+    throw new CliError(`cannot reach Temporal at ${address}: ${why}`, {
+      hints: ['check the address and that the server is running ("drover status", "drover doctor")'],
       cause: error,
     });
   }

@@ -1,18 +1,18 @@
 import { createStyle, type Style } from './render/style.js';
 
-/** Where a command writes: results to standard output, everything else to standard error. */
+/** A command's output. Results go to standard output and everything else to standard error. */
 export interface Terminal {
-  /** A line of the result. */
+  /** Writes a line to standard output. */
   readonly out: (text: string) => void;
-  /** A line for the person. */
+  /** Writes a line to standard error. */
   readonly note: (text: string) => void;
   /** For standard output. */
   readonly outStyle: Style;
   /** For standard error. */
   readonly noteStyle: Style;
-  /** Whether a person can be asked. */
+  /** Whether the user can be prompted. */
   readonly interactive: boolean;
-  /** The screen, when standard output is one that can be redrawn. */
+  /** Set if standard output can be redrawn. */
   readonly screen: Screen | undefined;
   /** Columns of standard output; undefined when it is not a terminal. */
   readonly width: number | undefined;
@@ -24,7 +24,7 @@ export interface Screen {
   write(text: string): void;
 }
 
-/** The terminal of a process. `NO_COLOR` and `TERM=dumb` are honoured, as is FORCE_COLOR. */
+/** Creates the terminal for a process. Honors `NO_COLOR`, `FORCE_COLOR` and `TERM=dumb`. */
 export function processTerminal(
   process: Pick<NodeJS.Process, 'stdout' | 'stderr' | 'stdin' | 'env'>,
   options: { color?: boolean } = {},

@@ -4,18 +4,17 @@ import type { CodecOptions } from '../work/codec.js';
 
 const DEFAULT_PORT = 8234;
 
-/** `drover codec`. */
 export function addCodec(program: Command, perform: Perform): void {
   const command = program
     .command('codec')
-    .summary('let the Temporal Web UI on this machine show encrypted and large payloads')
+    .summary('show encrypted and large payloads in the Temporal Web UI on this machine')
     .description(
-      'Serves a codec endpoint on 127.0.0.1 until it is stopped: the Temporal Web UI and the temporal command on this machine show encrypted payloads through it, and large ones, which are compressed. It has the keys that you may read, so whoever may not read them sees nothing that is encrypted.',
+      'Run a codec server on 127.0.0.1 until interrupted. The Temporal Web UI and the temporal CLI on this machine use it to display encrypted payloads and large, compressed payloads. It reads the keys with your permissions, so users without access to the keys cannot see encrypted data.',
     )
     .option('--port <number>', 'port to listen on', portOf, DEFAULT_PORT)
     .option(
       '--origin <url>',
-      "origin of the Web UI whose pages may ask; may be repeated (default: the embedded default's)",
+      'allowed origin of the Web UI; can be repeated (default: the Web UI of the local environment)',
       collect,
     )
     .action((options: CodecOptions, self: Command) =>
@@ -24,14 +23,14 @@ export function addCodec(program: Command, perform: Perform): void {
   addExamples(command, [
     [
       'codec --encryption-keys secret:drover-system/drover-encryption --origin https://temporal.example.com',
-      'with the keys of an installation',
+      'Use the keys of a cluster installation',
     ],
-    ['codec --encryption-keys ./keys', 'for the embedded default'],
+    ['codec --encryption-keys ./keys', 'Use the keys of the local environment'],
   ]);
 }
 
 function portOf(text: string): number {
   const port = Number(text);
   if (Number.isInteger(port) && port >= 0 && port <= 65_535) return port;
-  throw new InvalidArgumentError('expected a port, 0 to 65535.');
+  throw new InvalidArgumentError('expected a port number from 0 to 65535.');
 }

@@ -2,26 +2,26 @@ import { Argument, type Command } from 'commander';
 import type { NamedKinds, Shell } from '../work/completion.js';
 import { addExamples, type Perform } from './shared.js';
 
-/** `drover completion SHELL`, and the hidden command that its scripts call. */
+/** Registers `drover completion SHELL` and the hidden command that the completion scripts call. */
 export function addCompletion(program: Command, perform: Perform, kinds: NamedKinds): void {
   const script = program
     .command('completion')
-    .summary('complete commands, options and names in a shell')
+    .summary('print a shell completion script')
     .description(
-      'Writes a script that completes commands, options, and the names of plans, executions, workspaces and runs.',
+      'Print a script that completes commands, flags, and the names of plans, executions, workspaces and runs.',
     )
-    .addArgument(new Argument('<shell>', 'your shell').choices(['bash', 'zsh'] satisfies Shell[]))
+    .addArgument(new Argument('<shell>', 'shell to generate the script for').choices(['bash', 'zsh'] satisfies Shell[]))
     .action((shell: Shell, _: unknown, self: Command) =>
       perform(self, async (context) => (await import('../work/completion.js')).printScript(context, shell)),
     );
-  addExamples(script, [['completion bash', 'in ~/.bashrc: source <(drover completion bash)']]);
+  addExamples(script, [['completion bash', 'Enable completion by adding this to ~/.bashrc: source <(drover completion bash)']]);
   const complete = program
     .command('__complete', { hidden: true })
-    .argument('[words...]', 'what was typed; the last word is completed')
+    .argument('[words...]', 'the words typed so far; the last one is completed')
     .action((words: string[], _: unknown, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/completion.js')).complete(context, { program, words, kinds }),
       ),
     );
-  addExamples(complete, [['__complete -- tf ap', 'what a shell asks']]);
+  addExamples(complete, [['__complete -- tf ap', 'List completions, as the completion script does']]);
 }

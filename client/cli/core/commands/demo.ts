@@ -7,31 +7,30 @@ const SYSTEMS: Record<DemoSystem, string> = {
   plans: 'a DR plan moves a web shop to another site, and is reverted',
   terraform: 'Terraform runs with a gate, an approval, drift and a killed worker',
   placement: 'an application fails over with its volume between two simulated clusters',
-  migration: 'six clusters move to another hub; one does not arrive and is rolled back',
+  migration: 'six clusters move to another hub; one fails to register and is rolled back',
   oceanbase: 'an operator for a simulated database is killed in the middle of six changes',
 };
 
-/** `drover demo [SYSTEM]`. */
 export function addDemo(program: Command, perform: Perform): void {
   const systems = Object.entries(SYSTEMS).map(([name, story]) => `  ${name.padEnd(10)} ${story}`);
   const command = program
     .command('demo')
     .summary('run a demo on this machine and verify every effect')
     .description(
-      'Starts Kubernetes, Temporal and Drover on 127.0.0.1, runs the demo of one system, verifies every effect and stops everything again. It uses no cluster of yours. Its data is in ./.drover-demo, or in --data-dir, and replaces that of the previous demo. The first start downloads or builds the servers, which can take minutes. The exit code is 1 if a step or a check fails.',
+      'Start Kubernetes, Temporal and Drover on 127.0.0.1, run the demo of one system, verify every effect, and stop everything. The demo does not use your clusters. Its data is stored in ./.drover-demo (or --data-dir) and replaces the data of the previous demo. The first start downloads or builds the servers, which can take minutes. The exit code is 1 if a step or a check fails.',
     )
     .addArgument(
-      new Argument('[system]', 'the system to show').choices(Object.keys(SYSTEMS)).default('plans'),
+      new Argument('[system]', 'system to demonstrate').choices(Object.keys(SYSTEMS)).default('plans'),
     )
     .option('--keep', 'leave everything running at the end')
-    .option('--down', 'stop what --keep left running, and run no demo')
+    .option('--down', 'stop the processes left running by --keep, without running a demo')
     .addHelpText('after', `\nSystems:\n${systems.join('\n')}`)
     .action((system: DemoSystem, flags: DemoFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/demo.js')).startDemo(context, system, flags)),
     );
   addExamples(command, [
-    ['demo', 'run a DR plan and revert it'],
-    ['demo terraform --keep', 'run the Terraform demo and leave it running, to explore the Web UI'],
-    ['demo --down', 'stop it'],
+    ['demo', 'Run a DR plan and revert it'],
+    ['demo terraform --keep', 'Run the Terraform demo and leave it running to explore the Web UI'],
+    ['demo --down', 'Stop a demo that was left running'],
   ]);
 }

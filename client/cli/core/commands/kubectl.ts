@@ -1,20 +1,19 @@
 import type { Command } from 'commander';
 import { addExamples, type Perform } from './shared.js';
 
-/** `drover kubectl ARGS…`. */
 export function addKubectl(program: Command, perform: Perform): void {
   const command = program
     .command('kubectl')
-    .summary('kubectl, for the same cluster')
+    .summary('run kubectl against the selected cluster')
     .description(
-      'Runs kubectl with the kubeconfig that the other commands would use. Everything after "kubectl" is for kubectl, but for --data-dir, which kubectl does not know; other options of this program go before it. The exit code is kubectl\'s.',
+      'Run kubectl with the same kubeconfig as the other commands. All arguments after "kubectl" are passed to kubectl, except --data-dir. Put any other Drover flags before "kubectl". Exits with the exit code of kubectl.',
     )
-    .argument('[args...]', 'arguments of kubectl')
+    .argument('[args...]', 'arguments to pass to kubectl')
     .action((args: string[], _options: unknown, self: Command) =>
       perform(self, async (context) => (await import('../work/kubectl.js')).passOn(context, args)),
     );
   addExamples(command, [
-    ['kubectl get drpx -w', 'look at executions as kubectl shows them'],
-    ['--data-dir /tmp/second kubectl apply -f plan.yaml', 'in another data dir'],
+    ['kubectl get drpx -w', 'Watch executions with kubectl'],
+    ['--data-dir /tmp/second kubectl apply -f plan.yaml', 'Apply a manifest to the cluster of another data directory'],
   ]);
 }

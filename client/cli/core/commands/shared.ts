@@ -2,19 +2,17 @@ import { type Command, Option } from 'commander';
 import type { CommandContext } from '../context.js';
 import { OUTPUT_FORMATS } from '../output-format.js';
 
-/** Runs the work of a command with its context and keeps the exit code it gives. */
+/** Runs a command's implementation with its context and records the returned exit code. */
 export type Perform = (command: Command, work: (context: CommandContext) => Promise<number>) => Promise<void>;
 
-/** `-o json|yaml`. */
 export const outputOption = (): Option =>
-  new Option('-o, --output <format>', 'write objects for programs to standard output').choices(
+  new Option('-o, --output <format>', 'machine-readable output format').choices(
     OUTPUT_FORMATS,
   );
 
-/** `--yes`. */
-export const yesOption = (): Option => new Option('-y, --yes', 'go ahead without asking');
+export const yesOption = (): Option => new Option('-y, --yes', 'skip the confirmation prompt');
 
-/** Adds examples to a command's help, under the name the program was called by. */
+/** Adds examples to a command's help, prefixed with the name that the CLI was invoked by. */
 export function addExamples(command: Command, examples: readonly (readonly [string, string])[]): Command {
   return command.addHelpText('after', () => {
     const program = rootOf(command).name();
@@ -27,7 +25,7 @@ function rootOf(command: Command): Command {
   return command.parent === null ? command : rootOf(command.parent);
 }
 
-/** Takes an option that may be given several times. */
+/** Option parser for a repeatable flag. */
 export const collect = (value: string, previous: string[] | undefined): string[] => [
   ...(previous ?? []),
   value,

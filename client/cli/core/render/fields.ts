@@ -1,17 +1,17 @@
 import type { Style } from './style.js';
 import { oneLine } from './text.js';
 
-/** Name and value; absent and empty values are left out. */
+/** A name and a value. Fields with an undefined or empty value are omitted. */
 export type Field = readonly [name: string, value: string | undefined];
 
-/** Fields in two columns. Values may hold colours; text from outside must have been made safe. */
+/** Renders fields in two columns. Values may contain color codes. The caller must sanitize untrusted text. */
 export function fieldLines(fields: readonly Field[], style: Style): string[] {
   const shown = fields.filter(([, value]) => value !== undefined && value !== '');
   const width = Math.max(0, ...shown.map(([name]) => name.length));
   return shown.map(([name, value]) => `${style.dim(`${name}:`.padEnd(width + 1))} ${value}`);
 }
 
-/** A time with how long ago it was. */
+/** Formats a timestamp followed by its age. */
 export function timeWithAge(time: string | undefined, ageText: string): string | undefined {
   return time === undefined ? undefined : `${oneLine(time)} (${ageText} ago)`;
 }

@@ -4,7 +4,7 @@ import { formatDuration } from '../../../../api/core/duration.js';
 
 const SUBJECT_WIDTH = 18;
 
-/** A step of `up` or `down` in one line. */
+/** Formats a step of `up` or `down` as one line. */
 export function progressLine(event: ProgressEvent, style: Style): string {
   const subject = event.subject.padEnd(SUBJECT_WIDTH);
   switch (event.kind) {

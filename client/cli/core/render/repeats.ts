@@ -1,11 +1,11 @@
-/** Shorter texts repeat by chance. */
+/** Shorter strings can match by coincidence. */
 const MIN_REPEATED = 16;
 
 /**
- * A text without what is shown elsewhere: a run, its stages and its workflows carry the message of the action that has
- * failed, and a reader finds it sooner where it stands once.
+ * Removes text that is already displayed elsewhere. A run, its stages and its workflows all repeat the message of the
+ * failed action, which is easier to find if it appears once.
  *
- * @param shown the texts that stand elsewhere
+ * @param shown the texts that are displayed elsewhere
  */
 export function withoutRepeats(text: string, shown: readonly string[]): string {
   let short = text;

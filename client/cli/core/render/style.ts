@@ -1,6 +1,6 @@
 import pc from 'picocolors';
 
-/** Colours and signs of the output. */
+/** Colors and symbols for terminal output. */
 export interface Style {
   readonly unicode: boolean;
   readonly bold: (text: string) => string;
@@ -9,9 +9,9 @@ export interface Style {
   readonly bad: (text: string) => string;
   readonly warn: (text: string) => string;
   readonly active: (text: string) => string;
-  /** A text in the colour of a phase. */
+  /** Colors text according to a phase. */
   readonly phase: (phase: string, text?: string) => string;
-  /** One character that stands for a phase, coloured. */
+  /** The colored one-character symbol for a phase. */
   readonly sign: (phase: string) => string;
 }
 
@@ -31,7 +31,7 @@ const PHASES: Record<string, { tone: Tone; sign: string; ascii: string }> = {
 };
 const UNKNOWN = { tone: 'plain', sign: '·', ascii: '?' } as const;
 
-/** A style; without colour it adds nothing to the text. */
+/** Creates a style. With color disabled, text is returned unchanged. */
 export function createStyle(options: { color: boolean; unicode: boolean }): Style {
   const colors = pc.createColors(options.color);
   const tones: Record<Tone, (text: string) => string> = {

@@ -1,6 +1,6 @@
 import { padTo, visibleWidth } from './text.js';
 
-/** Rows under a header, in columns two spaces apart, without lines: easy to read and to cut up by other programs. */
+/** Renders a table without borders, with two spaces between columns, so that it is easy to read and to parse. */
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
   const widths = columnWidths(header, rows);
   return [header, ...rows].map((row) =>
@@ -11,7 +11,7 @@ export function table(header: readonly string[], rows: readonly (readonly string
   );
 }
 
-/** The width of each column of the header. Rows may be more than a call takes arguments, so they are not spread. */
+/** Computes the width of each column. Avoids spreading the rows, which could exceed the argument limit of a call. */
 export const columnWidths = (header: readonly string[], rows: readonly (readonly string[])[]): number[] =>
   header.map((title, column) =>
     rows.reduce((most, row) => Math.max(most, visibleWidth(row[column] ?? '')), visibleWidth(title)),

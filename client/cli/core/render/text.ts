@@ -3,8 +3,8 @@ import stringWidth from 'string-width';
 import wrapAnsi from 'wrap-ansi';
 
 /**
- * A text from outside as one printable line: messages carry what servers answered, and must not move the cursor,
- * change colours or forge lines.
+ * Sanitizes untrusted text into one printable line. Messages include server responses, which must not move the cursor,
+ * change colors or forge lines.
  */
 export function oneLine(text: string): string {
   return stripVTControlCharacters(text)
@@ -14,24 +14,26 @@ export function oneLine(text: string): string {
     .trim();
 }
 
-/** Number of columns a text takes, colour codes left out: two for each wide character, one or two for what is joined. */
+/**
+ * The display width in columns, ignoring color codes. A wide character takes two columns, and a grapheme cluster one or
+ * two.
+ */
 export const visibleWidth = (text: string): number => stringWidth(text);
 
-/** A text without colour codes. */
 export const plain = (text: string): string => stripVTControlCharacters(text);
 
-/** Pads a text, which may hold colour codes, to a number of columns. */
+/** Pads text, which may contain color codes, to a display width. */
 export function padTo(text: string, columns: number): string {
   return text + ' '.repeat(Math.max(0, columns - visibleWidth(text)));
 }
 
-/** Cuts a text without colour codes to a number of columns and marks the cut. */
+/** Truncates text without color codes to a display width and appends an ellipsis. */
 export function cut(text: string, columns: number, unicode = true): string {
   if (visibleWidth(text) <= columns) return text;
   const mark = unicode ? '…' : '...';
   let room = Math.max(0, columns - mark.length);
   let head = '';
-  // What a person sees as one character, such as a flag or a letter with its accents, is never cut in two.
+  // Never split a grapheme cluster, such as a flag or an accented letter.
   for (const { segment } of new Intl.Segmenter().segment(text)) {
     room -= visibleWidth(segment);
     if (room < 0) break;
@@ -40,14 +42,14 @@ export function cut(text: string, columns: number, unicode = true): string {
   return head + mark.slice(0, Math.max(0, columns));
 }
 
-/** A line that may hold colours, kept to a number of columns; one that is too long is cut and loses its colours. */
+/** Limits a line, which may contain color codes, to a display width. A truncated line loses its colors. */
 export function clip(line: string, columns: number, unicode = true): string {
   return visibleWidth(line) <= columns ? line : cut(plain(line), columns, unicode);
 }
 
-/** Fewest columns that a text is broken to. */
+/** Minimum width for wrapping. */
 const MIN_COLUMNS = 10;
 
-/** Breaks a text at spaces into lines of at most `columns`; a longer word is broken. */
+/** Wraps text at spaces into lines of at most `columns`. Longer words are split. */
 export const wrap = (text: string, columns: number): string[] =>
   text === '' ? [] : wrapAnsi(text, Math.max(MIN_COLUMNS, columns), { hard: true }).split('\n');

@@ -5,7 +5,7 @@ const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** How long ago, roughly, as `kubectl get` writes it: `45s`, `12m`, `3h20m`, `5d`. Empty for no time. */
+/** Formats an age like `kubectl get`: `45s`, `12m`, `3h20m`, `5d`. Returns an empty string if there is no timestamp. */
 export function age(time: string | undefined, now: number): string {
   const then = Date.parse(time ?? '');
   if (Number.isNaN(then)) return '';
@@ -19,12 +19,12 @@ export function age(time: string | undefined, now: number): string {
   return `${Math.floor(ms / DAY)}d`;
 }
 
-/** Time from start to end, or to now while there is no end. Empty when it has not started. */
+/** Formats the time from start to completion, or until now if still running. Returns an empty string if not started. */
 export function elapsed(item: { startTime?: string; completionTime?: string }, now: number): string {
   const start = Date.parse(item.startTime ?? '');
   if (Number.isNaN(start)) return '';
   const end = Date.parse(item.completionTime ?? '');
-  // What still runs is shown in whole seconds: tenths would only flicker.
+  // Use whole seconds while running, because tenths would flicker.
   if (Number.isNaN(end)) return formatDuration(Math.floor(Math.max(0, now - start) / SECOND) * SECOND);
   return formatDuration(Math.max(0, end - start));
 }

@@ -1,26 +1,25 @@
 import type { Style } from './style.js';
 import { clip, cut, oneLine, padTo, visibleWidth, wrap } from './text.js';
 
-/** A line of a tree with what hangs below it. Texts are plain; the renderer makes them safe and coloured. */
+/** A tree node. Its texts are plain, and the renderer sanitizes and colors them. */
 export interface TreeNode {
-  /** Decides sign and colour; absent for things without a state. */
+  /** Determines the symbol and color. Absent for nodes that have no state. */
   phase?: string;
   label: string;
-  /** What kind of thing it is, such as the type of an action. */
+  /** The node's type, such as an action type. */
   kind?: string;
-  /** How long it took, or takes. */
+  /** Elapsed time. */
   time?: string;
-  /** Reason, message, remarks. */
+  /** A reason, message or other detail. */
   note?: string;
   children: TreeNode[];
 }
 
-/** How a tree is laid out. */
 export interface TreeLayout {
   style: Style;
-  /** Columns there are; undefined = as many as it takes. */
+  /** Available columns. Undefined means unlimited. */
   width?: number;
-  /** Whether a note that does not fit goes on below (true) or is cut (default). */
+  /** Whether to wrap a note that does not fit. By default it is truncated. */
   wrapNotes?: boolean;
 }
 
@@ -29,13 +28,13 @@ const GAP = '  ';
 
 interface Row {
   node: TreeNode;
-  /** The lines of the tree before the sign. */
+  /** The branch characters before the symbol. */
   stem: string;
-  /** The same for further lines of this row. */
+  /** The branch characters for continuation lines. */
   under: string;
 }
 
-/** Lays a tree out: branches, sign, label, kind, time and note in columns. */
+/** Renders a tree with aligned columns: branches, symbol, label, kind, time and note. */
 export function renderTree(nodes: readonly TreeNode[], layout: TreeLayout): string[] {
   const rows = nodes.flatMap((node) => rowsOf(node, '', '', layout.style.unicode));
   const head = ({ node, stem }: Row): number =>
@@ -101,7 +100,7 @@ function linesOf(
     const margin = padTo(style.dim(row.under), before);
     return [`${head}${GAP}${color(first)}`, ...rest.map((line) => `${margin}${color(line)}`)];
   }
-  // Too narrow beside the columns: the note goes below its line.
+  // There is too little space next to the columns, so put the note on the following lines.
   const margin = `${style.dim(row.under)}  `;
   return [
     clip(head, width, style.unicode),

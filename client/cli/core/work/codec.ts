@@ -5,7 +5,6 @@ import { clientDataConverter } from '../encryption.js';
 import { EXIT } from '../exit-codes.js';
 import { onInterrupt } from '../interrupt.js';
 
-/** Options of `drover codec`. */
 export interface CodecOptions {
   port: number;
   origin?: string[];
@@ -15,7 +14,7 @@ export interface CodecOptions {
 export async function codec(context: CommandContext, options: CodecOptions): Promise<number> {
   const converter = await clientDataConverter(context, async () => (await context.openCluster()).kube);
   const [payloadCodec] = converter.payloadCodecs ?? [];
-  if (payloadCodec === undefined) throw new Error('a data converter without a codec');
+  if (payloadCodec === undefined) throw new Error('the data converter has no codec');
   const origins = options.origin ?? (await embeddedOrigins(context));
   const { createCodecEndpoint } = await import('../../../../runtime/encryption/codec-endpoint.js');
   const server = createCodecEndpoint({
@@ -30,8 +29,8 @@ export async function codec(context: CommandContext, options: CodecOptions): Pro
   terminal.out(`http://127.0.0.1:${port}`);
   terminal.note(
     origins.length === 0
-      ? 'for the temporal command: --codec-endpoint; no Web UI may ask, since no --origin was given'
-      : `for the Web UI at ${origins.join(', ')}: enter it under "Codec Server"; for the temporal command: --codec-endpoint`,
+      ? 'pass this URL to the temporal CLI with --codec-endpoint; no Web UI is allowed because --origin was not specified'
+      : `in the Web UI at ${origins.join(', ')}, enter this URL under "Codec Server"; with the temporal CLI, use --codec-endpoint`,
   );
   const interrupt = onInterrupt();
   await new Promise<void>((resolve) => {
@@ -45,7 +44,7 @@ export async function codec(context: CommandContext, options: CodecOptions): Pro
   return EXIT.ok;
 }
 
-/** The Web UI of the data dir, when one is up there. */
+/** Returns the Web UI origins of the local environment, if it is running. */
 async function embeddedOrigins(context: CommandContext): Promise<string[]> {
   const cluster = await context.openCluster().catch(() => undefined);
   const ui = cluster?.embedded?.endpoints.temporalUi;

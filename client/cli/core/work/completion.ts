@@ -3,11 +3,11 @@ import { openCluster } from '../cluster.js';
 import type { CommandContext } from '../context.js';
 import { EXIT } from '../exit-codes.js';
 
-/** The kinds whose objects arguments name, by the name of the argument; with a namespace where they have a usual one. */
+/** Maps an argument name to the kind of object that it names, with the kind's default namespace if it has one. */
 export type NamedKinds = Readonly<Record<string, { apiVersion: string; kind: string; namespace?: string }>>;
 
 const SCRIPTS = {
-  // COMP_WORDS is split at ":" and "=" too, which would tear names of contexts apart.
+  // COMP_WORDS is also split at ":" and "=", which would break up context names.
   bash: `_drover() {
   local line=\${COMP_LINE:0:COMP_POINT} words
   read -ra words <<<"$line"
@@ -20,23 +20,22 @@ complete -o default -F _drover drover`,
 }
 compdef _drover drover`,
 };
-/** A shell that there is a script for. */
+/** A shell that has a completion script. */
 export type Shell = keyof typeof SCRIPTS;
 
-/** A shell stands still while it completes. */
+/** Kept short because the shell blocks during completion. */
 const LIST_MS = 3000;
 const MAX_NAMES = 500;
 
-/** Writes the script of a shell. */
 export function printScript({ terminal }: CommandContext, shell: Shell): number {
   terminal.out(SCRIPTS[shell]);
   return EXIT.ok;
 }
 
-/** What the words before the cursor say. */
+/** The parsed words before the cursor. */
 interface Typed {
   command: Command;
-  /** How many arguments of the command are there. */
+  /** The number of positional arguments so far. */
   position: number;
   values: Record<string, string | true>;
   /** An option whose value comes next. */
@@ -62,7 +61,7 @@ function read(program: Command, words: readonly string[]): Typed {
   return typed;
 }
 
-/** Writes what the last word may become, one a line. */
+/** Prints the completions of the last word, one per line. */
 export async function complete(
   { terminal, environment }: CommandContext,
   { program, words, kinds }: { program: Command; words: readonly string[]; kinds: NamedKinds },

@@ -5,7 +5,6 @@ import type { CommandContext, GlobalOptions } from '../context.js';
 import type { DemoRequest, DemoSystem } from '../demo-request.js';
 import { runAttached } from '../run-attached.js';
 
-/** Options of `drover demo`. */
 export interface DemoFlags {
   keep?: boolean;
   down?: boolean;
@@ -21,12 +20,12 @@ const UNSUPPORTED: Partial<Record<keyof GlobalOptions, string>> = {
   encryptionKeys: '--encryption-keys',
 };
 
-/** Runs the demo as a process of its own: its code stays out of the CLI's bundle. */
+/** Runs the demo in a separate process, which keeps its code out of the CLI bundle. */
 export function startDemo(context: CommandContext, system: DemoSystem, flags: DemoFlags): Promise<number> {
   const { options, environment, program } = context;
   for (const [name, flag] of Object.entries(UNSUPPORTED)) {
     if (options[name as keyof GlobalOptions] !== undefined)
-      throw usageError(`a demo runs in a local environment of its own and does not take ${flag}; remove it`);
+      throw usageError(`${flag} is not supported because a demo runs in its own local environment; remove the flag`);
   }
   const request: DemoRequest = {
     system,

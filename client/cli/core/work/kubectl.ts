@@ -5,13 +5,13 @@ import { CliError } from '../cli-error.js';
 import type { CommandContext } from '../context.js';
 import { runAttached } from '../run-attached.js';
 
-/** Takes `--data-dir` out of kubectl's arguments: the hints of other commands end with it. */
+/** Extracts `--data-dir` from kubectl's arguments, because commands suggested in hints end with that flag. */
 export function takeDataDir(args: readonly string[]): { args: string[]; dataDir?: string } {
   const rest: string[] = [];
   let dataDir: string | undefined;
   for (let index = 0; index < args.length; index += 1) {
     const arg = args[index] ?? '';
-    // What follows "--" is a command for kubectl to run elsewhere.
+    // Arguments after "--" are a command that kubectl runs elsewhere.
     if (arg === '--')
       return { args: [...rest, ...args.slice(index)], ...(dataDir !== undefined && { dataDir }) };
     if (arg === '--data-dir') {
@@ -34,7 +34,7 @@ export function asksForHelp(args: readonly string[]): boolean {
   return first === undefined || first === 'help' || own.includes('--help') || own.includes('-h');
 }
 
-/** Runs kubectl for the chosen cluster; gives kubectl's exit code. */
+/** Runs kubectl against the selected cluster and returns its exit code. */
 export async function passOn(context: CommandContext, given: readonly string[]): Promise<number> {
   const { environment } = context;
   const { args, dataDir } = takeDataDir(given);
@@ -45,12 +45,12 @@ export async function passOn(context: CommandContext, given: readonly string[]):
   });
   const { found } = await lookup(['kubectl'], environment.env);
   if (found.kubectl === undefined) {
-    throw new CliError('there is no kubectl on the PATH or in the cache', {
-      hints: ['install kubectl, or run "drover up", which brings one along where it builds Kubernetes'],
+    throw new CliError('kubectl not found on the PATH or in the cache', {
+      hints: ['install kubectl, or run "drover up", which provides it when it builds Kubernetes'],
     });
   }
   const env = { ...environment.env };
-  // Help needs no cluster; kubectl is kept from finding one that was not chosen.
+  // Help needs no cluster. Prevent kubectl from finding one that the user did not select.
   if (source === undefined) env['KUBECONFIG'] = devNull;
   if (source?.kind === 'file') env['KUBECONFIG'] = source.file;
   if (source?.kind === 'embedded') env['KUBECONFIG'] = source.paths.kubeconfig;

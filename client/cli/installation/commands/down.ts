@@ -2,17 +2,16 @@ import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
 import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
 
-/** `drover down`. */
 export function addDown(program: Command, perform: Perform): void {
   const command = program
     .command('down')
-    .summary('stop what "up" started')
+    .summary('stop the processes started by "up"')
     .description(
-      'Stops exactly the processes that "up" started for a data dir. The data stays, and the next "up" goes on with every run; only that of an --ephemeral one is gone.',
+      'Stop the processes that "up" started for a data directory, and no others. The data is kept, and the next "up" resumes every run. The data of an --ephemeral environment is deleted.',
     )
     .addOption(outputOption())
     .action((options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) => (await import('../work/down.js')).takeDown(context, options.output)),
     );
-  addExamples(command, [['down --data-dir /tmp/second', 'stop another one']]);
+  addExamples(command, [['down --data-dir /tmp/second', 'Stop the environment in another data directory']]);
 }
