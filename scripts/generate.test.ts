@@ -1,7 +1,10 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { generatedFiles } from './generate.js';
+import { IMAGE_COMPONENTS, RBAC_MANIFESTS } from './generate/components.js';
+import { repositoryFiles } from './rules/files.js';
 import { KINDS } from '../api/kinds.js';
 import { kindSchema } from '../api/core/crd.js';
 import { structuralSchema } from '../api/core/structural.js';
@@ -25,7 +28,7 @@ const CHART = [
   ].map((name) => `templates/generated/${name}.yaml`),
 ];
 
-/** Every node with its path. */
+/** Yields every schema node with its path. */
 function* nodes(schema: StructuralSchema, path: string): Generator<[string, StructuralSchema]> {
   yield [path, schema];
   for (const [name, child] of Object.entries(schema.properties ?? {})) yield* nodes(child, `${path}.${name}`);
@@ -37,22 +40,22 @@ describe.each(KINDS.map((row) => [row.kind, row] as const))('CRD of %s', (kind, 
   const all = [...nodes(kindSchema(row), kind)];
 
   it('describes every field [S1.7]', () => {
-    const silent = all.filter(
+    const undocumented = all.filter(
       ([path, node]) => node.description === undefined && !/(\[\]|\{\}|\.metadata)$/.test(path),
     );
-    expect(silent.map(([path]) => path)).toEqual([]);
+    expect(undocumented.map(([path]) => path)).toEqual([]);
   });
 
-  it('has one type a node, or keeps what it does not know', () => {
+  it('gives each node one type or preserves unknown fields', () => {
     for (const [path, node] of all) {
       const known = typeof node.type === 'string' || node['x-kubernetes-preserve-unknown-fields'] === true;
       expect(known, path).toBe(true);
-      // Alternatives are of values, never of types.
+      // A structural schema may not set `type` inside `anyOf`.
       for (const one of (node.anyOf ?? []) as object[]) expect(one, path).not.toHaveProperty('type');
     }
   });
 
-  it('bounds every list [S1.7]', () => {
+  it('limits the length of every list [S1.7]', () => {
     const open = all.filter(
       ([path, { type, maxItems }]) =>
         type === 'array' && !path.endsWith('.conditions') && typeof maxItems !== 'number',
@@ -64,7 +67,7 @@ describe.each(KINDS.map((row) => [row.kind, row] as const))('CRD of %s', (kind, 
 describe('generated files', () => {
   const files = generatedFiles();
 
-  it('are CRDs that kubectl apply can store, and the reference [S1.1] [S1.7]', () => {
+  it('include the reference pages and CRDs that are small enough for kubectl apply [S1.1] [S1.7]', () => {
     expect([...files.keys()]).toEqual([
       'deploy/crds/dr.bkbcs.tencent.com_drworkflows.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drplans.yaml',
@@ -76,6 +79,7 @@ describe('generated files', () => {
       'deploy/operators/oceanbase/crds.yaml',
       'deploy/operators/oceanbase/rbac.yaml',
       'docs/reference/settings.md',
+      'docs/reference/commands.md',
       'docs/reference/limits.md',
       'docs/reference/placement-steps.md',
       'deploy/webhook/configurations.yaml',
@@ -100,7 +104,7 @@ describe('generated files', () => {
     }
   });
 
-  it('name every field of the original in the reference, with defaults', () => {
+  it('document the fields of bcs-drplan-controller with their types and defaults', () => {
     const text = files.get('docs/reference/fields.md') ?? '';
     for (const field of [
       'revertExecutionRef',
@@ -111,7 +115,9 @@ describe('generated files', () => {
     ]) {
       expect(text).toContain(`\`${field}\``);
     }
-    expect(text).toMatch(/\| `timeout` \| duration \| {2}\| 5m \|/);
+    expect(text).toMatch(/\| `timeout` \| duration \| {2}\| 5m\b/);
+    expect(text).toContain('| `workdir` | string |');
+    expect(text).not.toContain('| `` |');
     expect(text).toMatch(/\| `limit` \| integer \| {2}\| 3 \|/);
   });
 
@@ -122,14 +128,30 @@ describe('generated files', () => {
   });
 });
 
+describe('the component reference', () => {
+  it('lists the components that the image contains', () => {
+    const [, list = ''] = /: \[('crd-bridge'[^\]]*)\]/.exec(readFileSync('scripts/layout.ts', 'utf8')) ?? [];
+    expect(Object.keys(IMAGE_COMPONENTS)).toEqual(list.match(/[\w-]+/g));
+  });
+
+  it('lists every manifest that defines a role', () => {
+    // The chart and the Kustomize bases are generated from the others, and plan-namespace.yaml is an example.
+    const manifests = repositoryFiles('deploy')
+      .filter((path) => path.endsWith('.yaml') && !/^(chart|kustomize)\/|plan-namespace/.test(path))
+      .map((path) => `deploy/${path}`)
+      .filter((path) => /^kind: (Cluster)?Role$/m.test(readFileSync(path, 'utf8')));
+    expect(Object.values(RBAC_MANIFESTS).sort()).toEqual(manifests.sort());
+  });
+});
+
 describe('structuralSchema', () => {
-  it('refuses what a structural schema cannot say', () => {
+  it('rejects what a structural schema cannot express', () => {
     expect(() => structuralSchema(z.object({ x: z.union([z.string(), z.number()]) }))).toThrow(
       /\.x: several/,
     );
   });
 
-  it('tells 32-bit integers from larger ones and drops the edges of a double', () => {
+  it('distinguishes int32 from int64 and omits the implicit safe-integer bounds', () => {
     const { properties } = structuralSchema(z.object({ a: z.int().min(0).max(9), b: z.int() }));
     expect(properties?.a).toEqual({ type: 'integer', format: 'int32', minimum: 0, maximum: 9 });
     expect(properties?.b).toEqual({ type: 'integer', format: 'int64' });

@@ -14,7 +14,9 @@ import { MANAGED_KINDS } from '../api/placement/kinds.js';
 import { webhookConfigurations } from '../crd-bridge/webhook/configuration.js';
 import { operatorFiles } from '../components/task-flow/kit/generate/files.js';
 import oceanbase from '../components/task-flow/oceanbase/operator.js';
-import { FIELD_PAGE, fieldPage } from './field-page.js';
+import { flowWebhooks } from '../crd-bridge/task-flow/review.js';
+import { COMMANDS_PAGE, renderCommandsPage } from './generate/commands.js';
+import { COMPONENTS_PAGE, renderComponentsPage } from './generate/components.js';
 import { chartFiles, systemRights } from './generate/chart.js';
 import { crd } from '../api/core/crd.js';
 import { LIMITS_PAGE, limitsPage } from './generate/limits.js';
@@ -48,6 +50,7 @@ export function generatedFiles(): Map<string, string> {
   files.set('docs/reference/oceanbase-fields.md', page);
   for (const [name, text] of Object.entries(manifests)) files.set(`deploy/operators/oceanbase/${name}`, text);
   files.set('docs/reference/settings.md', settings());
+  files.set(COMMANDS_PAGE, renderCommandsPage());
   files.set(LIMITS_PAGE, limitsPage());
   files.set(STEPS_PAGE, stepsPage());
   files.set('deploy/webhook/configurations.yaml', webhooks(webhookConfigurations(INSTALLATION, KINDS)));
@@ -72,10 +75,7 @@ function systemFiles(system: string): [string, string][] {
   return [
     ...kinds.map((kind) => definitionFile(`deploy/crds/${system}`, kind)),
     ...managed.map((kind) => definitionFile(`deploy/crds/${system}/managed`, kind)),
-    [
-      `docs/reference/${system}-fields.md`,
-      reference([...kinds, ...managed], `Field reference: ${system}`),
-    ],
+    [`docs/reference/${system}-fields.md`, reference([...kinds, ...managed], `Field reference: ${system}`)],
     [path, rights],
     systemRights(system, rights),
   ];
@@ -111,7 +111,14 @@ async function main(check: boolean): Promise<number> {
   ]);
   const titles = testTitles(resolve('.'));
   files.set(RULE_TABLE, ruleTable(readRules(resolve('.')), titles));
-  files.set(FIELD_PAGE, fieldPage(titles));
+  files.set(
+    COMPONENTS_PAGE,
+    renderComponentsPage({
+      bridgeWebhooks: webhookConfigurations(INSTALLATION, ALL_KINDS),
+      operatorWebhooks: flowWebhooks(oceanbase, INSTALLATION),
+      readManifest: (path) => files.get(path) ?? readFileSync(path, 'utf8'),
+    }),
+  );
   for (const [path, text] of files) {
     const file = resolve(path);
     const present = await readFile(file, 'utf8').catch(() => undefined);

@@ -1,5 +1,5 @@
-/** What the pages say of files, headings, commands and flags is there. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+/** Checks that the files, headings, npm scripts and variables that Markdown pages refer to exist. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { BRIDGE } from '../crd-bridge/config.js';
@@ -10,33 +10,31 @@ import { HUB_AGENT } from '../components/migration/hub-agent/config.js';
 import { SERVER } from '../components/terraform/server/config.js';
 import { WORKER } from '../worker/config.js';
 import { anchorsOf } from './rules/citations.js';
+import { repositoryFiles } from './rules/files.js';
 import { fileOfLink, linksOf, prose } from './rules/links.js';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
-const pagesIn = (folder: string): string[] =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => join(folder, name));
-const PAGES = [
-  ...readdirSync('.').filter((name) => name.endsWith('.md')),
-  ...pagesIn('docs'),
-  ...pagesIn('examples'),
-  'test/contract/README.md',
-];
+const PAGES = repositoryFiles('.').filter(
+  (path) => path.endsWith('.md') && !/^test\/(compat\/releases|samples)\//.test(path),
+);
+const DEVELOPER_PAGES = PAGES.filter((page) => page.startsWith('docs/dev/'));
+/** Paths that pages tell developers to create. */
+const OPTIONAL_PATHS = ['test/compat/unreleased'];
+const MAX_PAGE_BYTES = 20_000;
 
-/** Manifests and the like, in which people set variables. */
+/** Deployment files that set environment variables. */
 const DEPLOYED = [
   'docker-compose.yml',
   ...readdirSync('deploy', { recursive: true, encoding: 'utf8' })
     .filter((name) => /\.(yaml|js)$/.test(name))
     .map((name) => join('deploy', name)),
 ];
-/** Of the command line, of tests, and of docker-compose.yml itself. */
+/** Variables that the CLI, the tests or docker-compose.yml read, rather than a component. */
 const OTHER_VARIABLES =
   /^DROVER_(DEBUG|ENGINES|(TEST|BIG|FUZZ)_[A-Z_]+|RECORD|KUBECONFIG_FILE|NODE|RELEASE_KEY|TF_ACCOUNT|USER|VERSION)$/;
 
-describe('the pages', () => {
-  it('lead to files and headings that exist', () => {
+describe('Markdown pages', () => {
+  it('link to files and headings that exist', () => {
     const broken = PAGES.flatMap((page) =>
       linksOf(read(page))
         .filter((link) => {
@@ -50,7 +48,7 @@ describe('the pages', () => {
     expect(broken).toEqual([]);
   });
 
-  it('name scripts of npm that exist', () => {
+  it('name npm scripts that exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
     const missing = PAGES.flatMap((page) =>
       [...read(page).matchAll(/npm run (?:--silent )?([a-z][a-z:-]*)/g)]
@@ -61,28 +59,39 @@ describe('the pages', () => {
     expect(missing).toEqual([]);
   });
 
-  it('name what is in the file that they say, for those who change the code', () => {
-    const page = 'docs/dev/contributing.md';
-    const named = [...prose(read(page)).matchAll(/`(\w+)`\s+(?:in|of)\s+`([\w./-]+\.[jt]s)`/g)];
-    const wrong = named.filter(
-      ([, name = '', path = '']) => !existsSync(path) || !new RegExp(`\\b${name}\\b`).test(read(path)),
+  it('for developers name identifiers that are in the cited file', () => {
+    const references = DEVELOPER_PAGES.flatMap((page) =>
+      [...prose(read(page)).matchAll(/`(\w+)(?:\(\))?`\s+(?:in|of|from)\s+\[?`([\w./-]+\.[jt]s)`/g)].map(
+        ([, name = '', path = '']) => ({ page, name, path }),
+      ),
     );
-    expect(named.length).toBeGreaterThan(5);
-    expect(wrong.map(([text]) => text)).toEqual([]);
+    expect(references.length).toBeGreaterThan(5);
+    expect(
+      references.filter(
+        ({ name, path }) => !existsSync(path) || !new RegExp(`\\b${name}\\b`).test(read(path)),
+      ),
+    ).toEqual([]);
   });
 
-  it('lead those who change the code to files that exist', () => {
-    const rooms = readdirSync('.', { withFileTypes: true })
-      .filter((entry) => entry.isDirectory())
-      .map(({ name }) => name);
-    const paths = [...prose(read('docs/dev/contributing.md')).matchAll(/`([\w.-]+\/[\w./-]*)`/g)]
-      .map(([, path = '']) => path)
-      .filter((path) => rooms.includes(path.split('/')[0] ?? ''));
-    expect(paths.length).toBeGreaterThan(30);
-    expect(paths.filter((path) => !existsSync(path))).toEqual([]);
+  it('for developers name repository paths that exist', () => {
+    // Only tracked folders count, which excludes dist/ and .drover/.
+    const folders = new Set(repositoryFiles('.').map((path) => path.split('/')[0]));
+    const references = DEVELOPER_PAGES.flatMap((page) =>
+      [...prose(read(page)).matchAll(/`([\w.-]+\/[\w./-]*)`/g)].map(([, path = '']) => ({ page, path })),
+    ).filter(({ path }) => folders.has(path.split('/')[0]));
+    expect(references.length).toBeGreaterThan(30);
+    expect(references.filter(({ path }) => !existsSync(path) && !OPTIONAL_PATHS.includes(path))).toEqual([]);
   });
 
-  it('name variables of Drover that exist', () => {
+  it('in the manual are at most 20 KB, unless they are generated', () => {
+    const handWritten = PAGES.filter(
+      (page) => page.startsWith('docs/') && !/^<!-- Generated /m.test(read(page)),
+    );
+    expect(handWritten.length).toBeGreaterThan(60);
+    expect(handWritten.filter((page) => statSync(page).size > MAX_PAGE_BYTES)).toEqual([]);
+  });
+
+  it('name DROVER_ variables that exist', () => {
     const known = [BRIDGE, WORKER, SERVER, HUB_AGENT, GATEWAY].flatMap(
       ({ options }: { options: OptionTable }) =>
         Object.entries(options).flatMap(([name, option]) => variablesOf(name, option)),

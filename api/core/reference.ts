@@ -1,5 +1,6 @@
 import { kindSchema } from './crd.js';
 import type { KindDescriptor } from './kind-descriptor.js';
+import { DURATION } from './schema.js';
 import type { StructuralSchema } from './structural.js';
 
 /** An object type in the field reference, rendered as one heading and one table. */
@@ -50,11 +51,15 @@ class Book {
 function kindPart(row: KindDescriptor, book: Book): string {
   const schema = kindSchema(row);
   const queue: Section[] = [];
+  const topLevel: string[] = [];
   for (const field of ['spec', 'status']) {
     const child = schema.properties?.[field];
     if (child === undefined) continue;
     const { name } = book.enter(child, `${row.kind}${capital(field)}`, row.kind);
     queue.push({ name, schema: child });
+    topLevel.push(
+      tableRow(`\`${field}\``, link(name), field === 'spec' ? 'yes' : '', '', child.description ?? ''),
+    );
   }
   const lines = [
     `## ${row.kind}`,
@@ -63,15 +68,7 @@ function kindPart(row: KindDescriptor, book: Book): string {
     '',
     `| Field | Type | Required | Default | Description |`,
     `| --- | --- | --- | --- | --- |`,
-    ...queue.map(({ name, schema: child }) =>
-      tableRow(
-        `\`${name.slice(row.kind.length).toLowerCase()}\``,
-        link(name),
-        name.endsWith('Spec') ? 'yes' : '',
-        '',
-        child.description ?? '',
-      ),
-    ),
+    ...topLevel,
     '',
   ];
   for (let section = queue.shift(); section !== undefined; section = queue.shift()) {
@@ -128,7 +125,7 @@ function typeOf(
   const values = valuesOf(schema);
   if (values !== undefined) return values.map((value) => `\`${value}\``).join(', ');
   if (schema.format === 'date-time') return 'time (RFC 3339)';
-  if (schema.pattern !== undefined) return 'duration';
+  if (schema.pattern === DURATION.source) return 'duration';
   return schema.type;
 }
 
@@ -141,7 +138,7 @@ function valuesOf({ enum: own, anyOf }: StructuralSchema): string[] | undefined 
 
 /** Extracts the default from a description, which states it as `(default 5m)` or `Native (default)`. */
 function defaultOf(text: string): string {
-  const match = /\(default:? ([^)]+)\)/.exec(text) ?? /\b([\w.]+) \(default\)/.exec(text);
+  const match = /\(default(?: and maximum)?:? ([^)]+)\)/.exec(text) ?? /\b([\w.]+) \(default\)/.exec(text);
   return match?.[1] ?? '';
 }
 

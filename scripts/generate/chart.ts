@@ -67,7 +67,7 @@ export function chartFiles(
   );
   files.set(
     `${CHART}/templates/generated/webhook-configurations.yaml`,
-    template('the bridge\'s webhook definitions', '.Values.webhook.enabled', documents),
+    template("the bridge's webhook definitions", '.Values.webhook.enabled', documents),
   );
   return files;
 }

@@ -110,7 +110,11 @@ const ACTION: readonly Row[] = [
   ],
   ['redirects', number(MAX_REDIRECTS), 'the action fails with `TooManyRedirects`'],
   ['message text', `${number(TEXT_CHARACTERS)} characters`, 'truncated'],
-  ['value resolved by `valueFrom`', `${number(MAX_VALUE_CHARACTERS)} characters`, 'the execution fails to start'],
+  [
+    'value resolved by `valueFrom`',
+    `${number(MAX_VALUE_CHARACTERS)} characters`,
+    'the execution fails to start',
+  ],
   ['approval comment', `${number(MAX_COMMENT)} characters`, 'truncated'],
   [
     'wait for the pods of a stopped Job, after their grace period',
@@ -130,11 +134,7 @@ const PROGRAMS: readonly Row[] = [
     `${number(Number(WORKER.options['max-waits'].absentText))}, \`--max-waits\``,
     'further waits are queued with `WorkersBusy`',
   ],
-  [
-    'time to detect a crashed worker',
-    time(HEARTBEAT_TIMEOUT_MS),
-    'another worker retries the attempt',
-  ],
+  ['time to detect a crashed worker', time(HEARTBEAT_TIMEOUT_MS), 'another worker retries the attempt'],
   [
     'admission request: size, duration',
     `${bytes(MAX_REVIEW_BYTES)}, ${time(ANSWER_MS)}`,

@@ -72,7 +72,7 @@ describe('JSON Schemas', () => {
     expect(findErrors(PLAN_SCHEMA, { ...plan, apiVersion: 'v1' })).toContain('data/apiVersion');
   });
 
-  it('translate the extensions of Kubernetes', () => {
+  it('translate the Kubernetes schema extensions', () => {
     const port = toJsonSchema({ 'x-kubernetes-int-or-string': true });
     expect([80, 'http', true].map((value) => ajv.validate(port, value))).toEqual([true, true, false]);
     const open = toJsonSchema({

@@ -1,5 +1,4 @@
 import type { Command, Option as Flag } from 'commander';
-import { buildProgram } from '../../client/cli/program.js';
 import { BRIDGE } from '../../crd-bridge/config.js';
 import { advertised, variablesOf } from '../../runtime/options/option.js';
 import type { Option, OptionTable } from '../../runtime/options/option.js';
@@ -7,8 +6,8 @@ import { GATEWAY } from '../../components/migration/gateway/config.js';
 import { HUB_AGENT } from '../../components/migration/hub-agent/config.js';
 import { SERVER } from '../../components/terraform/server/config.js';
 import { WORKER } from '../../worker/config.js';
-
-type Row = readonly string[];
+import { buildCliDefinition } from './commands.js';
+import { formatHelpText, inlineCode, renderTable, type TableRow } from './markdown.js';
 
 /** Renders the settings of all components and the options of the CLI as Markdown. */
 export function settings(): string {
@@ -37,6 +36,9 @@ export function settings(): string {
     '  `TEMPORAL_TLS_CLIENT_CERT_PATH`, …) or a profile file.',
     '- Components ignore the `KUBECONFIG` variable.',
     '',
+    'Sections: [bridge and worker](#bridge-and-worker), [bridge](#bridge), [worker](#worker), [server](#server),',
+    `[hub agent](#${HUB_AGENT.name}), [gateway](#${GATEWAY.name}), [deprecated settings](#deprecated-settings), [CLI](#drover).`,
+    '',
     '## Bridge and worker',
     '',
     ...tables(shared),
@@ -54,7 +56,7 @@ export function settings(): string {
     ...[HUB_AGENT, GATEWAY].flatMap(({ name, summary, options }) => [
       `## ${name}`,
       '',
-      prose(summary),
+      formatHelpText(summary),
       '',
       ...tables(advertised(options)),
     ]),
@@ -62,11 +64,11 @@ export function settings(): string {
     '',
     'These settings are still accepted, with a warning in the log. They will be removed in the next release.',
     '',
-    ...table(
+    ...renderTable(
       ['Flag', 'Variable', 'Default', 'Description', 'Replacement'],
       [BRIDGE.options, WORKER.options].flatMap((options: OptionTable) =>
         Object.entries(options).flatMap(([name, option]) =>
-          option.leaving === undefined ? [] : [[...row(name, option), prose(option.leaving)]],
+          option.leaving === undefined ? [] : [[...row(name, option), formatHelpText(option.leaving)]],
         ),
       ),
     ),
@@ -82,34 +84,27 @@ function tables(options: readonly [string, Option<unknown>][]): string[] {
   return groups.flatMap((group) => [
     `### ${group}`,
     '',
-    ...table(
+    ...renderTable(
       ['Flag', 'Variable', 'Default', 'Description'],
       options.filter(([, option]) => option.group === group).map(([name, option]) => row(name, option)),
     ),
   ]);
 }
 
-function row(name: string, option: Option<unknown>): Row {
+function row(name: string, option: Option<unknown>): TableRow {
   const { type, absentText = '', means, see } = option;
   const value = type.isSwitch === true ? '' : ` ${type.placeholder}`;
   return [
-    code(`--${name}${value}`),
-    variablesOf(name, option).map(code).join(', '),
-    prose(absentText),
-    prose(means) + (see === undefined ? '' : `; see [${see.replace(/#.*/, '')}](${see})`),
+    inlineCode(`--${name}${value}`),
+    variablesOf(name, option).map(inlineCode).join(', '),
+    formatHelpText(absentText),
+    formatHelpText(means) + (see === undefined ? '' : `; see [${see.replace(/#.*/, '')}](../${see})`),
   ];
 }
 
 /** Renders the CLI's options from its commander definition. */
 function commandLine(): string[] {
-  const program = buildProgram({
-    version: '',
-    environment: { env: {}, asKubectlPlugin: false },
-    terminal: () => {
-      throw new Error('no command is carried out');
-    },
-    exit: () => undefined,
-  });
+  const program = buildCliDefinition();
   return [
     'These options apply to every command. `drover COMMAND --help` also prints examples. The CLI reads `NO_COLOR`, `FORCE_COLOR`,',
     '`TEMPORAL_ADDRESS` and `TEMPORAL_NAMESPACE`. Set `DROVER_DEBUG=1` to add stack traces to errors.',
@@ -129,28 +124,13 @@ function commandPart(command: Command, parent: string): string[] {
 }
 
 const flagTable = ({ options }: Command): string[] =>
-  table(
+  renderTable(
     ['Flag', 'Default', 'Description'],
     options.filter(({ hidden, long }) => !hidden && long !== '--help').map(flagRow),
   );
 
-const flagRow = ({ flags, defaultValue, description }: Flag): Row => [
-  code(flags),
+const flagRow = ({ flags, defaultValue, description }: Flag): TableRow => [
+  inlineCode(flags),
   ['string', 'number'].includes(typeof defaultValue) ? String(defaultValue) : '',
-  prose(description),
+  formatHelpText(description),
 ];
-
-const table = (head: Row, rows: readonly Row[]): string[] => [
-  line(head),
-  line(head.map(() => '---')),
-  ...rows.map(line),
-  '',
-];
-const line = (cells: Row): string => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
-const code = (text: string): string => `\`${text}\``;
-/** Escapes Markdown characters and formats flags as code. */
-const prose = (text: string): string =>
-  text
-    .replaceAll('*', '\\*')
-    .replaceAll('<', '&lt;')
-    .replaceAll(/--[a-z][a-z-]*/g, code);

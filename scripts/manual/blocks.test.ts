@@ -1,23 +1,13 @@
-/** Every command of the manual is run by a test, or the page says why not. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { WALKS } from '../../test/big/manual/walks.js';
 import { pagesBelow } from '../site/places.js';
 import { shellBlocks, uncovered } from './blocks.js';
 
-const PAGES = [
-  'README.md',
-  ...pagesBelow('.', 'docs'),
-  ...readdirSync('examples').flatMap((name) =>
-    readdirSync('examples', { recursive: true, encoding: 'utf8' }).includes(join(name, 'README.md'))
-      ? [`examples/${name}/README.md`]
-      : [],
-  ),
-];
+const PAGES = ['README.md', ...pagesBelow('.', 'docs'), ...pagesBelow('.', 'examples')];
 
-describe('commands of the manual', () => {
-  it('are each run by a test, or the page says why not', () => {
+describe('shell blocks in the manual', () => {
+  it('are each run by a test or have a no-run reason', () => {
     const blocks = PAGES.flatMap((page) => shellBlocks(page, readFileSync(page, 'utf8')));
     expect(blocks.length).toBeGreaterThan(60);
     expect(uncovered(blocks, WALKS)).toEqual([]);
@@ -27,7 +17,7 @@ describe('commands of the manual', () => {
 });
 
 describe('shellBlocks', () => {
-  it('finds blocks in lists too, and why nothing runs one', () => {
+  it('finds blocks, including those in lists, and their no-run reasons', () => {
     const page = [
       '```sh\none\ntwo\n```',
       '<!-- no-run: it takes\nan hour -->\n\n```sh\nthree\n```',
@@ -42,10 +32,10 @@ describe('shellBlocks', () => {
     ]);
   });
 
-  it('notices a block that nothing runs, a step without a block, and a test that runs another page', () => {
+  it('reports a block without a step, a step without a block, and a test that does not read the page', () => {
     const blocks = shellBlocks('here.md', '```sh\none\n```\n\n```sh\ntwo\n```\n');
     const step = (begins: string, more = {}) => ({ page: 'here.md', steps: [{ begins, ...more }] });
-    expect(uncovered(blocks, [step('one')])).toEqual(['here.md:6: nothing runs "two"']);
+    expect(uncovered(blocks, [step('one')])).toEqual(['here.md:6: no step runs "two"']);
     expect(uncovered(blocks, [step('one'), step('two'), step('three')])).toEqual([
       'here.md: has no block "three"',
     ]);

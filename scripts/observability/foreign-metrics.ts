@@ -14,7 +14,7 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_activity_execution_failed_total',
     type: 'counter',
     labels: ACTIVITY,
-    help: 'Activity attempts that failed with an error in the worker. Failures caused by an action\'s target are not counted.',
+    help: "Activity attempts that failed with an error in the worker. Failures caused by an action's target are not counted.",
     programs: worker,
     isRare: true,
   },
@@ -95,7 +95,7 @@ export const SDK_METRICS: MetricRow[] = [
     name: 'temporal_sticky_cache_size',
     type: 'gauge',
     labels: [],
-    help: 'Runs and stages in the worker\'s workflow cache.',
+    help: "Runs and stages in the worker's workflow cache.",
     programs: worker,
   },
   {
@@ -137,7 +137,7 @@ export const PROCESS_METRICS: MetricRow[] = [
     name: 'nodejs_eventloop_lag_p99_seconds',
     type: 'gauge',
     labels: [],
-    help: `p99 duration of a ${EVENT_LOOP_TICK_MS} ms timer.`,
+    help: `The p99 duration of a ${EVENT_LOOP_TICK_MS} ms timer.`,
     programs: both,
   },
   {

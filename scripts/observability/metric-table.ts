@@ -1,16 +1,19 @@
 /** Collects the exported metrics, for the manual and for the tests of dashboards and alerts. */
 import { Registry } from 'prom-client';
 import { createMetrics } from '../../crd-bridge/core/metrics.js';
+import { createPlacementMetrics } from '../../crd-bridge/placement/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
 import { createProgramMetrics } from '../../runtime/program-metrics.js';
 import type { ProgramName } from '../../runtime/program-metrics.js';
 import { createServerMetrics } from '../../components/terraform/server/metrics.js';
 import { PROCESS_METRICS, SDK_METRICS } from './foreign-metrics.js';
-import type { MetricRow } from './metric-row.js';
+import type { MetricRow, SystemMetricRow } from './metric-row.js';
 
 export interface MetricTable {
-  /** Drover's own metrics. */
+  /** The metrics of the bridge, the worker and the state server in a default installation. */
   own: MetricRow[];
+  placement: SystemMetricRow[];
+  migration: SystemMetricRow[];
   /** Metrics of the Temporal SDK in the worker. */
   sdk: MetricRow[];
   /** The Node.js and process metrics that dashboards and alerts use. */
@@ -24,6 +27,15 @@ interface Registered {
   type?: MetricRow['type'];
   labelNames: readonly string[];
 }
+
+/** The gateway registers this in its entry point, which cannot be imported. A test compares the row with that source. */
+const GATEWAY_EVENTS: SystemMetricRow = {
+  name: 'drover_gateway_events_total',
+  type: 'counter',
+  labels: ['fate'],
+  help: 'Number of events, by outcome.',
+  programs: ['gateway'],
+};
 
 /** Builds the table by registering each component's metrics. */
 export function metricTable(): MetricTable {
@@ -40,8 +52,13 @@ export function metricTable(): MetricTable {
   createPlanMetrics(bridge);
   const server = new Registry();
   createServerMetrics(server);
+  const placement = new Registry();
+  // The caches are only read during a scrape.
+  createPlacementMetrics(placement, {} as Parameters<typeof createPlacementMetrics>[1]);
   return {
     own: [...shared, ...rowsOf(bridge, ['bridge']), ...rowsOf(server, ['server'])],
+    placement: rowsOf(placement, ['bridge']),
+    migration: [GATEWAY_EVENTS],
     sdk: SDK_METRICS,
     process: PROCESS_METRICS,
   };
@@ -53,7 +70,7 @@ const registryOf = (program: ProgramName): Registry =>
 function rowsOf(registry: Registry, programs: readonly ProgramName[]): MetricRow[] {
   const metrics = registry.getMetricsAsArray() as unknown as Registered[];
   return metrics
-    .filter(({ name }) => name.startsWith('drover_'))
+    .filter(({ name }) => /^(drover|ramen)_/.test(name))
     .map((metric) => {
       const { name, help, labelNames } = metric;
       return { name, type: typeOf(metric), labels: labelNames, help, programs };

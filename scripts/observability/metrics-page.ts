@@ -1,4 +1,4 @@
-import type { MetricRow } from './metric-row.js';
+import type { SystemMetricRow } from './metric-row.js';
 import type { MetricTable } from './metric-table.js';
 
 export const METRICS_PAGE = 'docs/reference/metrics.md';
@@ -12,30 +12,37 @@ Each component serves \`/metrics\` in the Prometheus text format, on the same po
 alert rules and Grafana dashboards, and [Runbooks](../operate/runbooks.md) explains each alert.
 
 - Metric and label names are stable, so dashboards and alerts can rely on them.
-- No label contains an object's name, so the number of series does not grow with the number of plans and runs. Use Events, status and
-  logs to identify objects.
+- Except in the \`ramen_\` metrics, no label contains an object's name, so the number of series does not grow with the number of plans and
+  runs. Use Events, status and logs to identify objects.
 - Some bridge gauges describe the whole cluster, and every replica reports the same value. Their descriptions state this. Aggregate them
   with \`max\`, not \`sum\`. All other metrics describe one process.
 - Histograms link to traces if [exemplars](../operate/observability.md#exemplars) are enabled.
 `;
 
-export const metricsPage = ({ own, sdk, process }: MetricTable): string =>
+export const metricsPage = ({ own, placement, migration, sdk, process }: MetricTable): string =>
   [
     INTRODUCTION,
-    '## Drover\n',
+    '## Drover\n\nHub agents, the gateway and operators also export `drover_build_info`, `drover_ready`, `drover_memory_limit_bytes` and the `drover_api_` metrics.\n',
     table(own),
+    "## Placement\n\nThe bridge exports these if placement is enabled. The `ramen_` metrics have Ramen's names and labels, so that existing alerts keep working.\n",
+    table(placement),
+    '## Hub migration\n',
+    table(migration),
     '## Temporal SDK\n\nThe worker exports all SDK metrics. These are the most useful. A counter is absent until it is first incremented.\n',
     table(sdk),
     '## Process\n\nThese are the default Node.js and process metrics that the dashboards and alerts use.\n',
     table(process),
   ].join('\n');
 
-function table(rows: readonly MetricRow[]): string {
+function table(rows: readonly SystemMetricRow[]): string {
   const lines = rows.map(
     ({ name, type, labels, programs, help }) =>
       `| \`${name}\` | ${type} | ${labels.map((label) => `\`${label}\``).join(', ')} | ${programs.join(', ')} | ${help.replaceAll('|', '\\|')} |`,
   );
-  return ['| Metric | Type | Labels | Components | Description |', '| --- | --- | --- | --- | --- |', ...lines, ''].join(
-    '\n',
-  );
+  return [
+    '| Metric | Type | Labels | Components | Description |',
+    '| --- | --- | --- | --- | --- |',
+    ...lines,
+    '',
+  ].join('\n');
 }

@@ -1,8 +1,9 @@
-/** Metrics, dashboards, alert rules and runbooks fit together. */
+/** Checks that metrics, dashboards, alert rules and runbooks are consistent. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { anchorsOf } from '../rules/citations.js';
+import { repositoryFiles } from '../rules/files.js';
 import { dashboardFile } from './dashboard.js';
 import type { Panel } from './dashboard.js';
 import { ALERTS, DASHBOARDS } from './files.js';
@@ -10,6 +11,7 @@ import { groupingsIn, metricsIn } from './metrics-in.js';
 import { seriesOf } from './metric-row.js';
 import type { MetricRow } from './metric-row.js';
 import { metricTable } from './metric-table.js';
+import { metricsPage } from './metrics-page.js';
 
 interface Rule {
   alert: string;
@@ -30,24 +32,46 @@ const expressions = [
   ...panels.flatMap(({ title, queries }) => queries.map(({ expr }) => [title, expr] as const)),
   ...alerts.map(({ alert, expr }) => [alert, expr] as const),
 ];
-/** Labels that scraping adds, and that of buckets. */
+/** The labels that Prometheus adds when it scrapes, and the histogram bucket label. */
 const SCRAPED = ['job', 'instance', 'le'];
 
 describe('metrics', () => {
-  it('are there: dozens, each once and with a help', () => {
+  it('are all on the reference page', () => {
+    const page = metricsPage(table);
+    const defined = repositoryFiles('.')
+      .filter((path) => path.endsWith('.ts') && !/^(test|scripts)\/|\.test\.ts$/.test(path))
+      .map(read)
+      .filter(
+        (source) => source.includes("from 'prom-client'") || /\b(readGauge|createHistogram)\(/.test(source),
+      )
+      .flatMap((source) => [...source.matchAll(/'((?:drover|ramen)_[a-z0-9_]+)'/g)].map(([, name]) => name));
+    expect(defined.length).toBeGreaterThan(50);
+    expect(defined.filter((name) => !page.includes(`| \`${name}\` |`))).toEqual([]);
+  });
+
+  it('of the gateway are documented as it registers them', () => {
+    const source = read('components/migration/gateway/main.ts');
+    for (const { name, help, labels } of table.migration)
+      for (const text of [name, help, ...labels]) expect(source).toContain(`'${text}'`);
+  });
+
+  it('have unique names and a help text', () => {
     expect(table.own.length).toBeGreaterThan(35);
     expect(new Set(rows.map(({ name }) => name)).size).toBe(rows.length);
     for (const { name, help } of rows) expect(help, name).toMatch(/^[A-Z].*\.$/s);
   });
 
-  it.each(table.own.map((row) => [row.name, row] as const))('%s is named by the convention', (name, row) => {
-    expect(name).toMatch(/^drover_[a-z0-9_]+$/);
-    expect(name.endsWith('_total')).toBe(row.type === 'counter');
-    if (row.type === 'histogram') expect(name).toMatch(/_seconds$/);
-    expect(name).not.toMatch(/_(ms|milliseconds|minutes|kb|megabytes|percent)(_|$)/);
-  });
+  it.each(table.own.map((row) => [row.name, row] as const))(
+    '%s follows the naming convention',
+    (name, row) => {
+      expect(name).toMatch(/^drover_[a-z0-9_]+$/);
+      expect(name.endsWith('_total')).toBe(row.type === 'counter');
+      if (row.type === 'histogram') expect(name).toMatch(/_seconds$/);
+      expect(name).not.toMatch(/_(ms|milliseconds|minutes|kb|megabytes|percent)(_|$)/);
+    },
+  );
 
-  it('name no objects', () => {
+  it('have no labels that identify objects', () => {
     const bounded = new Set([
       ...[
         'program',
@@ -71,8 +95,8 @@ describe('metrics', () => {
   });
 });
 
-describe('what is built on metrics', () => {
-  it.each(expressions)('%s reads what there is, by labels that it has', (_, expression) => {
+describe('dashboard and alert expressions', () => {
+  it.each(expressions)('%s uses only existing series and labels', (_, expression) => {
     const read = metricsIn(expression);
     expect(read.length).toBeGreaterThan(0);
     const known = new Set(SCRAPED);
@@ -88,7 +112,7 @@ describe('what is built on metrics', () => {
     expect(groupingsIn(expression).filter((label) => !known.has(label))).toEqual([]);
   });
 
-  it('leaves no metric of Drover unused', () => {
+  it('use every metric of the default installation', () => {
     const used = new Set(expressions.flatMap(([, expr]) => metricsIn(expr).map(({ series }) => series)));
     const unused = table.own.filter((row) => !seriesOf(row).some((series) => used.has(series)));
     expect(unused.map(({ name }) => name)).toEqual([]);
@@ -97,7 +121,7 @@ describe('what is built on metrics', () => {
 
 describe('dashboards', () => {
   it.each(DASHBOARDS.map((dashboard) => [dashboard.title, dashboard] as const))(
-    '%s works with any data source, anywhere',
+    '%s works with any data source and contains no addresses',
     (_, dashboard) => {
       const text = dashboardFile(dashboard);
       expect(text).not.toMatch(/https?:|localhost|\d+\.\d+\.\d+\.\d+/);
@@ -119,7 +143,7 @@ describe('dashboards', () => {
     },
   );
 
-  it('say of every panel what it tells', () => {
+  it('describe every panel', () => {
     for (const { title, description } of panels) expect(description.length, title).toBeGreaterThan(10);
   });
 });
@@ -128,7 +152,7 @@ describe('alerts', () => {
   const runbooks = read('docs/operate/runbooks.md');
 
   it.each(alerts.map((rule) => [rule.alert, rule] as const))(
-    '%s says how bad it is, what it means and what to do',
+    '%s has a severity, a description and a runbook',
     (alert, { for: after, labels, annotations }) => {
       expect(after).toMatch(/^\d+[mh]$/);
       expect(['critical', 'warning']).toContain(labels.severity);
@@ -139,13 +163,13 @@ describe('alerts', () => {
     },
   );
 
-  it('have a section each, and there are no others', () => {
+  it('match the runbook sections one to one', () => {
     const sections = [...runbooks.matchAll(/^## (\w+)$/gm)].map(([, title]) => title);
     expect(sections).toEqual(expect.arrayContaining(alerts.map(({ alert }) => alert)));
     expect(sections).toHaveLength(alerts.length);
   });
 
-  it('have a test each in which they fire', () => {
+  it('each fire in a test', () => {
     const { tests } = parse(read('test/observability/alerts.test.yaml')) as {
       tests: { alert_rule_test: { alertname: string; exp_alerts?: object[] }[] }[];
     };
@@ -160,8 +184,8 @@ describe('alerts', () => {
   });
 });
 
-describe('the series that an expression reads', () => {
-  it('are found with the labels of their selectors', () => {
+describe('PromQL parsing', () => {
+  it('finds series, selector labels and grouping labels', () => {
     expect(
       metricsIn(
         'sum by (le) (rate(drover_a_seconds_bucket{x="1", y!~"z"}[5m])) / temporal_b_total > process_c',

@@ -14,7 +14,7 @@ it('a released chart differs from the source only in its image repository', () =
   expect(released.replace('ghcr.io/example/drover', 'drover')).toBe(source);
 });
 
-it('refuses a repository with a tag, a digest or capital letters', () => {
+it('rejects a repository with a tag, a digest or uppercase letters', () => {
   for (const name of ['drover', 'ghcr.io/example/drover', 'localhost:5000/drover'])
     expect(validateRepository(name)).toBeUndefined();
   for (const name of ['', 'drover:1', 'ghcr.io/Example/drover', 'ghcr.io/example/drover@sha256:00'])
@@ -30,11 +30,11 @@ it('the workflow gives the chart the repository that it pushes to, and tags the 
 
 it.each([
   'docs/operate/install.md',
-  'docs/operate/operating.md',
+  'docs/operate/install-manifests.md',
   'docs/dev/releasing.md',
   'deploy/docker-bake.hcl',
   'deploy/terraform/Dockerfile',
-])('%s names images and release files by the version of the package', (path) => {
+])('%s uses the package version in image tags and release file names', (path) => {
   const named = [...read(path).matchAll(/(?:drover(?:-terraform)?[:-]|VERSION=)(v?\d+\.\d+\.\d+)/g)];
   expect([...new Set(named.map(([, tag]) => tag))]).toEqual([version]);
 });

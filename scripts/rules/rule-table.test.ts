@@ -7,7 +7,7 @@ import { readRules, rulesOf, threatsOf } from './rules.js';
 import type { Rule } from './rules.js';
 import { testTitles } from './titles.js';
 
-// Numbers far beyond the real ones: the check of citations reads this file too.
+// IDs are computed and far above the real ones, because the citation check also scans this file.
 const id = (number: number): string => `D${900 + number}`;
 const rule = (number: number, rest: Partial<Rule> = {}): Rule => ({
   id: id(number),
@@ -18,22 +18,25 @@ const rule = (number: number, rest: Partial<Rule> = {}): Rule => ({
 });
 
 describe('this repository', () => {
-  it('has a test for every rule, and a rule for every id in a title', { timeout: 60_000 }, () => {
+  it('has a test for every rule, and a rule for every ID in a test title', { timeout: 60_000 }, () => {
     expect(ruleFaults(readRules('.'), testTitles('.'))).toEqual([]);
   });
 
-  it('has lost no rule', () => {
+  it('still has all known rules', () => {
     const ids = readRules('.').map((one) => one.id);
     const count = (pattern: RegExp): number => ids.filter((one) => pattern.test(one)).length;
     expect(count(/^S\d/)).toBeGreaterThanOrEqual(188);
     expect(count(/^SEC\d/)).toBeGreaterThanOrEqual(17);
     expect(count(/^T\d/)).toBeGreaterThanOrEqual(39);
     expect(count(/^P\d+\./)).toBeGreaterThanOrEqual(13);
+    expect(count(/^M\d/)).toBeGreaterThanOrEqual(13);
+    expect(count(/^F\d/)).toBeGreaterThanOrEqual(11);
+    expect(ids.length).toBeGreaterThanOrEqual(544);
     expect([count(/^P\d+$/), count(/^E\d/), count(/^D\d/)]).toEqual([16, 30, 12]);
   });
 });
 
-it('reads rules with the headings above them, what keeps them, and why they have no test', () => {
+it('parses rules with their headings, covering rules and Untestable reasons', () => {
   const page = [
     '# Title',
     '## 1. First',
@@ -54,13 +57,13 @@ it('reads rules with the headings above them, what keeps them, and why they have
   ]);
 });
 
-it('reads threats from the rows of their table', () => {
+it('parses threats from table rows', () => {
   expect(
     threatsOf('| #  | Threat |\n| -- | --- |\n| 5  | A way in | closed | [x](y) |').map(({ name }) => name),
   ).toEqual(['A way in']);
 });
 
-it('finds tests by where they stand, and none that is left out', async () => {
+it('lists test titles with their describe blocks, and ignores skipped tests', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'drover-titles-'));
   try {
     await writeFile(
@@ -88,7 +91,7 @@ it('finds tests by where they stand, and none that is left out', async () => {
   }
 });
 
-it('refuses ids that no page has, rules without a test, and reasons that are none', () => {
+it('rejects unknown IDs, duplicate or untested rules, and empty reasons', () => {
   const rules = [
     rule(1),
     rule(2),
@@ -104,16 +107,16 @@ it('refuses ids that no page has, rules without a test, and reasons that are non
   ]);
   expect(ruleFaults(rules, titles)).toEqual([
     `a.test.ts > [${id(7)}] around > holds: there is no rule ${id(7)}`,
-    `${id(1)}: stands twice`,
-    `${id(2)}: no title of a test has it, and the page does not say why it cannot be tested`,
-    `${id(3)}: " " is no reason; say what is missing and why`,
-    `${id(4)}: has a test, and the page says that it can have none`,
+    `${id(1)}: is defined twice`,
+    `${id(2)}: no test title contains this ID; add a test or mark the rule Untestable`,
+    `${id(3)}: " " is too short; explain why the rule cannot be tested`,
+    `${id(4)}: is marked Untestable but has a test`,
     `${id(5)}: there is no rule ${id(6)}`,
   ]);
-  expect(() => ruleTable(rules, titles)).toThrow(/D902: no title of a test has it/);
+  expect(() => ruleTable(rules, titles)).toThrow(/D902: no test title contains this ID/);
 });
 
-it('tells which tests show a rule, on which servers, and what has none', () => {
+it('renders the tests and servers of each rule, and marks rules without tests', () => {
   const text = ruleTable(
     [
       rule(1, { name: 'On servers' }),
@@ -124,7 +127,7 @@ it('tells which tests show a rule, on which servers, and what has none', () => {
     new Set([`test/e2e/x.test.ts > does | it [${id(1)}] [F2]`, `api/x.test.ts > [${id(2)}] it > does [x]`]),
   );
   expect(text).toContain(
-    '4 rules: 2 are shown by tests of their own, 1 of these on real servers; 1 are kept by other',
+    '4 rules: 2 have their own tests, 1 of them on real servers; 1 are covered by other',
   );
   expect(text).toContain(`**1 cannot be tested**: ${id(3)}.`);
   expect(text).toContain(
@@ -133,5 +136,5 @@ it('tells which tests show a rule, on which servers, and what has none', () => {
   expect(text).toContain(`| ${id(2)} | Without | [it › does \\[x\\]](../../api/x.test.ts) | no server |`);
   expect(text).toContain(`| ${id(3)} | Open | **cannot be tested**: needs two moons |  |`);
   expect(text).toContain(`\n\n## 2. Others\n\n| Rule |`);
-  expect(text).toContain(`| ${id(4)} | Kept | by ${id(1)} |  |`);
+  expect(text).toContain(`| ${id(4)} | Kept | covered by ${id(1)} |  |`);
 });

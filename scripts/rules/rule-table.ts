@@ -16,7 +16,6 @@ const SERVERS: Record<string, string> = {
   'test/clusternet/': 'API servers of parent and children',
   'test/contract/': 'API server, Temporal',
   'test/e2e/': 'API server, Temporal',
-  'test/field/': 'API server, Temporal',
   'test/local/': 'API server, Temporal',
   'test/observability/': 'API server, Temporal',
   'test/security/canary': 'API server, Temporal',
@@ -81,7 +80,8 @@ function faultsOf(rule: Rule, known: ReadonlySet<string>, isTested: boolean): st
  */
 export function ruleTable(rules: readonly Rule[], titles: ReadonlySet<string>): string {
   const faults = ruleFaults(rules, titles);
-  if (faults.length > 0) throw new Error(`the contract rules and the test titles do not match:\n  ${faults.join('\n  ')}`);
+  if (faults.length > 0)
+    throw new Error(`the contract rules and the test titles do not match:\n  ${faults.join('\n  ')}`);
   const tests = testsByRule(titles);
   const testsOf = ({ id }: Rule): string[] => tests.get(id) ?? [];
   const shown = rules.filter((rule) => testsOf(rule).length > 0);

@@ -1,16 +1,9 @@
 /** Parses the rules in the contract pages and the threat model. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Where the rules are written, relative to the repository. */
-export const RULE_PAGES = {
-  semantics: 'docs/dev/contracts/plans.md',
-  security: 'docs/operate/security.md',
-  taskFlow: 'docs/dev/contracts/task-flow.md',
-  terraform: 'docs/dev/contracts/terraform.md',
-  placement: 'docs/dev/contracts/placement.md',
-  migration: 'docs/dev/contracts/hub-migration.md',
-} as const;
+const CONTRACTS = 'docs/dev/contracts';
+export const THREAT_MODEL_PAGE = 'docs/dev/threat-model.md';
 
 export interface Rule {
   /** For example `S3.4`. IDs are never reused. */
@@ -27,26 +20,23 @@ export interface Rule {
 /** Reads all rules in page order. */
 export function readRules(root: string): Rule[] {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+  const readContract = (system: string): Rule[] =>
+    readdirSync(join(root, CONTRACTS, system))
+      .filter((name) => name.endsWith('.md'))
+      .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+      .flatMap((name) => rulesOf(read(join(CONTRACTS, system, name))));
   return [
-    ...rulesOf(read(RULE_PAGES.semantics)),
-    ...threatsOf(read(RULE_PAGES.security)),
-    ...under('Task flows', rulesOf(read(RULE_PAGES.taskFlow))),
-    ...under('Terraform', rulesOf(read(RULE_PAGES.terraform))),
-    ...under('Placement', rulesOf(read(RULE_PAGES.placement))),
-    ...under('Migration', rulesOf(read(RULE_PAGES.migration))),
+    ...readContract('plans'),
+    ...threatsOf(read(THREAT_MODEL_PAGE)),
+    ...under('Task flows', readContract('task-flow')),
+    ...under('Terraform', readContract('terraform')),
+    ...under('Placement', readContract('placement')),
+    ...under('Migration', readContract('hub-migration')),
   ];
 }
 
 const under = (system: string, rules: readonly Rule[]): Rule[] =>
   rules.map((rule) => ({ ...rule, section: `${system}: ${rule.section}` }));
-
-/** Ids that pages say are not built yet: code may name what it waits for. */
-export function comingRules(root: string): string[] {
-  return [RULE_PAGES.terraform, RULE_PAGES.placement].flatMap((path) => {
-    const page = readFileSync(join(root, path), 'utf8');
-    return idsIn(/^Not built yet[^]*?$(?=\n\n)/m.exec(page)?.[0] ?? '');
-  });
-}
 
 /**
  * Parses rules of the form `- **S3.4 Name.** Text`. The text may end with the rules that cover this one (`→ S1.2,

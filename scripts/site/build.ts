@@ -23,7 +23,9 @@ const INDEX_SCRIPT = 'search-index.js';
  */
 export async function buildSite(to: string): Promise<{ pages: number; sections: number }> {
   if (existsSync(to) && readdirSync(to).length > 0 && !existsSync(join(to, INDEX_SCRIPT)))
-    throw new Error(`${to} is not empty and does not contain a built site; choose another folder or remove it`);
+    throw new Error(
+      `${to} is not empty and does not contain a built site; choose another folder or remove it`,
+    );
   const places = findPlaces('.');
   const index = readFileSync(INDEX_PAGE, 'utf8');
   const lost = unlisted(index, pagesBelow('.', 'docs'));

@@ -15,24 +15,34 @@ const page = (main: string, head = ''): string =>
 describe('the index of the manual', () => {
   const text = readFileSync(INDEX_PAGE, 'utf8');
 
-  it('lists every page, for seven kinds of readers', () => {
+  it('lists every page, grouped by task', () => {
     expect(unlisted(text, pagesBelow('.', 'docs'))).toEqual([]);
     expect(readIndex(text).map(({ title }) => title)).toEqual([
-      ...['First hour', 'Writing plans', 'Operating', 'Writing operators', 'Securing', 'Migrating', 'Inside'],
+      'Get started',
+      'DR plans',
+      'Install and operate',
+      'Security',
+      'Terraform runs',
+      'Placement',
+      'Hub migration',
+      'Operator kit',
+      'Reference',
+      'Development',
+      'Contracts',
     ]);
   });
 
-  it('misses a page that nothing leads to', () => {
+  it('reports a page that is not listed', () => {
     const at = (name: string): string => `docs/${name}`;
     const pages = ['a.md', 'b.md', 'adr/1.md'].map(at);
     expect(unlisted('# Index\n\n[a](a.md)\n[all](adr)\n', pages)).toEqual([at('b.md')]);
   });
 });
 
-describe('places of the site', () => {
+describe('site entries', () => {
   const places = findPlaces('.');
 
-  it('has pages, what they lead to, and folders with their files', () => {
+  it('include pages, the files they link to, and the contents of linked folders', () => {
     expect(places.get('README.md')).toMatchObject({ kind: 'page', output: 'index.html' });
     expect(places.get('docs/start/cli.md')).toMatchObject({ kind: 'page', output: 'docs/start/cli.html' });
     expect(places.get('deploy/rbac/users.yaml')).toMatchObject({ output: 'deploy/rbac/users.yaml.html' });
@@ -43,7 +53,7 @@ describe('places of the site', () => {
     expect(titleOf('<!-- a -->\n\n# What `drover` [does](x.md)\n')).toBe('What drover does');
   });
 
-  it('are led to from each page by relative links with their anchors', () => {
+  it('are linked with relative paths that keep their anchors', () => {
     const at = { source: 'docs/zh/README.md', output: 'docs/zh/index.html' };
     expect(siteLink(at, '../start/cli.md#output-and-exit-codes', places)).toBe(
       '../start/cli.html#output-and-exit-codes',
@@ -55,8 +65,8 @@ describe('places of the site', () => {
   });
 });
 
-describe('faultsOf', () => {
-  it('tells of links and anchors that lead nowhere, and of what would be loaded from elsewhere', () => {
+describe('link check', () => {
+  it('reports broken links, broken anchors and external resources', () => {
     const files = new Map([
       [
         'index.html',
@@ -90,7 +100,7 @@ describe('search', () => {
   );
   const sections = sectionsOf('docs/a.html', html);
 
-  it('takes a page apart at its headings', () => {
+  it('splits a page at its headings', () => {
     expect(sections.map(({ id, heading, text }) => [id, heading, text])).toEqual([
       ['docs/a.html#runs', 'How runs end', 'A run is reverted & gone.'],
       ['docs/a.html#names', 'DROVER_MAX_WAITS', 'one two'],
@@ -99,14 +109,14 @@ describe('search', () => {
     expect(sections.every(({ title }) => title === 'How runs end')).toBe(true);
   });
 
-  it('finds words, their beginnings, names with underscores, and Chinese', () => {
+  it('finds words, prefixes, names with underscores, and Chinese', () => {
     const options = readSearchOptions('scripts/site/theme/search-options.js');
     const script = searchIndex(sections, options);
     const index = MiniSearch.loadJSON<Section>(
       script.slice(script.indexOf('{'), script.lastIndexOf('}') + 1),
       options,
     );
-    const found = (question: string) => index.search(question).map(({ id }) => (id as string).split('#')[1]);
+    const found = (query: string) => index.search(query).map(({ id }) => (id as string).split('#')[1]);
     expect(found('reverted gone')).toEqual(['runs']);
     expect(found('rever')).toEqual(['runs']);
     expect(found('drover_max_waits')).toEqual(['names']);

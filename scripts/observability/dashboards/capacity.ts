@@ -12,7 +12,8 @@ export const CAPACITY: Dashboard = {
       panels: [
         {
           title: 'CPU',
-          description: 'CPU cores used by each process. A bridge or worker can use little more than one core.',
+          description:
+            'CPU cores used by each process. A bridge or worker can use little more than one core.',
           unit: 'cores',
           queries: [
             {
@@ -35,8 +36,7 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'Event loop lag',
-          description:
-            'p99 timer delay. Above 100 ms, the process is overloaded.',
+          description: 'p99 timer delay. Above 100 ms, the process is overloaded.',
           unit: 's',
           queries: [
             {
@@ -47,7 +47,8 @@ export const CAPACITY: Dashboard = {
         },
         {
           title: 'Uptime',
-          description: 'If the uptime keeps resetting, the process is being killed or is crashing. Check its log.',
+          description:
+            'If the uptime keeps resetting, the process is being killed or is crashing. Check its log.',
           unit: 's',
           queries: [
             {
@@ -132,7 +133,8 @@ export const CAPACITY: Dashboard = {
         {
           title: 'Workflow task failures',
           none: 'No failures',
-          description: 'Any failure indicates a bug, or code that cannot replay a run. See "Upgrading" in the Drover manual.',
+          description:
+            'Any failure indicates a bug, or code that cannot replay a run. See "Upgrading" in the Drover manual.',
           unit: 'cps',
           queries: [
             rates('temporal_workflow_task_execution_failed_total', ['workflow_type', 'failure_reason']),
@@ -158,7 +160,7 @@ export const CAPACITY: Dashboard = {
         {
           title: 'Reconcile errors',
           none: 'No failures',
-          description: 'By kind. Each is retried, and the object\'s status reports the cause.',
+          description: "By kind. Each is retried, and the object's status reports the cause.",
           unit: 'cps',
           queries: [rates('drover_bridge_reconcile_errors_total', ['kind'])],
         },
@@ -247,7 +249,8 @@ export const CAPACITY: Dashboard = {
         {
           title: 'Request duration',
           none: 'No requests',
-          description: 'p99 time to the end of the response. Long polls for an operation take up to a minute.',
+          description:
+            'p99 time to the end of the response. Long polls for an operation take up to a minute.',
           unit: 's',
           queries: quantiles('drover_server_request_seconds', { by: ['operation'], of: [0.99] }),
         },

@@ -59,7 +59,7 @@ export const OVERVIEW: Dashboard = {
         {
           title: 'Webhook certificate',
           description:
-            'Time until the admission webhook\'s serving certificate expires. Empty if the webhook is disabled.',
+            "Time until the admission webhook's serving certificate expires. Empty if the webhook is disabled.",
           kind: 'number',
           unit: 's',
           alarm: { at: 7 * 86_400, below: true },

@@ -39,7 +39,8 @@ export const RUNS: Dashboard = {
       panels: [
         {
           title: 'Running actions',
-          description: 'By type. Wait actions wait for an object, Approval actions for a user, and Plan actions for another run.',
+          description:
+            'By type. Wait actions wait for an object, Approval actions for a user, and Plan actions for another run.',
           unit: 'short',
           stacked: true,
           queries: [whole('drover_bridge_actions_running', ['type'])],
@@ -69,13 +70,13 @@ export const RUNS: Dashboard = {
           title: 'Unexpected errors',
           none: 'No errors',
           description:
-            'Attempts that failed with an error in the worker, by activity type. Failures caused by an action\'s target are not counted.',
+            "Attempts that failed with an error in the worker, by activity type. Failures caused by an action's target are not counted.",
           unit: 'cps',
           queries: [rates('temporal_activity_execution_failed_total', ['activity_type'])],
         },
         {
           title: 'Kubernetes API requests',
-          description: 'The workers\' ten most frequent requests, by verb and resource.',
+          description: "The workers' ten most frequent requests, by verb and resource.",
           unit: 'reqps',
           queries: [
             {

@@ -1,4 +1,4 @@
-/** A folder in which a reader follows a page: the repository as it is after `npm ci`, and commands as the page writes them. */
+/** A working directory for running a page's commands. It mirrors the repository after `npm ci`. */
 import { spawn } from 'node:child_process';
 import {
   closeSync,
@@ -13,28 +13,28 @@ import { delimiter, join, resolve } from 'node:path';
 import type { Step, Walk } from '../../../scripts/manual/blocks.js';
 import { shellBlocks, yamlBlocks } from '../../../scripts/manual/blocks.js';
 
-/** Of one block. */
+/** The timeout of one shell block. */
 const LIMIT_MS = 8 * 60_000;
-/** What is made by use and not a part of the repository. */
+/** Local state and build output that is not linked into the working directory. */
 const NOT_LINKED = new Set(['.git', '.drover', '.drover-demo', 'site']);
 
-/** Where things are on this machine. */
+/** The paths of the tools that the pages use. */
 export interface Machine {
   kubectl: string;
   temporal: string;
   helm: string;
-  /** Kubeconfig of a cluster of the reader's own. */
+  /** The kubeconfig of a separate cluster without Drover. */
   ownCluster: string;
 }
 
 export interface Folder {
-  /** Runs a block; resolves to what it wrote. @throws Error with all of that when it fails */
+  /** Runs a block and returns its output. @throws Error with the output if the block fails */
   run(text: string, step: Step): Promise<string>;
-  /** Ends what blocks have left running. */
+  /** Stops the processes that the blocks left running. */
   close(): Promise<void>;
 }
 
-/** Makes the folder, with the files that a page tells to write. */
+/** Creates the working directory and the files that the page asks the reader to create. */
 export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
   mkdirSync(path, { recursive: true });
   for (const name of readdirSync('.'))
@@ -44,7 +44,7 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
     writeFileSync(join(path, name), yamlBlocks(page)[at] ?? '');
   const programs = join(path, '.programs');
   mkdirSync(programs);
-  for (const [name, text] of Object.entries(stands(machine)))
+  for (const [name, text] of Object.entries(buildWrappers(machine)))
     writeFileSync(join(programs, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   const env = {
     ...process.env,
@@ -53,7 +53,7 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
     HELM_CACHE_HOME: join(path, '.helm'),
     HELM_CONFIG_HOME: join(path, '.helm'),
     HELM_DATA_HOME: join(path, '.helm'),
-    // Whoever runs these tests may have set them.
+    // These may be set in the environment of the test run.
     TEMPORAL_ADDRESS: undefined,
     DROVER_TEST_DATA_DIR: undefined,
   };
@@ -67,7 +67,7 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
       cwd: path,
       env: { ...env, KUBECONFIG: step.ownCluster ? machine.ownCluster : join(path, '.drover/kubeconfig') },
       stdio: ['ignore', output, output],
-      // What it leaves in the background is ended with its group.
+      // A separate process group lets close() stop background processes.
       detached: true,
     });
     closeSync(output);
@@ -80,7 +80,7 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
     clearTimeout(timer);
     const text = readFileSync(file, 'utf8');
     if (code !== 0)
-      throw new Error(`${walk.page}: ended with ${code}:\n${script}\n---\n${text.slice(-6000)}`);
+      throw new Error(`${walk.page}: exited with ${code}:\n${script}\n---\n${text.slice(-6000)}`);
     return text;
   };
 
@@ -92,7 +92,7 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
         return whole.replaceAll(from, to);
       }, text);
       const output = await sh(script, step);
-      // A reader has one shell for a page.
+      // A reader uses one shell for the whole page, so exports carry over.
       exported.push(...script.split('\n').filter((line) => line.startsWith('export ')));
       return output;
     },
@@ -102,28 +102,28 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
         try {
           process.kill(-group, 'SIGTERM');
         } catch {
-          // Nothing was left.
+          // The process group has already exited.
         }
       }
     },
   };
 }
 
-/** Blocks of a page that are run, with their steps. */
+/** Pairs a page's runnable blocks with their steps. */
 export const stepsOf = (walk: Walk): { text: string; step: Step }[] =>
   shellBlocks(walk.page, readFileSync(walk.page, 'utf8'))
     .filter(({ reason }) => reason === undefined)
     .map(({ text }, at) => ({ text, step: walk.steps[at] ?? { begins: '' } }));
 
-/** Programs as the page calls them. Questions are answered with yes; nothing else is different. */
-function stands({ kubectl, temporal, helm }: Machine): Record<string, string> {
+/** Wrapper scripts for the commands that pages call. They confirm prompts and otherwise behave like the real tools. */
+function buildWrappers({ kubectl, temporal, helm }: Machine): Record<string, string> {
   const real = (name: string): string =>
     `PATH=$(printf %s "$PATH" | tr ${delimiter} '\\n' | grep -v /.programs$ | paste -sd ${delimiter} -) exec ${name} "$@"`;
   return {
     drover: `case "$1" in up|run|revert|cancel|approve|check|uninstall) set -- "$@" --yes ;; esac
 exec '${process.execPath}' '${resolve('bin/drover.js')}' "$@"`,
     npx: `if [ "$1" = drover ]; then shift; exec drover "$@"; fi\n${real('npx')}`,
-    // The folder has what it would install.
+    // node_modules is already linked, so `npm ci` is skipped.
     npm: `if [ "$1" = ci ]; then exit 0; fi\n${real('npm')}`,
     kubectl: `exec '${kubectl}' "$@"`,
     helm: `exec '${helm}' "$@"`,

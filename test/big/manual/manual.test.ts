@@ -1,4 +1,4 @@
-/** Somebody follows the pages of the manual, command by command, on a machine of his own. Every night. */
+/** Runs the commands on each page of the manual in order, as a reader would. Runs nightly. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true, force: true }));
 
-/** A cluster without Drover: Kubernetes alone. */
+/** Starts a Kubernetes cluster without Drover and returns the path of its kubeconfig. */
 async function ownCluster(dataDir: string): Promise<string> {
   await up({ dataDir, ephemeral: true, temporal: servers.temporal, webhook: false, progress });
   return dataPaths(dataDir).kubeconfig;

@@ -1,10 +1,10 @@
-/** How each block of commands on the pages is run. `scripts/manual/blocks.test.ts` holds this against the pages. */
+/** Defines how each shell block in the manual is run. `scripts/manual/blocks.test.ts` checks that this matches the pages. */
 import type { Step, Walk } from '../../../scripts/manual/blocks.js';
 
 const CHART_TEST = 'test/big/chart/installation.test.ts';
 const byChart = (begins: string): Step => ({ begins, by: CHART_TEST });
 
-/** A plan of one action that waits, in namespace `shop`. */
+/** A script that creates a plan with one waiting action in namespace `shop`. */
 const waiting = (action: string, name = 'waiting'): string => `kubectl apply -f - <<'END'
 apiVersion: v1
 kind: Namespace
@@ -23,15 +23,15 @@ END
 kubectl -n shop wait --for=condition=Ready drplan/${name} --timeout 60s
 `;
 const HOUR = 'type: Wait, wait: { duration: 1h }';
-/** It is still there after a first request to cancel. */
-const STUBBORN = `${HOUR}, interruptible: false`;
-const QUESTION =
+/** An action that keeps running after the first cancel request. */
+const UNINTERRUPTIBLE = `${HOUR}, interruptible: false`;
+const APPROVAL =
   "type: Approval, approval: { message: 'Go?', excludeRequester: false, approvers: { groups: ['system:masters'] } }";
-const whenItRuns = (name: string): string =>
+const waitUntilRunning = (name: string): string =>
   `until kubectl -n shop get drpx ${name} -o jsonpath='{.status.phase}' | grep -q Running; do sleep 0.2; done\n`;
 
 const SHOP = 'examples/switchover/00-setup.yaml -f examples/switchover/10-workflows.yaml';
-/** The web shop with its traffic manager, so that it can be moved. */
+/** A script that sets up the switchover example, including its traffic manager. */
 const MOVABLE_SHOP = `drover up
 node dist/programs/traffic-manager.js &
 kubectl apply -f ${SHOP} -f examples/switchover/20-plan.yaml
@@ -40,6 +40,10 @@ kubectl -n shop wait --for=condition=Ready drplan/shop-switchover --timeout 60s
 const PLANS = `mkdir plans
 cp examples/switchover/10-workflows.yaml examples/switchover/20-plan.yaml plans
 cp examples/minimal/plan.yaml plan.yaml
+`;
+const INSTALL_MANIFESTS = `kubectl apply -f deploy/crds
+kubectl wait --for=condition=Established -f deploy/crds
+kubectl apply -f deploy/rbac/bridge.yaml -f deploy/rbac/worker.yaml -f deploy/rbac/users.yaml
 `;
 
 const firstHour = (page: string): Walk => ({
@@ -66,7 +70,7 @@ const firstHour = (page: string): Walk => ({
 
 const example = (name: string, ...steps: Step[]): Walk => ({ page: `examples/${name}/README.md`, steps });
 const UP: Step = { begins: 'drover up' };
-/** How the README begins, in both languages. */
+/** The first steps of the English and Chinese READMEs. */
 const FIRST_RUN: Step[] = [
   { begins: 'drover demo', shows: [/Demo succeeded/] },
   { ...UP, shows: [/hello-1 created/, /Succeeded/] },
@@ -100,7 +104,7 @@ export const WALKS: readonly Walk[] = [
       ...FIRST_RUN,
       {
         begins: 'export TEMPORAL_ADDRESS=',
-        before: `${waiting(STUBBORN)}drover run waiting -n shop --name move\n${whenItRuns('move')}`,
+        before: `${waiting(UNINTERRUPTIBLE)}drover run waiting -n shop --name move\n${waitUntilRunning('move')}`,
         with: { 'drpx NAME': 'drpx move -n shop' },
         shows: [/Signal workflow succeeded/i],
       },
@@ -112,7 +116,7 @@ export const WALKS: readonly Walk[] = [
       {
         begins: 'drover approve EXECUTION',
         before: `drover up
-${['first', 'second'].map((name) => `${waiting(QUESTION, name)}drover run ${name} -n shop --name ${name}\n`).join('')}
+${['first', 'second'].map((name) => `${waiting(APPROVAL, name)}drover run ${name} -n shop --name ${name}\n`).join('')}
 for name in first second; do
   until drover describe execution/$name -n shop | grep -q 'Go?'; do sleep 0.2; done
 done
@@ -147,7 +151,7 @@ done
         with: {
           'drover cancel drill': `until kubectl -n shop get drpx drill -o jsonpath='{.status.stageStatuses[0].workflowExecutions[0].actionStatuses[0].phase}' | grep -q Succeeded; do sleep 0.2; done
 drover cancel drill`,
-          'drover watch drill -n shop                  # ends with 2: it was cancelled':
+          'drover watch drill -n shop                  # exits with 2 (Cancelled)':
             'drover watch drill -n shop || test $? -eq 2',
         },
         shows: [/Cancelled/],
@@ -203,7 +207,7 @@ cp client.crt ca.crt
       {
         begins: 'helm install drover deploy/chart',
         before: 'kubectl create namespace shop',
-        // What the base has set is not what the values say.
+        // The Kustomize base set fields that differ from the chart's values.
         with: { '--take-ownership': '--take-ownership --force-conflicts' },
         ownCluster: true,
       },
@@ -239,7 +243,7 @@ done
       {
         begins: 'kubectl apply -f deploy/crds',
         with: {
-          'git diff --no-index plans converted                       # read it':
+          'git diff --no-index plans converted                       # review the changes':
             'git diff --no-index plans converted || test $? -eq 1',
         },
         ownCluster: true,
@@ -277,19 +281,27 @@ drover watch shop-install -n shop-modes
     ],
   },
   {
-    page: 'docs/operate/operating.md',
+    page: 'docs/operate/install-manifests.md',
+    steps: [{ begins: 'kubectl apply -f deploy/crds', ownCluster: true }],
+  },
+  {
+    page: 'docs/operate/seal-keys.md',
     steps: [
-      { begins: 'kubectl apply -f deploy/crds', ownCluster: true },
       {
         begins: 'kubectl -n drover-system patch secret drover-seal',
-        before:
-          'kubectl -n drover-system create secret generic drover-seal --from-literal=20261129T101500Z="$(openssl rand -base64 32)"',
+        before: `${INSTALL_MANIFESTS}kubectl -n drover-system create secret generic drover-seal --from-literal=20261129T101500Z="$(openssl rand -base64 32)"`,
         ownCluster: true,
       },
       { begins: 'kubectl get drpx -A', ownCluster: true },
       { begins: 'kubectl -n drover-system patch secret drover-seal --type json', ownCluster: true },
+    ],
+  },
+  {
+    page: 'docs/operate/uninstall.md',
+    steps: [
       {
         begins: 'drover uninstall',
+        before: INSTALL_MANIFESTS,
         with: { 'drover uninstall': 'drover uninstall --use-current-cluster' },
         ownCluster: true,
       },
@@ -300,7 +312,7 @@ drover watch shop-install -n shop-modes
     steps: [
       {
         begins: 'drover cancel switchover-x7k2p',
-        before: `drover up\n${waiting(HOUR)}drover run waiting -n shop --name switchover-x7k2p\n${whenItRuns('switchover-x7k2p')}`,
+        before: `drover up\n${waiting(HOUR)}drover run waiting -n shop --name switchover-x7k2p\n${waitUntilRunning('switchover-x7k2p')}`,
       },
     ],
   },

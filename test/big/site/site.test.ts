@@ -1,4 +1,4 @@
-/** The manual as a site, in a browser: from the disk and below a path of a web server. Every night: it needs a browser. */
+/** Tests the documentation site in a browser, from disk and under a subpath of a web server. Runs nightly. */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -54,26 +54,28 @@ const fileUrl = (page: string): string => {
   return `${pathToFileURL(join(site, path)).href}${query === undefined ? '' : `?${query}`}`;
 };
 const places: [string, (page: string) => string][] = [
-  ['from the disk', fileUrl],
-  ['below a path of a web server', (page) => `${served}/${page}`],
+  ['from disk', fileUrl],
+  ['under a subpath of a web server', (page) => `${served}/${page}`],
 ];
 
 describe.each(places)('the site %s', (_, urlOf) => {
-  it('finds what is asked for, in English and in Chinese, and asks nobody else', async () => {
-    const answers = async (question: string) => {
-      const { dom, asked } = await chromium.open(urlOf(`search.html?q=${encodeURIComponent(question)}`));
+  it('searches in English and Chinese without external requests', async () => {
+    const search = async (query: string) => {
+      const { dom, asked } = await chromium.open(urlOf(`search.html?q=${encodeURIComponent(query)}`));
       expect(asked).toEqual([]);
       return [...dom.matchAll(/<a href="([^"]+)">[^<]*<\/a><p>/g)].map(([, link]) => link);
     };
-    expect(await answers('fault harness')).toContain('docs/guarantees.html#the-fault-harness');
-    expect(await answers('WorkersBusy')).toContain('docs/operating.html#what-to-do-when');
-    expect((await answers('撤销'))[0]).toMatch(/^docs\/zh\//);
-    expect(await answers('quuxly zzyzx')).toEqual([]);
+    expect(await search('idempotency keys')).toContain('docs/plans/guarantees.html#idempotency-keys');
+    expect(await search('WorkersBusy')).toContainEqual(
+      expect.stringContaining('docs/operate/troubleshooting.html#'),
+    );
+    expect((await search('撤销'))[0]).toMatch(/^docs\/zh\//);
+    expect(await search('quuxly zzyzx')).toEqual([]);
   });
 
-  it('draws diagrams and shows the version, without a request to anybody', async () => {
+  it('renders diagrams and the version without external requests', async () => {
     const { version } = JSON.parse(await readFile('package.json', 'utf8')) as { version: string };
-    const { dom, asked } = await chromium.open(urlOf('docs/ARCHITECTURE.html'));
+    const { dom, asked } = await chromium.open(urlOf('docs/dev/architecture.html'));
     expect(asked).toEqual([]);
     expect(dom).toMatch(/<pre class="mermaid"[^>]*><svg /);
     expect(dom).toContain(`<span class="version">${version}</span>`);
@@ -81,7 +83,7 @@ describe.each(places)('the site %s', (_, urlOf) => {
   });
 });
 
-it('the browser would have told of a request', async () => {
+it('the test browser detects external requests', async () => {
   const page = join(root, 'asks.html');
   await writeFile(
     page,
@@ -91,10 +93,10 @@ it('the browser would have told of a request', async () => {
   expect(asked.sort()).toEqual(['http://127.0.0.1:18999/x.js', 'http://elsewhere.invalid/pixel.png']);
 });
 
-it('a link that leads nowhere fails the build, and so does a folder that is no site', async () => {
+it('the build does not overwrite a folder that is not a site', async () => {
   await expect(run(process.execPath, ['dist/scripts/site.js', '--to', root])).rejects.toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('is no site of this manual'),
+    stderr: expect.stringContaining('does not contain a built site'),
   });
   expect(await readdir(root)).toContain('a site');
 });
