@@ -6,7 +6,7 @@ export function addInit(program: Command, perform: Perform): void {
     .command('init')
     .summary('generate a commented starter workflow, plan, execution and RBAC')
     .description(
-      'Write 00-rbac.yaml, 10-workflow.yaml, 20-plan.yaml and 30-execution.yaml, which run unchanged in the local environment and on a cluster. Their JSON Schemas go into .schemas, so that an editor with yaml-language-server completes and checks the fields; commit that directory with the files. If one of the files exists, nothing is written.',
+      'Write 00-rbac.yaml, 10-workflow.yaml, 20-plan.yaml and 30-execution.yaml, which run unchanged in the local environment and on a cluster. Their JSON Schemas are written to .schemas, so that an editor with yaml-language-server can complete and validate the fields; commit that directory with the files. If any of the files exists, nothing is written.',
     )
     .argument('[dir]', 'directory to write to; it is created if it is missing', '.')
     .action((dir: string, _options: unknown, self: Command) =>
