@@ -9,7 +9,7 @@ import { CliError } from '../core/cli-error.js';
 import { collect } from '../core/list-all.js';
 import { nearNames } from '../../../api/core/near.js';
 
-/** Types of the kinds, by name. */
+/** Maps a kind name to its object type. */
 export interface ObjectOf {
   DRPlan: DRPlan;
   DRPlanExecution: DRPlanExecution;
@@ -17,30 +17,27 @@ export interface ObjectOf {
   DRPolicy: DRPolicy;
 }
 
-/** A kind of ours. */
 export type Kind = DrKind;
 
-/** All of them. */
 export const KINDS: readonly Kind[] = Object.values(DR_KIND_NAMES).map(({ kind }) => kind);
 
-/** Whether the command line has commands of its own for a kind. */
+/** Reports whether the CLI has dedicated commands for a kind. */
 export const isOwnKind = (kind: string): kind is Kind => (KINDS as readonly string[]).includes(kind);
 
-/** What a person calls one of a kind, and several. */
+/** The singular name of a kind on the command line. */
 export const wordOf = (kind: Kind): string => DR_KIND_NAMES[kind].word;
 export const wordsOf = (kind: Kind): string => DR_KIND_NAMES[kind].words;
 
-/** The kind that a word of the command line means. */
+/** Resolves a kind name or alias from the command line. */
 export function kindOf(word: string): Kind | undefined {
-  // Short for the one that is typed most.
+  // An extra alias for the most frequently typed kind.
   if (word.toLowerCase() === 'exec') return 'DRPlanExecution';
   return Object.values(DR_KIND_NAMES).find((kind) => isCalled(kind, word))?.kind;
 }
 
-/** Whether objects of a kind are in namespaces. */
 export const isNamespaced = (kind: Kind): boolean => DR_KIND_NAMES[kind].scope === 'Namespaced';
 
-/** Key of an object of ours; the namespace counts where the kind has them. */
+/** Builds an object key. The namespace is ignored for cluster-scoped kinds. */
 export const keyFor = (kind: Kind, namespace: string, name: string): ObjectKey => ({
   apiVersion: API_VERSION,
   kind,
@@ -48,7 +45,7 @@ export const keyFor = (kind: Kind, namespace: string, name: string): ObjectKey =
   name,
 });
 
-/** What `keep` makes of each page of the objects of a kind, in a namespace or (undefined) in all. */
+/** Lists a kind page by page and collects the results of `keep`. An undefined namespace means all namespaces. */
 export const collectObjects = <K extends Kind, Kept>(
   kube: KubeClient,
   kind: K,
@@ -60,7 +57,7 @@ export const collectObjects = <K extends Kind, Kept>(
     { namespace: isNamespaced(kind) ? namespace : undefined, keep },
   );
 
-/** All objects of a kind, whole, in a namespace or (undefined) in all. */
+/** Lists the full objects of a kind. An undefined namespace means all namespaces. */
 export const listObjects = <K extends Kind>(
   kube: KubeClient,
   kind: K,
@@ -68,9 +65,9 @@ export const listObjects = <K extends Kind>(
 ): Promise<ObjectOf[K][]> => collectObjects(kube, kind, { namespace, keep: (page) => page });
 
 /**
- * An object by name.
+ * Gets an object by name.
  *
- * @throws CliError that suggests near names when it is not there.
+ * @throws CliError that suggests similar names if the object does not exist
  */
 export async function getObject<K extends Kind>(
   kube: KubeClient,
@@ -84,14 +81,14 @@ export async function getObject<K extends Kind>(
   throw await notFound(kube, [kind], { namespace, name, say });
 }
 
-/** The error for a name that no object of these kinds has, with what might have been meant. */
+/** Builds the not-found error for a name, with suggestions. */
 export async function notFound(
   kube: KubeClient,
   kinds: readonly Kind[],
   { namespace, name, say }: { namespace: string; name: string; say: (command: string) => string },
 ): Promise<CliError> {
   const words = kinds.map(wordOf).join(' or ');
-  const message = `there is no ${words} "${name}"${kinds.some(isNamespaced) ? ` in namespace ${namespace}` : ''}`;
+  const message = `${words} "${name}" not found${kinds.some(isNamespaced) ? ` in namespace ${namespace}` : ''}`;
   const lists = await Promise.all(
     kinds.map((kind) =>
       collectObjects(kube, kind, {
@@ -107,15 +104,15 @@ export async function notFound(
   const hints: string[] = [];
   if (near.length > 0) hints.push(`did you mean ${near.map((other) => `"${other}"`).join(', ')}?`);
   if (elsewhere.length > 0) {
-    hints.push(`there is one in namespace ${elsewhere.join(', ')}: pass -n ${elsewhere[0]}`);
+    hints.push(`it exists in namespace ${elsewhere.join(', ')}: pass -n ${elsewhere[0]}`);
   }
   if (hints.length === 0) {
     hints.push(
       here.length === 0
         ? kinds.some(isNamespaced)
-          ? `namespace ${namespace} has none at all; choose another one with -n NAMESPACE`
-          : 'there is none at all'
-        : `see what is there: ${say(`get ${wordsOf(kinds[0]!)}`)}`,
+          ? `there are none in namespace ${namespace}; choose another namespace with -n NAMESPACE`
+          : 'there are none in the cluster'
+        : `to list them: ${say(`get ${wordsOf(kinds[0]!)}`)}`,
     );
   }
   return new CliError(message, { hints });

@@ -13,7 +13,7 @@ import { watchExecution } from './watch-execution.js';
 /**
  * Creates an execution.
  *
- * @throws CliError when the name is taken by another execution.
+ * @throws CliError if an execution with that name already exists
  */
 export async function createExecution(
   kube: KubeClient,
@@ -24,13 +24,13 @@ export async function createExecution(
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     throw new CliError(`execution "${wanted.name}" already exists in namespace ${wanted.namespace}`, {
-      hints: ['give another --name, or leave it out to get a new one'],
+      hints: ['pass a different --name, or omit it to generate one'],
       cause: error,
     });
   }
 }
 
-/** Says that an execution was created, and watches it when asked to. */
+/** Reports that an execution was created, and watches it if requested. */
 export async function afterCreate(
   context: CommandContext,
   cluster: Cluster,

@@ -6,9 +6,9 @@ import type { CommandContext } from '../core/context.js';
 import { openTemporalOf, type TemporalAccess } from '../core/temporal.js';
 
 /**
- * Connects to a run's Temporal.
+ * Connects to the Temporal that holds a run.
  *
- * @throws CliError when it is not known or does not answer.
+ * @throws CliError if its address is unknown or it does not respond
  */
 export const openTemporal = (
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
@@ -20,7 +20,7 @@ export const openTemporal = (
     whose: `execution "${execution.metadata.name}"`,
   });
 
-/** The Temporal workflow id of a run; throws CliError when it has not started. */
+/** Returns a run's Temporal workflow ID. Throws a CliError if the run has not started. */
 export function workflowIdOf(execution: DRPlanExecution): string {
   const workflowId = execution.status?.temporal?.workflowId;
   if (workflowId !== undefined) return workflowId;

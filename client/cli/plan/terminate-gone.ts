@@ -1,4 +1,4 @@
-/** The end of a run whose execution was deleted while it could not go on: only its plan still knows it. */
+/** Terminates a stuck run whose execution was deleted. Only its plan still refers to the run. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clusterId } from '../../../api/core/cluster-id.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
@@ -17,10 +17,10 @@ import { openTemporal } from './temporal.js';
 const LOOK_MS = 1_000;
 
 /**
- * Terminates the run of an execution that is gone, and waits until its plan is free: the bridge settles first what the run
- * had begun.
+ * Terminates the run of a deleted execution and waits until its plan is unlocked. The bridge first settles the run's
+ * interrupted actions.
  *
- * @throws CliError when no plan is held by an execution of that name
+ * @throws CliError if no plan is locked by an execution with that name
  */
 export async function terminateGone(
   context: CommandContext,
@@ -50,9 +50,9 @@ export async function terminateGone(
         ['context', `${cluster.context} (${kube.server})`],
         ['namespace', namespace],
         ['plan', plan.metadata.name],
-        ['execution', `${name}, deleted; its run holds the plan`],
-        ['ends', `the run "${workflowId}" in Temporal, without asking it`],
-        ['then', 'what its actions had begun is settled, and the plan is free'],
+        ['execution', `${name} (deleted; its run still locks the plan)`],
+        ['ends', `the run "${workflowId}" in Temporal, without graceful cancellation`],
+        ['then', 'its interrupted actions are settled, and the plan is unlocked'],
       ],
     },
     options.yes === true,
@@ -61,7 +61,7 @@ export async function terminateGone(
   try {
     const sent = await temporal.runs.terminate(workflowId, 'asked for with "drover cancel --terminate"');
     terminal.note(
-      `${sent === 'accepted' ? 'terminated' : 'has ended already:'} ${workflowId}; what it had begun is being settled`,
+      `${sent === 'accepted' ? 'terminated' : 'already finished:'} ${workflowId}; settling its interrupted actions`,
     );
   } finally {
     await temporal.close();
@@ -81,7 +81,7 @@ async function awaitFreePlan(
     while (!interrupt.interrupted()) {
       const now = await getObject(kube, 'DRPlan', namespace, name, say);
       if (now.status?.currentExecution?.uid !== uid) {
-        terminal.note(`plan ${namespace}/${name} is free`);
+        terminal.note(`plan ${namespace}/${name} is unlocked`);
         if (output !== undefined) await printValue(terminal, withoutManagedFields(now), output);
         return EXIT.ok;
       }
@@ -90,11 +90,11 @@ async function awaitFreePlan(
   } finally {
     interrupt.dispose();
   }
-  terminal.note(`detached; the bridge goes on. To look again: ${say(`describe plan/${name}`)}`);
+  terminal.note(`detached; the bridge continues. To check again: ${say(`describe plan/${name}`)}`);
   return EXIT.interrupted;
 }
 
-/** As much of the execution as says where its Temporal is. */
+/** Builds a minimal execution with just enough status to locate its Temporal. */
 function standIn(plan: DRPlan, name: string, uid: string): DRPlanExecution {
   const row = plan.status?.executionHistory?.find((one) => one.uid === uid);
   return {

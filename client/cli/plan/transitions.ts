@@ -10,33 +10,34 @@ import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js'
 import { withoutRepeats } from '../core/render/repeats.js';
 import { actionMessages, briefNoteOf, endNote, noteOf } from './render/execution-tree.js';
 
-/** A change of a run that a person wants to see. */
+/** A user-visible change in a run. */
 export interface Transition {
-  /** When it happened, RFC 3339; the time it was seen where the status does not say. */
+  /** When it happened, in RFC 3339. If the status has no timestamp, the time it was observed. */
   time: string;
   level: 'run' | 'stage' | 'workflow' | 'action' | 'condition';
-  /** `drain`, `drain/switch-traffic`, `drain/switch-traffic/tm-drain`; of the run its name; of a condition its type. */
+  /** An item path such as `drain/switch-traffic/tm-drain`, the run's name, or a condition's type. */
   path: string;
-  /** Phase now; of a condition its status; `Retry` for a further attempt of a running action. */
+  /** The new phase, a condition's status, or `Retry` for a new attempt of a running action. */
   phase: string;
-  /** Time from start to end, once ended. */
+  /** Set once the item has finished. */
   duration?: string;
   note?: string;
 }
 
-/** An item of a run: a stage, a workflow or an action, with its path by names. */
+/** A stage, workflow or action of a run, with its path of names. */
 export interface Item {
   level: 'stage' | 'workflow' | 'action';
   path: string;
   status: StageStatus | WorkflowExecutionStatus | ActionStatus;
 }
 
-/** Conditions that say the same as the phase. */
+/** Conditions that only repeat the phase. */
 const PHASE_CONDITIONS = new Set(['Succeeded', 'Finished']);
 
 /**
- * What happened between two states of an execution, in the order of time. With `before` undefined: everything that has
- * happened so far. Items that passed through several phases unseen appear once, with the last.
+ * Returns the transitions between two states of an execution, in chronological order. If `before` is undefined, returns
+ * all transitions so far. An item that passed through several phases between the two states appears once, with its
+ * latest phase.
  */
 export function transitionsBetween(
   before: DRPlanExecution | undefined,
@@ -44,7 +45,7 @@ export function transitionsBetween(
   seenAt: string,
 ): Transition[] {
   const earlier = new Map(edgesOf(before).map(({ item }) => [item.path, item.status]));
-  // On the walk through the tree, so that what has the same time stays in its order.
+  // Collected in tree order, so that transitions with the same timestamp keep that order.
   const items = edgesOf(after)
     .filter(({ edge, item }) => edge === (isTerminalItem(item.status.phase) ? 'end' : 'start'))
     .flatMap(({ item }) => itemTransition(earlier.get(item.path), item, seenAt));
@@ -138,19 +139,19 @@ function conditionTransitions(
 function isNews(before: Condition | undefined, now: Condition): boolean {
   if (PHASE_CONDITIONS.has(now.type)) return false;
   const changed = before?.status !== now.status || before.reason !== now.reason;
-  // Progress as it should be is no news, unless it was not so before.
+  // Progressing=True is normal, so it is reported only when it recovers from False.
   return changed && (now.type !== 'Progressing' || now.status !== 'True' || before?.status === 'False');
 }
 
-/** Where an item begins or ends, on a walk through the tree. */
+/** The start or end of an item in a depth-first traversal of the tree. */
 export interface Edge {
   edge: 'start' | 'end';
   item: Item;
 }
 
 /**
- * The items of a run, each twice: what it contains lies between its start and its end. What is skipped with all that is
- * around it is left out: it says nothing more.
+ * Traverses a run's tree and returns each item twice, with its children between its start and its end. Skipped children
+ * of a skipped item are omitted as redundant.
  */
 export function edgesOf(execution: DRPlanExecution | undefined): Edge[] {
   return (execution?.status?.stageStatuses ?? []).flatMap((stage) => {
@@ -176,7 +177,7 @@ function around(item: Item, children: Edge[]): Edge[] {
   ];
 }
 
-/** The same workflow may stand twice in a stage: the second one is `name#2`. */
+/** A workflow can appear twice in a stage. The second occurrence is named `name#2`. */
 function distinct(names: readonly string[]): string[] {
   const counts = new Map<string, number>();
   return names.map((name) => {

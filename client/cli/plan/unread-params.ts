@@ -1,7 +1,7 @@
 import { nearNames } from '../../../api/core/near.js';
 import type { DRPlan, DRWorkflow, Parameter } from '../../../api/plan/types.js';
 
-/** Warnings about parameters that a plan and its workflows do not read, each with the name that may have been meant. */
+/** Returns a warning for each parameter that the plan and its workflows do not use, with a suggested name. */
 export function unreadParams(
   params: readonly Parameter[],
   plan: DRPlan,
@@ -13,7 +13,7 @@ export function unreadParams(
     ...workflows.flatMap((workflow) => workflow.spec.parameters ?? []),
   ].map((parameter) => parameter.name);
   const text = JSON.stringify([plan.spec, ...workflows.map((workflow) => workflow.spec)]);
-  // A name ends where no further character of a name follows: "site" is not read because "siteB" is.
+  // Matches whole names only: a reference to "siteB" does not count as a use of "site".
   const read = [...text.matchAll(/\bparams\.([A-Za-z0-9_-]+)/g)].map(([, name = '']) => name);
   const indexed = [...text.matchAll(/\bparams\[(?:\\?["'])([A-Za-z0-9_-]+)/g)].map(([, name = '']) => name);
   const known = new Set([...declared, ...read, ...indexed]);
@@ -21,6 +21,6 @@ export function unreadParams(
     if (known.has(name)) return [];
     const [near] = nearNames(name, [...known], 1);
     const meant = near === undefined ? '' : `; did you mean "${near}"?`;
-    return [`nothing reads parameter "${name}"${meant}`];
+    return [`parameter "${name}" is not used${meant}`];
   });
 }

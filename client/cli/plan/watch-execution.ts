@@ -10,11 +10,11 @@ import type { OutputFormat } from '../core/output-format.js';
 import { createWatchView } from './watch-view.js';
 
 /**
- * Shows a run until it ends: a picture that is redrawn on a terminal, else a line for every transition. Ctrl-C leaves
- * the run alone and says how to look again.
+ * Shows a run until it finishes: a live view on a terminal, otherwise one line per transition. Ctrl-C does not affect
+ * the run, and prints the command to resume watching.
  *
- * @param options.isEnding the run is being ended: nobody has to be told how to cancel it
- * @returns the exit code: 0, 1, 2 for Succeeded, Failed, Cancelled; 130 when interrupted
+ * @param options.isEnding the run is already being terminated, so the cancel hint is omitted
+ * @returns the exit code: 0 for Succeeded, 1 for Failed, 2 for Cancelled, 130 if interrupted
  */
 export async function watchExecution(
   context: CommandContext,
@@ -34,14 +34,14 @@ export async function watchExecution(
           last = event.execution;
           break;
         case 'unreachable':
-          view.remark(`${event.message}; trying again`);
+          view.remark(`${event.message}; retrying`);
           break;
         case 'deleted':
           throw new CliError(
             `execution ${key.namespace}/${key.name} was deleted while it was being watched`,
             {
               hints: [
-                `the plan's history keeps how it ended: ${context.say(`describe plan/${last?.spec.planRef ?? 'NAME'}`)}`,
+                `its result is in the plan's history: ${context.say(`describe plan/${last?.spec.planRef ?? 'NAME'}`)}`,
               ],
             },
           );
@@ -53,8 +53,8 @@ export async function watchExecution(
     interrupt.dispose();
   }
   if (interrupt.interrupted() || last === undefined) {
-    const goesOn = isEnding ? 'it is ended all the same' : 'the run goes on';
-    context.terminal.note(`detached; ${goesOn}. To look again: ${context.say(`watch ${key.name}`)}`);
+const goesOn = isEnding ? 'the run is still being ended' : 'the run continues';
+    context.terminal.note(`detached; ${goesOn}. To watch again: ${context.say(`watch ${key.name}`)}`);
     if (!isEnding) context.terminal.note(`to cancel it: ${context.say(`cancel ${key.name}`)}`);
     return EXIT.interrupted;
   }

@@ -12,26 +12,25 @@ import { outcomeLines } from './render/outcome.js';
 import { transitionLine } from './render/transition-line.js';
 import { transitionsBetween } from './transitions.js';
 
-/** How a run is shown while it is watched. */
+/** Displays a run while it is being watched. */
 export interface WatchView {
-  /** Shows a new state. */
   show(execution: DRPlanExecution): void;
-  /** Says something beside the run. */
+  /** Shows a notice, such as a lost connection. */
   remark(text: string): void;
-  /** Stops drawing; called before {@link WatchView.end}, and without it when the watch is broken off. */
+  /** Stops drawing. Called before {@link WatchView.end}, and also when the watch is aborted. */
   close(): void;
-  /** Shows how the run ended. */
+  /** Shows the run's result. */
   end(execution: DRPlanExecution): Promise<void>;
 }
 
-/** An execution that nothing has picked up for this long is worth a remark. */
+/** Warn if the bridge has not picked up an execution after this long. */
 const UNSEEN_AFTER_MS = 10_000;
 const FRAME_MS = 200;
 const UNSEEN_CHECK_MS = 1000;
-/** The picture that stays behind is cut down to this many lines. */
+/** Maximum number of lines in the final tree. */
 const MAX_FINAL_LINES = 100;
 
-/** A picture that is redrawn on a terminal, else a line for every transition. */
+/** Creates a live view on a terminal, otherwise a view that prints one line per transition. */
 export function createWatchView(context: CommandContext, format: OutputFormat | undefined): WatchView {
   const { screen } = context.terminal;
   return format !== undefined || screen === undefined
@@ -39,7 +38,7 @@ export function createWatchView(context: CommandContext, format: OutputFormat | 
     : createLiveView(context, screen);
 }
 
-/** Says that nothing picks an execution up, once that has lasted. */
+/** Returns a function that produces a warning once an execution has waited too long to be picked up. */
 function unseenRemarks({
   now,
   program,
@@ -47,14 +46,14 @@ function unseenRemarks({
   const started = now();
   return (execution) =>
     execution !== undefined && execution.status?.phase === undefined && now() - started > UNSEEN_AFTER_MS
-      ? `nothing has picked this execution up yet; is the bridge running? (${program} status)`
+      ? `this execution has not been picked up yet; is the bridge running? (${program} status)`
       : undefined;
 }
 
 function createLineView(context: CommandContext, format: OutputFormat | undefined): WatchView {
   const { terminal, now, say } = context;
   const unseen = unseenRemarks(context);
-  // What a program reads is the object at the end alone.
+  // With an output format, standard output contains only the final object.
   const print = (text: string): void => (format === undefined ? terminal.out(text) : terminal.note(text));
   const style = format === undefined ? terminal.outStyle : terminal.noteStyle;
   let before: DRPlanExecution | undefined;
@@ -102,7 +101,7 @@ function createLiveView(context: CommandContext, screen: Screen): WatchView {
         style,
         columns: columns - 1,
         rows: rows - 1,
-        footer: 'Ctrl-C stops watching; the run goes on',
+        footer: 'Ctrl-C stops watching; the run continues',
         ...(text !== undefined && { notice: text }),
       }),
     );

@@ -11,10 +11,10 @@ import { age, elapsed } from '../../core/render/time.js';
 import { renderTree, type TreeNode } from '../../core/render/tree.js';
 import { describeWaves } from './waves.js';
 
-/** Finds a workflow by the reference in a stage; undefined when it is not there. */
+/** Finds the workflow that a stage refers to, or returns undefined if it does not exist. */
 export type WorkflowLookup = (reference: WorkflowReference['workflowRef']) => DRWorkflow | undefined;
 
-/** A plan, whole: state, what could run together, its stages with their workflows and actions, its history. */
+/** Renders the details of a plan: its state, which stages could run in parallel, its stage tree and its history. */
 export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: DescribeOptions): string[] {
   const { style, now, width } = options;
   const { metadata, spec, status = {} } = plan;
@@ -31,9 +31,9 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       ['Last success', last?.name === status.lastExecutionRef ? undefined : status.lastExecutionRef],
       ['Failure policy', spec.failurePolicy ?? 'Stop'],
       ['On failure', spec.onFailure ?? 'Stop'],
-      ['Acts as', spec.serviceAccountName ?? 'the default of the installation'],
+['Runs as', spec.serviceAccountName ?? 'the installation default'],
       ['Parameters', parametersText(spec.globalParams)],
-      ['Could run together', describeWaves(spec.stages, spec.maxConcurrentStages ?? 1)],
+      ['Could run in parallel', describeWaves(spec.stages, spec.maxConcurrentStages ?? 1)],
     ],
     style,
   );
@@ -80,7 +80,7 @@ function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {
             : {}),
         label: `${place}${workflowRef.name}`,
         note: remarks([
-          workflow === undefined ? 'there is no such workflow' : '',
+          workflow === undefined ? 'workflow not found' : '',
           workflow?.status?.phase === 'Invalid' ? readyMessage(workflow) : '',
           parametersText(params) ?? '',
         ]),
@@ -90,7 +90,7 @@ function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {
   }));
 }
 
-/** A workflow, whole: state, parameters and actions. */
+/** Renders the details of a workflow: its state, parameters and actions. */
 export function describeWorkflow(workflow: DRWorkflow, options: DescribeOptions): string[] {
   const { style, width } = options;
   const { metadata, spec, status = {} } = workflow;
@@ -100,7 +100,7 @@ export function describeWorkflow(workflow: DRWorkflow, options: DescribeOptions)
       ['Workflow', `${style.bold(metadata.name)} in namespace ${metadata.namespace}`],
       ['Phase', `${style.sign(phase)} ${style.phase(phase)}`],
       ['Failure policy', spec.failurePolicy ?? 'FailFast'],
-      ['Could run together', describeWaves(spec.actions)],
+      ['Could run in parallel', describeWaves(spec.actions)],
     ],
     style,
   );
@@ -131,7 +131,7 @@ function actionNode(action: Action): TreeNode {
       action.target === undefined ? '' : `on the cluster of Secret ${action.target.kubeconfigSecretRef.name}`,
       action.dependsOn?.length ? `after ${action.dependsOn.join(', ')}` : '',
       action.when === undefined ? '' : `when ${action.when}`,
-      action.rollback === undefined ? '' : 'own rollback',
+      action.rollback === undefined ? '' : 'custom rollback',
     ]),
     children: [],
   };

@@ -4,7 +4,7 @@ import { withoutRepeats } from '../../core/render/repeats.js';
 import { elapsed } from '../../core/render/time.js';
 import type { TreeNode } from '../../core/render/tree.js';
 
-/** The stages of a run as a tree of stages, workflows and actions. */
+/** Builds a run's tree of stages, workflows and actions. */
 export function executionTree(stages: readonly StageStatus[], now: number): TreeNode[] {
   return stages.map((stage) => ({
     phase: stage.phase,
@@ -45,7 +45,7 @@ function actionNode(action: ActionStatus, now: number): TreeNode {
   };
 }
 
-/** Reason, message and retries of an item in one line. */
+/** Formats an item's reason, message and retry count on one line. */
 export function noteOf(item: {
   phase: string;
   reason?: string;
@@ -59,7 +59,7 @@ export function noteOf(item: {
   return [words, suffix].filter((part) => part !== '').join(' ');
 }
 
-/** The note of a stage or a workflow, without what the actions below it say themselves. */
+/** Formats the note of a stage or workflow, omitting text that its actions already show. */
 export const briefNoteOf = (item: StageStatus | WorkflowExecutionStatus | ActionStatus): string => {
   const { message } = item;
   const brief = message === undefined ? undefined : withoutRepeats(message, messagesBelow(item));
@@ -72,7 +72,6 @@ function messagesBelow(item: StageStatus | WorkflowExecutionStatus | ActionStatu
   return [];
 }
 
-/** What the actions of stages say. */
 export const actionMessages = (stages: readonly StageStatus[]): string[] =>
   stages.flatMap(({ workflowExecutions = [] }) =>
     workflowExecutions.flatMap(({ actionStatuses = [] }) =>
@@ -80,15 +79,15 @@ export const actionMessages = (stages: readonly StageStatus[]): string[] =>
     ),
   );
 
-/** Reason and message of a run that has ended, without a reason that only repeats the phase. */
+/** Formats the reason and message of a finished run, omitting a reason that only repeats the phase. */
 export function endNote(status: { phase?: string; reason?: string; message?: string }): string {
   const reason = status.phase === 'Succeeded' || status.reason === status.phase ? undefined : status.reason;
   return [reason, status.message].filter((part) => part !== undefined && part !== '').join(': ');
 }
 
 /**
- * A tree cut down to a number of lines. What is going on and what went wrong stays longest: first the actions of ended
- * stages are folded, then those of waiting ones, then ended workflows, then the rest from the end.
+ * Shrinks a tree to a maximum number of lines, keeping running and failed items visible the longest. It collapses
+ * finished stages first, then pending stages, then finished workflows, and finally truncates the rest.
  */
 export function compactTree(nodes: readonly TreeNode[], maxLines: number): TreeNode[] {
   let tree = [...nodes];
@@ -107,7 +106,7 @@ export function compactTree(nodes: readonly TreeNode[], maxLines: number): TreeN
     children: node.children.map((child) => (child.phase === 'Running' ? child : folded(child))),
   }));
   if (countLines(tree) <= maxLines) return tree;
-  // Many stages: those that have ended and those that wait become one line each way.
+  // With many stages, each sequence of inactive stages becomes one summary line.
   return aroundTheActive(tree, maxLines);
 }
 

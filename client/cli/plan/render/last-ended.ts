@@ -2,13 +2,13 @@ import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanStatus, ExecutionRecord } from '../../../../api/plan/types.js';
 
 /**
- * The execution of a plan that ended last, however it ended. `lastExecutionRef` names the last that succeeded; it is all
- * there is of a plan whose history is empty.
+ * Returns a plan's most recently finished execution, whatever its result. If the history is empty, falls back to
+ * `lastExecutionRef`, which is the last successful one.
  */
 export function lastEnded(
   status: DRPlanStatus = {},
 ): Pick<ExecutionRecord, 'name' | 'phase' | 'completionTime'> | undefined {
-  // Newest first, and a plan has one run at a time.
+  // The history is newest first, and a plan has only one run at a time.
   const last = status.executionHistory?.find(({ phase }) => isTerminalExecution(phase));
   if (last !== undefined) return last;
   const { lastExecutionRef: name, lastExecutionTime: completionTime } = status;

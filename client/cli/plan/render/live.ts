@@ -8,21 +8,21 @@ import { clip, cut, oneLine } from '../../core/render/text.js';
 import { elapsed } from '../../core/render/time.js';
 import { renderTree } from '../../core/render/tree.js';
 
-/** What the live picture of a run is made of. */
+/** The input for one frame of a run's live view. */
 export interface LiveFrame {
   execution: DRPlanExecution;
   now: number;
   style: Style;
   columns: number;
-  /** Lines there are; the picture never takes more. */
+  /** Available terminal lines. The view never uses more. */
   rows: number;
-  /** Something about the watching itself, such as a lost connection. */
+  /** A message about the watch itself, such as a lost connection. */
   notice?: string;
-  /** Last line, while the run goes on. */
+  /** The last line, shown while the run is in progress. */
   footer?: string;
 }
 
-/** The picture of a run that is redrawn while it goes on. */
+/** Renders one frame of a run's live view. */
 export function liveLines(frame: LiveFrame): string[] {
   const { execution, now, style, columns, rows } = frame;
   const { status } = execution;

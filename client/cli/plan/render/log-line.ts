@@ -2,7 +2,7 @@ import type { LogEntry } from '../log-sources/entry.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine, padTo } from '../../core/render/text.js';
 
-/** One entry in one line: time, source, subject, text. */
+/** Formats an entry on one line: time, source, subject, text. */
 export function logLine(entry: LogEntry, style: Style): string {
   const tone = { info: (text: string) => text, warn: style.warn, error: style.bad }[entry.level];
   const time = new Date(entry.time).toISOString();

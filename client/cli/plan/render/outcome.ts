@@ -7,7 +7,7 @@ import { withoutRepeats } from '../../core/render/repeats.js';
 import { oneLine } from '../../core/render/text.js';
 import { elapsed } from '../../core/render/time.js';
 
-/** How a run ended, what failed in it, and what to type next. */
+/** Renders a run's result, its failed actions and the suggested next commands. */
 export function outcomeLines(
   execution: DRPlanExecution,
   options: { style: Style; say: (command: string) => string; now: number },
@@ -16,7 +16,7 @@ export function outcomeLines(
   const { metadata, spec, status } = execution;
   const phase = status?.phase ?? '';
   const time = elapsed(status ?? {}, now);
-  // What failed is shown below, action by action.
+  // Failures are listed below, one line per action.
   const message = withoutRepeats(endNote(status ?? {}), actionMessages(status?.stageStatuses ?? []));
   const lines = [
     `${style.sign(phase)} ${style.bold(metadata.name)} ${style.phase(phase)}${time === '' ? '' : ` in ${time}`}${
@@ -31,12 +31,12 @@ export function outcomeLines(
   }
   const canBeReverted = spec.operationType === 'Execute' && hasEffects(status?.stageStatuses, status?.undone);
   const next = [`details: ${say(`describe ${metadata.name}`)}`];
-  if (phase !== 'Succeeded') next.push(`what happened when: ${say(`logs ${metadata.name}`)}`);
-  if (canBeReverted) next.push(`undo it: ${say(`revert ${metadata.name}`)}`);
+  if (phase !== 'Succeeded') next.push(`timeline: ${say(`logs ${metadata.name}`)}`);
+  if (canBeReverted) next.push(`to revert: ${say(`revert ${metadata.name}`)}`);
   const mayBeLeft =
     phase !== 'Succeeded' && status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;
   if (spec.operationType === 'Revert' && mayBeLeft && spec.revertExecutionRef !== undefined) {
-    next.push(`go on undoing once the cause is mended: ${say(`revert ${spec.revertExecutionRef}`)}`);
+    next.push(`to resume the revert after fixing the cause: ${say(`revert ${spec.revertExecutionRef}`)}`);
   }
   return [...lines, ...next.map((line) => style.dim(`  ${line}`))];
 }

@@ -7,7 +7,7 @@ import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
 
-/** How objects of a kind stand in a table. */
+/** The table columns for one kind. */
 interface Columns<T> {
   header: readonly string[];
   row(object: T, options: { style: Style; now: number }): string[];
@@ -83,7 +83,7 @@ const COLUMNS: { [K in Kind]: Columns<ObjectOf[K]> } = {
   DRPolicy: policies,
 };
 
-/** The header of a table of one kind, and what makes its rows; with namespaces in front when several are shown. */
+/** Returns the header and the row formatter for a kind's table, optionally with a leading NAMESPACE column. */
 export function tableOf<K extends Kind>(
   kind: K,
   options: { style: Style; now: number; withNamespace: boolean },

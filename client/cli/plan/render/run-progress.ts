@@ -1,7 +1,7 @@
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecutionStatus } from '../../../../api/plan/types.js';
 
-/** How many actions of a run there are, by where they are. */
+/** A run's action counts by phase. */
 interface Counts {
   total: number;
   succeeded: number;
@@ -22,13 +22,13 @@ function countActions({ stageStatuses = [] }: DRPlanExecutionStatus): Counts {
   };
 }
 
-/** `status.summary.progress` counts what has ended, so at the end of a cancelled run it says `3/3`, too. */
+/** `status.summary.progress` counts finished actions, so a canceled run also ends at `3/3`. */
 const endedShort = (phase: string | undefined): boolean =>
   isTerminalExecution(phase) && phase !== 'Succeeded';
 
 /**
- * How far a run is, for a table: `3/7` have ended; of a run that ended without success `1/7 succeeded`. Empty before its
- * actions are known.
+ * Formats a run's progress for a table: `3/7` finished actions, or `1/7 succeeded` for a run that ended unsuccessfully.
+ * Empty until the actions are known.
  */
 export function progressCell(status: DRPlanExecutionStatus = {}): string {
   const { total, succeeded } = countActions(status);
@@ -38,8 +38,8 @@ export function progressCell(status: DRPlanExecutionStatus = {}): string {
 }
 
 /**
- * How far a run is, in words: `3/7 actions, 1 failed`; of a run that ended without success
- * `1/7 actions succeeded, 1 failed, 5 skipped`. Empty before its actions are known.
+ * Formats a run's progress as text: `3/7 actions, 1 failed`, or `1/7 actions succeeded, 1 failed, 5 skipped` for a run
+ * that ended unsuccessfully. Empty until the actions are known.
  */
 export function progressText(status: DRPlanExecutionStatus = {}): string {
   const { total, succeeded, failed, skipped } = countActions(status);

@@ -2,7 +2,7 @@ import type { Transition } from '../transitions.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine, padTo } from '../../core/render/text.js';
 
-/** One transition in one line: time, what, phase, how long, note. */
+/** Formats a transition on one line: time, item, phase, duration, note. */
 export function transitionLine(transition: Transition, style: Style): string {
   const { time, level, path, phase, duration, note } = transition;
   const state = level === 'condition' ? style.warn(phase) : style.phase(phase);

@@ -1,15 +1,16 @@
 import { layers } from '../../../../api/core/graph.js';
 
-/** What a plan says about a stage's place. */
+/** The fields that determine a stage's position in the dependency graph. */
 interface PlacedStage {
   name: string;
   dependsOn?: readonly string[];
 }
 
 /**
- * Which stages could run together (S4.4), in one line such as `a + b; c + d`; undefined when none could.
+ * Lists the stages that could run in parallel (S4.4) on one line, such as `a + b; c + d`. Returns undefined if there
+ * are none.
  *
- * @param maxConcurrentStages - the plan's; when given, the line says what it makes of it
+ * @param maxConcurrentStages the plan's limit; if given, the line also explains its effect
  */
 export function describeWaves(
   stages: readonly PlacedStage[],
@@ -21,7 +22,7 @@ export function describeWaves(
   if (maxConcurrentStages === undefined) return groups;
   const rule =
     maxConcurrentStages === 1
-      ? 'maxConcurrentStages is 1, so they run one after the other'
+      ? 'maxConcurrentStages is 1, so they run one at a time'
       : `at most ${maxConcurrentStages} at once`;
   return `${groups} (${rule})`;
 }

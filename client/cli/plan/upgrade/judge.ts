@@ -1,4 +1,4 @@
-/** Whether an upgrade, or the way back, is safe now: from what is known of programs, definitions and runs, without asking anybody. */
+/** Pure logic that decides whether an upgrade or downgrade is safe now, given the components, CRDs and runs. */
 import type { DefinitionGap } from '../../../../api/core/definition-gap.js';
 import { compareVersions, parseVersion } from '../../../../local/program-version.js';
 import type { Version } from '../../../../local/program-version.js';
@@ -7,43 +7,40 @@ import type { FoundProgram } from './programs.js';
 import { stepsBehind } from './steps.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
-/** What is known. */
+/** The observed state of the installation. */
 export interface Situation {
-  /** The release that is gone to, and what its workers' build is called, where that is known. */
+  /** The target release and, if known, the build ID of its workers. */
   target: { version: string; build?: string };
-  /** Builds of workers that go on beside those of the target. */
+  /** Builds whose workers keep running alongside the target's. */
   kept: readonly string[];
   programs: readonly FoundProgram[];
   definitions: readonly DefinitionGap[];
   runs: readonly LiveRun[];
 }
 
-/** Why it is not safe. */
+/** A reason why the upgrade is not safe. */
 export interface Obstacle {
-  /** The step of `steps.ts`, or `pinned`, or `skipped`. */
+  /** The ID of a breaking change in `steps.ts`, or `pinned`, or `skipped`. */
   reason: string;
   what: string;
-  /** What to do about it. */
   advice: string;
-  /** Runs that it is about, as NAMESPACE/NAME. */
+  /** The affected runs, as NAMESPACE/NAME. */
   runs: string[];
 }
 
-/** The judgement. */
 export interface Judgement {
-  /** Newest version that runs now; absent where none can be told. */
+  /** The newest version that is running. Absent if it cannot be determined. */
   from?: string;
   direction: 'upgrade' | 'downgrade' | 'same';
   isSafe: boolean;
   obstacles: Obstacle[];
-  /** What is good to know. */
+  /** Information that does not block the upgrade. */
   notes: string[];
 }
 
-/** Runs that a text names. */
+/** Maximum number of runs listed in a message. */
 const MAX_NAMED = 3;
 
-/** Judges a situation. */
 export function judge(situation: Situation): Judgement {
   const { target, programs } = situation;
   const versions = programs.flatMap(({ version }) => version ?? []);
@@ -63,7 +60,7 @@ export function judge(situation: Situation): Judgement {
   };
 }
 
-/** Runs that stay with a build that nobody runs any more after the change. */
+/** Finds runs that are pinned to a build that will have no workers after the change. */
 function pinned({ target, kept, runs }: Situation): Obstacle[] {
   const builds = new Map<string, LiveRun[]>();
   for (const run of runs) {
@@ -74,8 +71,8 @@ function pinned({ target, kept, runs }: Situation): Obstacle[] {
   }
   return [...builds].map(([build, those]) => ({
     reason: 'pinned',
-    what: `${countOf(those, 'run is', 'runs are')} pinned to build "${build}", which nobody runs afterwards (${namesOf(those)})`,
-    advice: `keep workers of that build until it has no run left, and say so with --keep ${build}; or let the runs end, or move them (see "Upgrading" in the Drover manual)`,
+    what: `${countOf(those, 'run is', 'runs are')} pinned to build "${build}", which will have no workers afterward (${namesOf(those)})`,
+    advice: `keep that build's workers until its runs finish, and pass --keep ${build}; or let the runs finish first, or move them (see "Upgrading" in the Drover manual)`,
     runs: those.map(nameOf),
   }));
 }
@@ -83,7 +80,7 @@ function pinned({ target, kept, runs }: Situation): Obstacle[] {
 const isOfTarget = (buildId: string, { version, build }: Situation['target']): boolean =>
   build === undefined ? buildId.startsWith(`${version}-`) : buildId === build;
 
-/** Steps that a run that is under way cannot go back behind. */
+/** Finds the breaking changes that block a downgrade because of active runs. */
 function stepsInTheWay({ target, runs }: Situation): Obstacle[] {
   return stepsBehind(target.version).flatMap(({ id, since, concerns, harm }) => {
     const those = runs.filter((run) => run.workflowId !== undefined && concerns(run));
@@ -91,15 +88,15 @@ function stepsInTheWay({ target, runs }: Situation): Obstacle[] {
     return [
       {
         reason: id,
-        what: `step "${id}" of ${since} cannot be gone back behind while ${countOf(those, 'run is', 'runs are')} under way (${namesOf(those)}): ${harm}`,
-        advice: 'let them end, or cancel them, and begin none meanwhile',
+        what: `cannot downgrade past change "${id}" of ${since} while ${countOf(those, 'run is', 'runs are')} active (${namesOf(those)}): ${harm}`,
+        advice: 'let them finish or cancel them, and do not start new runs in the meantime',
         runs: those.map(nameOf),
       },
     ];
   });
 }
 
-/** Releases that lie more than one minor version apart are never tried beside each other. */
+/** Releases that are more than one minor version apart are never tested together. */
 function skipped(versions: readonly string[], to: string): Obstacle[] {
   const far = versions.filter((version) => isFar(parseVersion(version), parseVersion(to)));
   const [oldest] = far.sort((a, b) => order(a, b));
@@ -107,8 +104,8 @@ function skipped(versions: readonly string[], to: string): Obstacle[] {
   return [
     {
       reason: 'skipped',
-      what: `${oldest} runs, and ${to} is more than one minor version away`,
-      advice: 'go by way of each minor version between them',
+      what: `${oldest} is running, and ${to} is more than one minor version away`,
+      advice: 'move one minor version at a time',
       runs: [],
     },
   ];
@@ -124,28 +121,28 @@ function notesOn(situation: Situation, direction: Judgement['direction']): strin
   const newer = definitions.filter(({ state }) => state === 'newer' || state === 'other');
   const missing = definitions.filter(({ state }) => state === 'missing');
   const kindsOf = (gaps: readonly DefinitionGap[]): string => gaps.map(({ kind }) => kind).join(', ');
-  if (missing.length > 0) notes.push(`the cluster has no definition of ${kindsOf(missing)}`);
+  if (missing.length > 0) notes.push(`the cluster has no CRD for ${kindsOf(missing)}`);
   if (direction !== 'downgrade' && older.length + missing.length > 0)
     notes.push(
-      `bring the definitions up to date before the programs: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')} (Helm does it by itself)`,
+      `update the CRDs before the components: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')} (Helm does this automatically)`,
     );
   if (direction === 'downgrade' || newer.length > 0)
     notes.push(
-      `leave the definitions as they are (Helm: --set crds.install=false): older ones would drop fields of stored objects`,
+      'keep the current CRDs (Helm: --set crds.install=false): older CRDs would drop fields of stored objects',
     );
   const failing = runs.filter(({ failing: why }) => why !== undefined);
   if (failing.length > 0)
     notes.push(
-      `${countOf(failing, 'run stands', 'runs stand')} still already, as the code of the workers does not fit (${namesOf(failing)}): see "Upgrading" in the Drover manual`,
+      `${countOf(failing, 'run is', 'runs are')} already stalled because the worker code is incompatible (${namesOf(failing)}): see "Upgrading" in the Drover manual`,
     );
   for (const program of ['bridge', 'worker'] as const) {
     if (!programs.some((one) => one.program === program && one.where === 'Temporal'))
-      notes.push(`no ${program} has asked Temporal for work in the last five minutes`);
+      notes.push(`no ${program} has polled Temporal in the last five minutes`);
   }
   const versions = new Set(programs.flatMap(({ version }) => version ?? []));
   if (versions.size > 1 && direction !== 'same')
-    notes.push(`several versions run beside each other: ${[...versions].sort(order).join(', ')}`);
-  if (direction === 'same') notes.push(`${target.version} runs already`);
+    notes.push(`multiple versions are running: ${[...versions].sort(order).join(', ')}`);
+  if (direction === 'same') notes.push(`${target.version} is already running`);
   return notes;
 }
 
@@ -157,7 +154,7 @@ function directionOf(from: string | undefined, to: string): Judgement['direction
 
 const newest = (versions: readonly string[]): string | undefined => [...versions].sort(order).at(-1);
 
-/** Negative, zero or positive, as `a` is older than, equal to or newer than `b`. */
+/** Returns a negative number if `a` is older than `b`, zero if they are equal, and a positive number if it is newer. */
 function order(a: string, b: string): number {
   const [one, other] = [parseVersion(a), parseVersion(b)];
   return one === undefined || other === undefined ? 0 : compareVersions(one, other);

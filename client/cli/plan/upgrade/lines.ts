@@ -4,10 +4,10 @@ import { age } from '../../core/render/time.js';
 import type { Style } from '../../core/render/style.js';
 import type { Judgement, Situation } from './judge.js';
 
-/** Fields of a definition that a line names. */
+/** Maximum number of CRD fields listed on one line. */
 const MAX_PATHS = 3;
 
-/** What was found, as tables and notes; the verdict stands in the last line. */
+/** Renders the upgrade check as tables and notes, with the result on the last line. */
 export function upgradeLines(
   situation: Situation,
   judgement: Judgement,
@@ -35,7 +35,7 @@ function programLines({ programs }: Situation, now: number): string[] {
     lastSeen === undefined ? '-' : `${age(lastSeen, now)} ago`,
   ]);
   return rows.length === 0
-    ? ['no bridge and no worker']
+    ? ['no bridge or worker found']
     : table(['PROGRAM', 'SEEN BY', 'VERSION', 'BUILD', 'COUNT', 'SEEN'], rows);
 }
 
@@ -54,7 +54,7 @@ function pathsOf(words: string, paths: readonly string[]): string {
   return `${words} ${paths.slice(0, MAX_PATHS).join(', ')}${more}`;
 }
 
-/** Live runs by the build that carries them on, and by phase. */
+/** Groups active runs by worker build and phase. */
 function runLines({ runs }: Situation, style: Style): string[] {
   const groups = new Map<string, { phase: string; cells: string[]; count: number }>();
   for (const { phase, build, release, workflowId } of runs) {
@@ -65,7 +65,7 @@ function runLines({ runs }: Situation, style: Style): string[] {
     group.count += 1;
     groups.set(key, group);
   }
-  if (groups.size === 0) return ['no live runs'];
+  if (groups.size === 0) return ['no active runs'];
   const rows = [...groups.values()].map(({ phase, cells, count }) => [
     ...cells.map(oneLine),
     style.phase(phase),
@@ -76,7 +76,7 @@ function runLines({ runs }: Situation, style: Style): string[] {
 
 function verdictLine({ runs, target }: Situation, judgement: Judgement, style: Style): string {
   if (judgement.isSafe) {
-    const going = runs.length === 0 ? 'nothing is under way' : `${runs.length} live runs go on`;
+    const going = runs.length === 0 ? 'no active runs conflict' : `${runs.length} active runs can continue`;
     return `${style.good('safe now')}: ${going} with ${target.version}`;
   }
   const why = judgement.obstacles.map(({ what, advice }) => `${what}; ${advice}`);

@@ -1,33 +1,33 @@
-/** The runs that are under way, as far as an upgrade must know them. */
+/** Collects the facts about active runs that the upgrade check needs. */
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { RunBuild, Runs } from '../../../runs/runs.js';
 
-/** An execution that has not ended. */
+/** An execution that has not finished. */
 export interface LiveRun {
   namespace: string;
   name: string;
   phase: string;
-  /** Id of its workflow; absent while it waits for its start, which any release carries out. */
+  /** Its workflow ID. Absent if the run has not started, in which case any release can start it. */
   workflowId?: string;
-  /** The build that carries it on. */
+  /** The worker build that executes it. */
   build?: RunBuild;
-  /** Version of the bridge that has begun it; absent of bridges before 0.1.0. */
+  /** Version of the bridge that started it. Absent for bridges older than 0.1.0. */
   release?: string;
   isSealed: boolean;
-  /** How its input is written in Temporal. */
+  /** The payload encoding of its input in Temporal. */
   inputEncoding?: string;
-  /** Why its code cannot go on, where it cannot. */
+  /** Why its workflow tasks are failing, if they are. */
   failing?: string;
 }
 
-/** Runs that are asked about at once. */
+/** Maximum number of runs described concurrently. */
 const AT_ONCE = 8;
 
 /**
- * Looks at all executions that have not ended.
+ * Describes all unfinished executions.
  *
- * @throws the client library's errors when Temporal does not answer
+ * @throws the Temporal client's errors if Temporal does not respond
  */
 export async function findLiveRuns(
   executions: readonly DRPlanExecution[],
@@ -58,7 +58,7 @@ async function lookAt(
     runs.describe(workflowId, { withStages: true }),
     runs.inputEncoding(workflowId),
   ]);
-  // What Temporal has forgotten, or has seen end, is under way no more: only its status is late.
+  // A run that is closed or unknown in Temporal is no longer active. Its status is only lagging.
   if (run?.state !== 'Running') return about;
   return {
     ...about,

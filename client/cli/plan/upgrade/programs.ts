@@ -1,24 +1,24 @@
-/** Which bridges and workers there are, and of which version: as Temporal sees them, and as Deployments declare them. */
+/** Finds bridges and workers and their versions, from Temporal's pollers and from Deployments. */
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { formatVersion, parseVersion } from '../../../../local/program-version.js';
 import type { Pollers } from '../../../runs/runs.js';
 
-/** Processes, or a Deployment of them. */
+/** A group of bridge or worker processes, or a Deployment. */
 export interface FoundProgram {
   program: 'bridge' | 'worker';
   /** `Temporal`, or `Deployment NAMESPACE/NAME`. */
   where: string;
-  /** Absent where it cannot be told. */
+  /** Absent if it cannot be determined. */
   version?: string;
-  /** Name of the build, of processes that Temporal has seen. */
+  /** The build ID, for processes that Temporal has seen. */
   build?: string;
-  /** Whether runs stay with that build. */
+  /** Whether runs are pinned to that build. */
   isPinning?: boolean;
-  /** Processes that Temporal has seen within five minutes, or replicas that a Deployment is to have. */
+  /** The number of processes that polled Temporal in the last five minutes, or a Deployment's desired replicas. */
   processes: number;
-  /** When Temporal has last seen one of the processes. */
+  /** When one of the processes last polled Temporal. */
   lastSeen?: string;
 }
 
@@ -30,7 +30,7 @@ const NAME = 'app.kubernetes.io/name';
 const COMPONENT = 'app.kubernetes.io/component';
 const VERSION = 'app.kubernetes.io/version';
 
-/** Bridges and workers as Temporal sees them. A build is called after its version, unless it was given another name. */
+/** Converts Temporal's pollers to components. A build ID starts with its version, unless it was overridden. */
 export const programsOfTemporal = (pollers: readonly Pollers[]): FoundProgram[] =>
   pollers.map(({ program, build, isPinning, processes, lastSeen }) => {
     const version = versionIn(build);
@@ -46,9 +46,9 @@ export const programsOfTemporal = (pollers: readonly Pollers[]): FoundProgram[] 
   });
 
 /**
- * Bridges and workers that Deployments declare; undefined where they may not be listed.
+ * Lists the bridge and worker Deployments. Returns undefined if the user is not allowed to list them.
  *
- * @throws KubeError when the API server does not answer
+ * @throws KubeError if the API server does not respond
  */
 export async function programsOfCluster(kube: Pick<KubeClient, 'list'>): Promise<FoundProgram[] | undefined> {
   try {
@@ -67,7 +67,7 @@ function programOf({ metadata, spec }: Deployment): FoundProgram | undefined {
   const program = metadata.labels?.[COMPONENT];
   if (program !== 'bridge' && program !== 'worker') return undefined;
   const image = spec?.template?.spec?.containers?.[0]?.image;
-  // The tag says what runs; a label may have been left as it was.
+  // Prefer the image tag, because the version label may be stale.
   const version = versionIn(/:([^/@]+)(@|$)/.exec(image ?? '')?.[1]) ?? versionIn(metadata.labels?.[VERSION]);
   return {
     program,
@@ -77,7 +77,7 @@ function programOf({ metadata, spec }: Deployment): FoundProgram | undefined {
   };
 }
 
-/** The version that a text begins with; undefined for `blue`, and for no text. */
+/** Extracts a leading version from a string. Returns undefined for a string such as `blue`. */
 function versionIn(text: string | undefined): string | undefined {
   if (text === undefined || !/^v?\d+\.\d+\.\d+/.test(text)) return undefined;
   const version = parseVersion(text.replace(/[-+].*$/, ''));

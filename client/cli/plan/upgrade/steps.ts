@@ -1,55 +1,54 @@
 /**
- * Steps between releases after which there is no way back for a run that is under way: an older build cannot carry on
- * what the newer one has begun. The changelog names each by its id, where it says what going back asks for.
+ * Changes between releases that block a downgrade while a run is active, because an older build cannot resume what the
+ * newer one started. The changelog refers to each one by ID in its downgrade notes.
  */
 import { compareVersions, parseVersion } from '../../../../local/program-version.js';
 import type { LiveRun } from './live-runs.js';
 
-/** One step. */
 export interface Step {
-  /** As the changelog names it. */
+  /** The ID used in the changelog. */
   id: string;
-  /** First release that has it. */
+  /** The first release that includes the change. */
   since: string;
-  /** Whether a run that is under way cannot go back behind it. */
+  /** Reports whether the change prevents a downgrade for this active run. */
   concerns: (run: LiveRun) => boolean;
-  /** What would happen to the run. */
+  /** What would happen to the run after a downgrade. */
   harm: string;
 }
 
-/** Whether a bridge of 0.1.0 or newer has begun a run: those before did not write their version down. */
+/** Reports whether a bridge of version 0.1.0 or later started the run. Earlier bridges did not record their version. */
 const isOfRelease = ({ release, isSealed }: LiveRun): boolean => release !== undefined || isSealed;
 
-/** A new step is added at the end, and to the changelog. None is taken away while its release can be gone back behind. */
+/** Append new changes here and to the changelog. Keep each one as long as a downgrade past its release is supported. */
 export const STEPS: readonly Step[] = [
   {
     id: 'seals',
     since: '0.1.0',
     concerns: ({ isSealed }) => isSealed,
-    harm: 'an older build does not look at seals: it does what anybody writes into Temporal',
+    harm: 'an older build does not verify seals: it executes whatever is written to Temporal',
   },
   {
     id: 'queues',
     since: '0.1.0',
     concerns: isOfRelease,
-    harm: 'an older build does not take tasks from the queues for waits and urgent work: the run stands still with NoWorker',
+    harm: 'an older build does not poll the task queues for waits and urgent work: the run stalls with NoWorker',
   },
   {
     id: 'envelope',
     since: '0.1.0',
     concerns: isOfRelease,
-    harm: 'an older bridge does not read updates in envelopes: the status stays as it is, and the end is never written',
+    harm: 'an older bridge cannot read updates in envelopes: the status stops updating, and the result is never written',
   },
   {
     id: 'compression',
     since: '0.1.0',
-    // Of an input that is encrypted nobody sees whether it is compressed.
+    // There is no way to tell whether an encrypted input is compressed.
     concerns: ({ inputEncoding }) => inputEncoding !== undefined && inputEncoding !== 'json/plain',
-    harm: 'an older worker cannot read an input that is compressed: the run stands still',
+    harm: 'an older worker cannot read a compressed input: the run stalls',
   },
 ];
 
-/** Steps that somebody who goes to a release has to go back behind. */
+/** Returns the breaking changes that were introduced after a release. */
 export function stepsBehind(release: string): Step[] {
   const to = parseVersion(release);
   return STEPS.filter(({ since }) => {

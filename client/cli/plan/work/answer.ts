@@ -18,7 +18,7 @@ export interface AnswerOptions {
   yes?: boolean;
 }
 
-/** Answers an action of type Approval. */
+/** Approves or rejects a pending Approval action. */
 export async function give(
   context: CommandContext,
   answer: 'approve' | 'reject',
@@ -31,7 +31,7 @@ export async function give(
   const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.say);
   const { spec, status } = execution;
   if (isTerminalExecution(status?.phase)) {
-    throw new CliError(`execution "${name}" has ended already (${status?.phase}); it waits for nobody`);
+    throw new CliError(`execution "${name}" has already finished (${status?.phase}), so it has no pending approval`);
   }
   const pending = choose(execution, name, options);
   const { state } = pending;
@@ -45,7 +45,7 @@ export async function give(
         ['namespace', namespace],
         ['plan', spec.planRef],
         ['stage', pending.stage],
-        ['asked', state.message],
+        ['message', state.message],
         ['approvers', [...users, ...groups.map((group) => `group ${group}`)].join(', ')],
         ['approved so far', `${state.answers.length} of ${state.quorum}`],
       ],
@@ -57,7 +57,7 @@ export async function give(
   if (!verified) {
     context.terminal.note(
       context.terminal.noteStyle.warn(
-        'nothing verifies who answers in this cluster (no admission webhook): it counts only where the bridge runs with --unverified-approvals',
+        'this cluster has no admission webhook to verify the approver: the answer counts only if the bridge runs with --unverified-approvals',
       ),
     );
   }
@@ -74,9 +74,9 @@ function choose(execution: DRPlanExecution, name: string, options: AnswerOptions
     const all = findPending(execution.status?.stageStatuses ?? [], undefined);
     const what =
       'problem' in all ? all.problem : `waiting: ${all.at} (${all.action.name} in stage ${all.stage})`;
-    throw new CliError(`no approval of execution "${name}" fits`, { hints: [what] });
+    throw new CliError(`no pending approval of execution "${name}" matches`, { hints: [what] });
   }
-  throw new CliError(`several actions of execution "${name}" wait for an approval`, {
+  throw new CliError(`execution "${name}" has more than one pending approval`, {
     hints: [`choose with --action: ${fits.map((one) => `${one.at} (${one.action.name})`).join(', ')}`],
   });
 }
