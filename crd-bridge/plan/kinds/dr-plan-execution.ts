@@ -15,7 +15,7 @@ import { setProgressing } from '../status/progressing.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { stateOf, viewOf, workflowIdOf } from './execution-view.js';
 
-/** What the bridge does with executions of plans. */
+/** Creates the handlers that the run controller uses for DRPlanExecutions. */
 export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunKind<CachedExecution> {
   const workflowId = (execution: DRPlanExecution): string => workflowIdOf(deps.cluster, execution);
   return {
@@ -38,7 +38,7 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
       await setProgressing(deps, execution, {
         status: 'False',
         reason: 'TemporalMismatch',
-        message: `the run "${recorded?.workflowId ?? ''}" is in ${nameOfTemporal(recorded)}, and the bridge is connected to ${nameOfTemporal(connected)}; connect it to the recorded one, or if that will never come back, end the execution: drover cancel ${execution.metadata.name} --temporal-lost`,
+        message: `run "${recorded?.workflowId ?? ''}" is in ${nameOfTemporal(recorded)}, but the bridge is connected to ${nameOfTemporal(connected)}; connect the bridge to the recorded Temporal or, if it is permanently lost, end the execution: drover cancel ${execution.metadata.name} --temporal-lost`,
       });
     },
     async held(execution, reason, message) {
@@ -46,7 +46,7 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
       else await setProgressing(deps, execution, { status: 'False', reason, message });
     },
     async blocked(execution, reason, message) {
-      const told = `${message}; to delete the record nevertheless, set annotation ${ANNOTATIONS.forceDelete}: "true"`;
+      const told = `${message}; to delete the execution anyway, set annotation ${ANNOTATIONS.forceDelete}: "true"`;
       await setProgressing(deps, execution, { status: 'False', reason, message: told });
       if (!isTerminalExecution(execution.status?.phase)) return;
       deps.events.record(execution, {
@@ -64,7 +64,7 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
   };
 }
 
-/** Whether the plan is locked for the execution: the first thing that a start takes. */
+/** Whether the execution holds the plan lock. Acquiring the lock is the first step of a start. */
 async function isHolderOfPlan({ kube }: Pick<DrDeps, 'kube'>, execution: CachedExecution): Promise<boolean> {
   const { uid, namespace } = identityOf(execution);
   const plan = await kube.get<DRPlan>({
@@ -77,7 +77,7 @@ async function isHolderOfPlan({ kube }: Pick<DrDeps, 'kube'>, execution: CachedE
 }
 
 async function cancelBeforeStart(starts: ExecutionStarts, execution: CachedExecution): Promise<void> {
-  // It is not known how far another controller came, so nobody can say that nothing was done.
+  // The progress of another controller is unknown, so the bridge cannot report that nothing was done.
   const foreign = checkAbandoned(execution) ?? checkRestored(execution);
   if (foreign !== undefined) {
     await starts.refuse(execution, 'Failed', foreign);
@@ -85,7 +85,7 @@ async function cancelBeforeStart(starts: ExecutionStarts, execution: CachedExecu
   }
   await starts.refuse(execution, 'Cancelled', {
     reason: 'Cancelled',
-    message: 'cancelled before it was started: nothing was done',
+    message: 'cancelled before it started; no actions were run',
   });
 }
 

@@ -15,22 +15,22 @@ import { createPlanChecks } from './plan-checks.js';
 import type { PlanChecks } from './plan-checks.js';
 import { references } from './plan-references.js';
 
-/** Checks plans, and frees those whose holder is over. */
+/** Validates plans and releases stale plan locks. */
 export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
-  /** @returns after how many milliseconds to look again, if at all */
+  /** @returns the requeue delay in milliseconds, or undefined for no requeue */
   reconcile(plan: DRPlan): Promise<number | undefined>;
 }
 
-/** Time between two looks at a lock whose holder is alive. */
+/** Interval between checks of a lock whose holder is still active. */
 const LOCK_CHECK_MS = 60_000;
-/** The same where only the plan still knows the run that holds it. */
+/** Interval between checks of a lock whose execution was deleted, so that only the plan still refers to the run. */
 const GONE_CHECK_MS = 5_000;
 
-/** The row of DRPlan in the bridge's table: it has a status and no runs. */
+/** Creates the DRPlan reconciler. A plan has a status but no runs. */
 export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind {
   const { caches, writer } = deps;
   const { check, learnMissing, ...checks } = createPlanChecks(deps, workflows);
-  // Saves a request per look; the event itself is recorded only once in any case.
+  // Saves one request per reconcile. The Event is deduplicated in any case.
   const told = new Set<string>();
 
   function warnOfTrigger(plan: DRPlan): void {
@@ -42,7 +42,7 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
       type: 'Warning',
       reason: 'TriggerIgnored',
       action: 'Check',
-      message: `annotation ${ANNOTATIONS.trigger} starts nothing; create a DRPlanExecution to run the plan, and remove the annotation`,
+      message: `annotation ${ANNOTATIONS.trigger} is ignored; create a DRPlanExecution to run the plan, and remove the annotation`,
       key: trigger,
     });
   }
@@ -62,7 +62,9 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
   };
 }
 
-/** Keeps label `workflow` on a plan that uses a single one, so that plans can be selected by it. */
+/**
+ * Maintains the `workflow` label on a plan that uses exactly one workflow, so that label selectors can find the plan.
+ */
 async function labelWithWorkflow(
   { caches, writer }: Pick<DrDeps, 'caches' | 'writer'>,
   plan: DRPlan,
@@ -76,16 +78,16 @@ async function labelWithWorkflow(
 }
 
 /**
- * Frees the lock of a plan whose holder is over.
+ * Releases the plan lock if its holder has finished.
  *
- * @returns after how many milliseconds to look again, if at all
+ * @returns the requeue delay in milliseconds, or undefined for no requeue
  */
 async function sweepLock(deps: DrDeps, plan: DRPlan): Promise<number | undefined> {
   const holder = plan.status?.currentExecution;
   if (holder === undefined) return undefined;
   const state = await inspectHolder(deps, plan, holder, { isActing: true });
   if (state.kind === 'live') return state.isGone === true ? GONE_CHECK_MS : LOCK_CHECK_MS;
-  deps.log.warn({ ...fieldsOfHolder(plan, holder), why: state.why }, 'freeing a stale lock');
+  deps.log.warn({ ...fieldsOfHolder(plan, holder), why: state.why }, 'releasing a stale plan lock');
   await deps.writer.status(
     deps.caches.plans,
     refOf(plan),
@@ -94,7 +96,10 @@ async function sweepLock(deps: DrDeps, plan: DRPlan): Promise<number | undefined
   return undefined;
 }
 
-/** Status of a plan after a check. Executed survives Invalid and edits: it comes back when the plan is valid again. */
+/**
+ * Builds the status of a plan from its validation result. The Executed state survives edits and the Invalid phase: the
+ * phase returns to Executed once the plan is valid again.
+ */
 export function planStatus(plan: DRPlan, problems: readonly Problem[], now: string): DRPlanStatus {
   const { status, metadata } = plan;
   const executed = wasExecuted(status);
@@ -120,7 +125,7 @@ export function planStatus(plan: DRPlan, problems: readonly Problem[], now: stri
   };
 }
 
-/** Label value of the one workflow that a plan uses (S1.16). */
+/** Returns the label value for the plan's workflow if the plan uses exactly one (S1.16). */
 function singleWorkflow(plan: DRPlan): string | undefined {
   const keys = new Set(references(plan).map((ref) => `${ref.namespace}/${ref.name}`));
   const [only] = references(plan);

@@ -10,18 +10,21 @@ import { refOf } from '../../core/object-ref.js';
 import type { DrDeps } from '../types.js';
 import { references, usesOf } from './plan-references.js';
 
-/** Checks workflows and keeps what was found, so that a plan's check does not repeat it. */
+/** Validates workflows and caches the results, so that plan validation can reuse them. */
 export interface WorkflowKind {
   reconcile(workflow: DRWorkflow): Promise<void>;
-  /** What is wrong with a workflow by its own text, whatever plans give it. */
+  /** Validates the workflow on its own, ignoring the parameters that plans supply. */
   problems(workflow: DRWorkflow): readonly Problem[];
-  /** A plan is new, different or gone. Returns the workflows whose validity depends on what it gives. */
+  /**
+   * Handles a created, updated or deleted plan. Returns the workflows whose validity depends on the parameters it
+   * supplies.
+   */
   planChanged(change: Change<DRPlan>): DRWorkflow[];
 }
 
-/** The row of DRWorkflow in the bridge's table: it has a status and no runs. */
+/** Creates the DRWorkflow reconciler. A workflow has a status but no runs. */
 export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): WorkflowKind {
-  // By object: a cache hands out the same one until it changes.
+  // Keyed by object identity: the informer cache returns the same object until it changes.
   const checked = new WeakMap<DRWorkflow, readonly Problem[]>();
 
   function problems(workflow: DRWorkflow): readonly Problem[] {
@@ -36,7 +39,10 @@ export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): Wor
   const isOpen = (workflow: DRWorkflow): boolean =>
     problems(workflow).some(({ reason }) => reason === UNDECLARED);
 
-  /** Judged with what plans give it, as far as that matters and plans are known. */
+  /**
+   * Validates with the parameters that plans supply, if the workflow uses undeclared ones and the plan cache has
+   * synced.
+   */
   function judged(workflow: DRWorkflow): readonly Problem[] {
     return isOpen(workflow) && deps.caches.plans.synced
       ? validateWorkflow(workflow, { supplied: suppliedTo(workflow, deps.caches.plans.list()) })
@@ -64,7 +70,7 @@ export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): Wor
   };
 }
 
-/** Names of the parameters that some plan gives a workflow that it uses. */
+/** Returns the names of the parameters that any plan supplies to this workflow. */
 function suppliedTo({ metadata }: DRWorkflow, plans: readonly DRPlan[]): Set<string> {
   const { namespace = 'default', name } = metadata;
   return new Set(
@@ -76,7 +82,7 @@ function suppliedTo({ metadata }: DRWorkflow, plans: readonly DRPlan[]): Set<str
   );
 }
 
-/** Tolerates a list of any shape: plans are read as others have written them. */
+/** Accepts input of any shape, because stored plans may not have been validated. */
 function namesWithValue(entries: unknown): string[] {
   if (!Array.isArray(entries)) return [];
   return (entries as unknown[])
@@ -86,7 +92,7 @@ function namesWithValue(entries: unknown): string[] {
     );
 }
 
-/** Status of a workflow after a check. */
+/** Builds the status of a workflow from its validation result. */
 export function workflowStatus(
   workflow: DRWorkflow,
   problems: readonly Problem[],
@@ -101,7 +107,7 @@ export function workflowStatus(
   };
 }
 
-/** Condition `Ready` for what a check has found; its message lists warnings. */
+/** Sets the `Ready` condition from a validation result. The message of a valid object lists its warnings. */
 export function readyCondition(
   conditions: readonly Condition[] | undefined,
   problems: readonly Problem[],

@@ -1,4 +1,4 @@
-/** What an execution says about its run. */
+/** Derives the run controller's view of a DRPlanExecution. */
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import { cancelAsked, CANCEL_VALUES } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
@@ -13,34 +13,36 @@ import { openRevertsOf } from '../start/revert-target.js';
 import { answersOf } from '../status/answers.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** What a view is made of. */
 export type ViewDeps = Pick<
   DrDeps,
   'caches' | 'cluster' | 'events' | 'isAdmitted' | 'runs' | 'sealer' | 'settings'
 >;
 
-/** Values of the cancel annotation that mean something. */
+/** Recognized values of the cancel annotation. */
 const MEANT_VALUES: ReadonlySet<string> = new Set([...Object.values(CANCEL_VALUES), 'false', '']);
 
-/** Id of the run of an execution. */
+/** Returns the Temporal workflow ID of an execution's run. */
 export const workflowIdOf = (cluster: string, execution: DRPlanExecution): string =>
   runWorkflowId({ cluster, ...identityOf(execution) });
 
-/** How far an execution is. */
+/** Returns the lifecycle state of an execution. */
 export const stateOf = ({ metadata, status }: CachedExecution): RunState => ({
   ended: isTerminalExecution(status?.phase),
   deleting: metadata.deletionTimestamp !== undefined,
   inherited: metadata.finalizers?.includes(FINALIZERS.legacyExecution) ?? false,
 });
 
-/** All that the bridge wants to know of an execution. Records warnings about annotations that mean nothing. */
+/**
+ * Builds everything the run controller needs to know about an execution. Records Warning Events for ignored
+ * annotations.
+ */
 export function viewOf(deps: ViewDeps, execution: CachedExecution): RunView {
   const { metadata, status } = execution;
   const annotations = metadata.annotations ?? {};
   const asked = cancelAsked(annotations);
   const canceller = cancellerOf(deps, execution);
   warnOfCancel(deps, execution);
-  // The id contains the uid, so it identifies a run of this very object even where somebody has removed the stamp.
+  // The workflow ID contains the UID, so it identifies a run of this exact object even if the stamp was removed.
   const ours = status?.temporal?.workflowId === workflowIdOf(deps.cluster, execution);
   const plan = deps.caches.plans.get(metadata.namespace, execution.spec.planRef);
   return {
@@ -53,7 +55,7 @@ export function viewOf(deps: ViewDeps, execution: CachedExecution): RunView {
       },
     }),
     ...(asked === 'terminate' && {
-      terminate: { reason: `asked for by ${canceller ?? 'somebody'} on the execution` },
+      terminate: { reason: `requested by ${canceller ?? 'an unknown user'} on the execution` },
     }),
     ...(asked === 'temporalLost' && { isTemporalLost: true as const }),
     goesOn:
@@ -74,7 +76,10 @@ export function viewOf(deps: ViewDeps, execution: CachedExecution): RunView {
   };
 }
 
-/** Who has set the cancel annotation. Without admission, it may be anybody's claim: then nobody. */
+/**
+ * Returns the user who set the cancel annotation. Without admission the recorded user could be forged, so none is
+ * returned.
+ */
 export const cancellerOf = (
   deps: Pick<ViewDeps, 'settings' | 'isAdmitted'>,
   { metadata }: CachedExecution,
@@ -83,7 +88,10 @@ export const cancellerOf = (
     ? metadata.annotations?.[ANNOTATIONS.cancelRequestedBy]
     : undefined;
 
-/** Answers to approvals. Records a warning about an answer that does not count because nobody vouches for it. */
+/**
+ * Returns the sealed answers to approvals. Records a Warning Event if an answer is ignored because its author is not
+ * verified.
+ */
 function answers(deps: ViewDeps, execution: CachedExecution): ApprovalAnswer[] {
   const trust = deps.settings.answers;
   const isAdmitted = deps.isAdmitted(execution.metadata.namespace ?? '');
@@ -93,9 +101,9 @@ function answers(deps: ViewDeps, execution: CachedExecution): ApprovalAnswer[] {
       type: 'Warning',
       reason: 'ApprovalNotVerified',
       action: 'Approve',
-      message: `an answer to an approval does not count, as nobody knows who gave it: ${
+      message: `an answer to an approval is ignored because its author cannot be verified: ${
         trust.verified
-          ? `namespace "${execution.metadata.namespace ?? ''}" is labelled ${LABELS.admission}=disabled; remove that label and answer again`
+          ? `namespace "${execution.metadata.namespace ?? ''}" is labeled ${LABELS.admission}=disabled; remove that label and answer again`
           : 'run the bridge with its admission webhook and answer again'
       }, or run the bridge with --unverified-approvals`,
     });
@@ -107,7 +115,7 @@ function answers(deps: ViewDeps, execution: CachedExecution): ApprovalAnswer[] {
   }));
 }
 
-/** A person who writes `yes` believes that the run is being cancelled. */
+/** Warns about an unrecognized value, because a user who writes `yes` assumes that the run is being canceled. */
 function warnOfCancel(
   { events }: Pick<ViewDeps, 'events'>,
   { metadata, status, ...execution }: CachedExecution,
@@ -120,13 +128,16 @@ function warnOfCancel(
       type: 'Warning',
       reason: 'CancelIgnored',
       action: 'Cancel',
-      message: `annotation ${ANNOTATIONS.cancel} is ${JSON.stringify(value.slice(0, 40))}, which means nothing: nothing was cancelled; set it to "true" to cancel`,
+      message: `annotation ${ANNOTATIONS.cancel} has the unrecognized value ${JSON.stringify(value.slice(0, 40))}, so nothing was cancelled; set it to "true" to cancel`,
       key: value.slice(0, 40),
     },
   );
 }
 
-/** A revert restores from what belongs to its target, and that would be deleted with the target. */
+/**
+ * Blocks deletion during a revert: the revert restores from objects that its target owns, which would be
+ * garbage-collected with the target.
+ */
 function neededBy({ caches }: Pick<ViewDeps, 'caches'>, execution: CachedExecution): Pick<RunView, 'needed'> {
   const { metadata, status } = execution;
   if (metadata.deletionTimestamp === undefined || !isTerminalExecution(status?.phase)) return {};
@@ -136,7 +147,7 @@ function neededBy({ caches }: Pick<ViewDeps, 'caches'>, execution: CachedExecuti
   return {
     needed: {
       reason: 'BeingReverted',
-      message: `execution "${name}" reverts it and needs what it has kept; it goes when that one has ended`,
+      message: `execution "${name}" is reverting it and needs its saved data; deletion continues when the revert has finished`,
     },
   };
 }

@@ -1,4 +1,4 @@
-/** What is wrong with plans, and which plans have to be checked again when something changes. */
+/** Validates plans, and determines which plans must be revalidated after a change. */
 import { API_VERSION } from '../../../api/core/group.js';
 import { errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
@@ -13,39 +13,39 @@ import type { DrDeps, DrSettings } from '../types.js';
 import type { WorkflowKind } from './dr-workflow.js';
 import { references } from './plan-references.js';
 
-/** Checks plans, and remembers what was found. */
+/** Validates plans and caches the results. */
 export interface PlanChecks {
-  /** What is wrong with a plan that may not be stored yet, judged by the workflows in the cache. */
+  /** Validates a plan, which may not be stored yet, against the cached workflows. */
   problems(plan: DRPlan): Problem[];
-  /** The same for a stored plan: from memory, unless something that it depends on has changed. */
+  /** Validates a stored plan. Returns the cached result unless one of its dependencies has changed. */
   check: (plan: DRPlan) => Problem[];
-  /** Reads the workflows that a plan uses and the cache lacks. */
+  /** Fetches the plan's workflows that are missing from the cache. */
   learnMissing: (plan: DRPlan) => Promise<void>;
-  /** A workflow is new, different or gone. Returns the plans that use it. */
+  /** Handles a created, updated or deleted workflow. Returns the plans that use it. */
   workflowChanged(workflow: { namespace: string; name: string }): DRPlan[];
-  /** A plan is new, different or gone. Returns the plans that may run it as a part of themselves. */
+  /** Handles a created, updated or deleted plan. Returns the plans that may run it as a nested plan. */
   planChanged(change: Change<DRPlan>): DRPlan[];
-  /** A policy is new, different or gone. Returns all plans. */
+  /** Handles a created, updated or deleted policy. Returns all plans. */
   policyChanged(): DRPlan[];
-  /** Plans that run this one as a part of themselves, as far as can be told without an execution. */
+  /** Returns the plans that run this one as a nested plan, as far as that is known without an execution. */
   nestedIn(plan: { namespace: string; name: string }): DRPlan[];
-  /** The plan is gone for good. */
+  /** Forgets a deleted plan. */
   gone(plan: DRPlan): void;
 }
 
-/** A plan that misses more workflows than this was most likely not applied together with them. */
+/** If more workflows than this are missing, the plan was most likely not applied together with them. */
 const MAX_ASKED = 50;
 
 type Deps = Pick<DrDeps, 'caches' | 'kube' | 'policies' | 'settings'>;
 
-/** Checks by the workflows, plans and policies in the caches. */
+/** Creates a validator that reads workflows, plans and policies from the caches. */
 export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanChecks {
   const { caches } = deps;
-  // A plan's own status changes twice in every run. What a check found stands until a spec changes that it depends on.
+  // A plan's status changes twice in every run. A result stays valid until a spec that it depends on changes.
   const checked = new Map<string, { generation: number | undefined; version: string; problems: Problem[] }>();
-  // Grows with every change of a workflow or a policy.
+  // Incremented on every change of a workflow or a policy.
   let othersVersion = 0;
-  // Uids of plans that run others: only these depend on changes of other plans.
+  // UIDs of plans that have nested plans. Only these depend on changes to other plans.
   const nesting = new Set<string>();
   let plansVersion = 0;
 
@@ -78,7 +78,7 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
       const users = caches.plans
         .list()
         .filter((plan) => references(plan).some((ref) => ref.name === name && ref.namespace === namespace));
-      // Plans above its users may have become deeper, or part of a cycle.
+      // Plans that nest the workflow's users may now be nested deeper, or be part of a cycle.
       return users.length === 0 ? [] : [...new Set([...users, ...nestingPlans()])];
     },
     planChanged(change) {
@@ -118,7 +118,7 @@ function problemsOf({ caches, policies, settings }: Deps, workflows: WorkflowKin
   return [...problems, ...checkPolicy(plan, workflow, specs, acts)];
 }
 
-/** The plan or the bridge's settings must name whom the actions act as (S1.5). */
+/** The plan or the bridge's settings must specify the identity that actions run as (S1.5). */
 function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
   if (plan.spec.serviceAccountName || settings.defaultServiceAccount || settings.controllerIdentity)
     return [];
@@ -133,10 +133,10 @@ function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
 }
 
 /**
- * The watch of workflows may be behind that of plans: somebody who has just applied both must not read that a workflow
- * is missing.
+ * Fetches workflows that are missing from the cache. The workflow watch can lag behind the plan watch, and a user who
+ * has just applied both must not be told that a workflow is missing.
  *
- * @returns whether any was found that the cache lacked
+ * @returns whether any of the missing workflows exists
  */
 async function learnWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<boolean> {
   const missing = references(plan).filter(
@@ -152,7 +152,7 @@ async function learnWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<boo
   return found.length > 0;
 }
 
-/** Whether a change leaves alone what other plans depend on: the spec, and whether it is valid. */
+/** Whether a change leaves intact what other plans depend on: the spec and its validity. */
 const isSameDefinition = (change: Change<DRPlan>): boolean =>
   change.kind === 'set' &&
   change.previous?.metadata.generation === change.object.metadata.generation &&

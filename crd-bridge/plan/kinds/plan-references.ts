@@ -1,14 +1,14 @@
 import { isObject } from '../../../api/core/json.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 
-/** One use of a workflow in a plan. */
+/** A plan's reference to a workflow. */
 export interface WorkflowUse {
   ref: { namespace: string; name: string };
-  /** As they are written, of any shape. */
+  /** The parameters as written, not validated. */
   params: unknown;
 }
 
-/** Uses of workflows in a plan; tolerates a spec of any shape. */
+/** Lists the workflow uses of a plan. Accepts a spec of any shape. */
 export function usesOf(plan: DRPlan): WorkflowUse[] {
   const { spec } = plan as { spec?: unknown };
   const list = (value: unknown): unknown[] => (Array.isArray(value) ? (value as unknown[]) : []);
@@ -23,5 +23,5 @@ export function usesOf(plan: DRPlan): WorkflowUse[] {
     });
 }
 
-/** References of a plan to workflows; tolerates a spec of any shape. */
+/** Lists the workflow references of a plan. Accepts a spec of any shape. */
 export const references = (plan: DRPlan): WorkflowUse['ref'][] => usesOf(plan).map(({ ref }) => ref);

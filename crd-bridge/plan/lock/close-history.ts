@@ -9,7 +9,10 @@ import { recordRow, rowOf } from './history.js';
 import { endOf } from './lock-holder.js';
 import { endOnPlan, holds } from './plan-state.js';
 
-/** The history row survives the record. The lock stays where the run may still be going on: the sweep frees it. */
+/**
+ * Closes the plan's history entry for an execution that is being deleted, because the entry outlives the execution. If
+ * the run may still be active, the lock is kept and the plan reconciler releases it later.
+ */
 export async function closeHistory(
   deps: Pick<DrDeps, 'caches' | 'kube' | 'mutex' | 'runs' | 'writer'>,
   execution: CachedExecution,
@@ -26,7 +29,7 @@ export async function closeHistory(
     cause === 'forced' ||
     (cause === 'neverStarted' && isElsewhere(row?.temporal, await runs.where()));
   const end = endOf(execution) ?? { phase: 'Cancelled', completionTime: new Date().toISOString() };
-  // A row that has ended is final, even in a cache that is behind.
+  // A terminal entry is final, so a stale cache is safe to trust here.
   if (!isHolder && row !== undefined && isTerminalExecution(row.phase)) return;
   await deps.mutex.run(`DRPlan ${identity.namespace}/${plan.metadata.name}`, () =>
     writer.status(

@@ -2,12 +2,13 @@ import { MAX_HISTORY } from '../../../api/plan/schema/plan.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ExecutionRecord } from '../../../api/plan/types.js';
 
-/** A row to write; the `uid` identifies it. */
+/** A history entry to write, identified by its `uid`. */
 export type HistoryRow = ExecutionRecord & { uid: string };
 
 /**
- * The row of an execution that the original controller has run: it kept no uid there. A row that is still open, or
- * began at the same moment, belongs to this very execution and to no other of its name.
+ * Whether `candidate` is the entry that bcs-drplan-controller wrote for this execution. That controller recorded no
+ * UID. An entry that is still open, or has the same start time, belongs to this execution and not to another one with
+ * the same name.
  */
 function isInheritedRow(candidate: ExecutionRecord, row: HistoryRow): boolean {
   if (candidate.uid !== undefined || candidate.name !== row.name || !isTerminalExecution(row.phase))
@@ -17,8 +18,8 @@ function isInheritedRow(candidate: ExecutionRecord, row: HistoryRow): boolean {
 }
 
 /**
- * Puts a row into a plan's history: newest first, ten, one row per uid (S5.23). A row that is
- * there keeps its place and its start; a row that has ended is never opened again.
+ * Adds or updates an entry in a plan's history: newest first, at most ten, one per UID (S5.23). An existing entry keeps
+ * its position and start time. A terminal entry is never reopened.
  */
 export function recordRow(
   history: readonly ExecutionRecord[] | undefined,
@@ -35,7 +36,6 @@ export function recordRow(
   return rows.map((candidate) => (candidate === known ? merged : candidate));
 }
 
-/** The row of an execution. */
 export function rowOf(
   history: readonly ExecutionRecord[] | undefined,
   uid: string,

@@ -12,28 +12,28 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { remainsOf } from './remains.js';
 import type { RemainsDeps } from './remains.js';
 
-/** Whether the holder of a plan still needs it. */
+/** Whether the holder of a plan lock still needs the lock. */
 export type HolderState =
   | {
       kind: 'live';
       why: string;
-      /** Its execution is gone: nobody but the plan looks after its run. */
+      /** The execution was deleted, so only the plan reconciler still tracks its run. */
       isGone?: true;
     }
-  /** It is over, or never existed: the lock may be taken away from it. */
+  /** The holder has finished or never existed, so the lock can be released. */
   | {
       kind: 'over';
       why: string;
-      /** How it ended, where its record still shows that. */
+      /** How the holder ended, if its execution still exists. */
       ended?: { execution: ExecutionIdentity; end: ExecutionEnd };
     };
 
 /**
- * Finds out about the holder of a plan's lock, from the live object and from Temporal: caches may be behind, and taking
- * the lock from a run that still goes on would let two runs act at once.
+ * Determines the state of a plan lock's holder from the live object and from Temporal. Caches can be stale, and
+ * releasing the lock of an active run would let two runs act at once.
  *
- * @param options.isActing whether to end and settle, too, what a run has left that was ended from outside and whose
- * execution is gone
+ * @param options.isActing whether to also terminate and settle the leftovers of a run that was ended externally and
+ *   whose execution was deleted
  */
 export async function inspectHolder(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'temporal'> & RemainsDeps,
@@ -44,7 +44,7 @@ export async function inspectHolder(
   const namespace = holder.namespace ?? plan.metadata.namespace ?? 'default';
   const { name, uid } = holder;
   const cached = deps.caches.executions.get(namespace, name);
-  // The common case costs no request: a cached object that runs is one that ran a moment ago.
+  // The common case needs no request: an execution that is running in the cache was running a moment ago.
   if (cached !== undefined && matches(cached, uid) && !isTerminalExecution(cached.status?.phase)) {
     return live(name, cached.status?.phase);
   }
@@ -68,7 +68,7 @@ export async function inspectHolder(
   if (isElsewhere(where, deps.temporal)) {
     return {
       kind: 'live',
-      why: `execution "${name}" was deleted, and its run is in ${nameOfTemporal(where)}, while the bridge is connected to ${nameOfTemporal(deps.temporal)}; connect it to that one, or, once the run is known to be over, remove status.currentExecution from the plan`,
+      why: `execution "${name}" was deleted, and its run is in ${nameOfTemporal(where)}, but the bridge is connected to ${nameOfTemporal(deps.temporal)}; connect the bridge to the recorded Temporal or, once you know that the run has finished, remove status.currentExecution from the plan`,
     };
   }
   const run = await deps.runs.describe(runWorkflowId({ cluster: deps.cluster, namespace, name, uid }));
@@ -77,7 +77,7 @@ export async function inspectHolder(
     return {
       kind: 'live',
       isGone,
-      why: `execution "${name}" was deleted, but its run "${run.workflowId}" has not ended yet; wait for it, or, where it cannot go on, end it with "drover cancel ${name} -n ${namespace} --terminate"`,
+      why: `execution "${name}" was deleted, but its run "${run.workflowId}" has not ended yet; wait for it or, if it is stuck, end it with "drover cancel ${name} -n ${namespace} --terminate"`,
     };
   const remains = run === undefined ? undefined : await remainsOf(deps, run, isActing);
   return remains === undefined
@@ -85,11 +85,11 @@ export async function inspectHolder(
     : {
         kind: 'live',
         isGone,
-        why: `execution "${name}" was deleted and its run has ended, but for ${remains}`,
+        why: `execution "${name}" was deleted and its run has ended, except for ${remains}`,
       };
 }
 
-/** How an execution has ended, by its own status. */
+/** Returns how an execution ended according to its own status, or undefined if it has not ended. */
 export function endOf({ status }: DRPlanExecution): ExecutionEnd | undefined {
   const { phase, startTime, completionTime } = status ?? {};
   if (!isTerminalExecution(phase)) return undefined;
@@ -101,8 +101,9 @@ export function endOf({ status }: DRPlanExecution): ExecutionEnd | undefined {
 }
 
 /**
- * Takes the lock away from a holder that is over, and writes what its end should have written: all of it where the
- * record of the execution shows how it ended, else only that it no longer runs. Guarded by uid, as every end.
+ * Releases the lock of a finished holder and records what its completion should have recorded: the full result if the
+ * execution still shows how it ended, otherwise only that it is no longer running. Guarded by UID, like every
+ * completion.
  */
 export function releaseHolder(
   status: DRPlanStatus,
@@ -113,7 +114,7 @@ export function releaseHolder(
   if (status.currentExecution === undefined || status.currentExecution.uid !== uid) return status;
   if (ended !== undefined) return endOnPlan(status, ended.execution, ended.end);
   const rows = status.executionHistory ?? [];
-  // Rows and locks of the original controller have no uid.
+  // History entries and locks written by bcs-drplan-controller have no UID.
   const open = rows.find(
     (row) =>
       !isTerminalExecution(row.phase) &&
@@ -130,5 +131,5 @@ const matches = (object: CachedExecution, uid: string | undefined): boolean =>
 
 const live = (name: string, phase: string | undefined): HolderState => ({
   kind: 'live',
-  why: `execution "${name}" is ${phase ?? 'Pending'}; wait until it has ended, or cancel it`,
+  why: `execution "${name}" is ${phase ?? 'Pending'}; wait for it to finish, or cancel it`,
 });

@@ -9,30 +9,28 @@ import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import { refuse, Refused, throwIf } from '../start/refused.js';
 import type { DrDeps } from '../types.js';
 
-/**
- * Takes and gives back plans for executions that are about to start.
- *
- * Seam: a named lock for several systems is this compare-and-swap over an object of its own; it moves to the core with
- * its second user.
- */
+/** Acquires and releases plan locks for executions that are about to start. */
 export interface PlanLock {
   /**
-   * Takes the plan. One write under the plan's resourceVersion decides between any number of executions and replicas.
+   * Acquires the plan lock. A single write, conditional on the plan's resourceVersion, decides among any number of
+   * executions and replicas.
    *
-   * @returns false when the plan is no longer the one that was compiled
-   * @throws {@link Refused} when somebody else runs on the plan, or its phase does not allow the operation any more
+   * @returns false if the plan has changed since it was compiled
+   * @throws {@link Refused} if another execution holds the lock, or the plan's phase no longer allows the operation
    */
   take(execution: DRPlanExecution, plan: DRPlan, identity: ExecutionIdentity): Promise<boolean>;
-  /** Frees the plan of an execution that took it and then did not start, and removes its history row. */
+  /** Releases the lock of an execution that acquired it but did not start, and removes its history entry. */
   giveBack(execution: DRPlanExecution, identity: ExecutionIdentity): Promise<void>;
-  /** Frees the plan of an execution that another controller has begun: its history row stays and gets the given end. */
+  /**
+   * Releases the lock of an execution that another controller started. Its history entry is kept and closed with `end`.
+   */
   abandon(execution: DRPlanExecution, identity: ExecutionIdentity, end: ExecutionEnd): Promise<void>;
 }
 
-/** Locks over the status of plans. */
+/** Creates a lock that is stored in the plan's status. */
 export function createPlanLock(deps: DrDeps): PlanLock {
   const { caches } = deps;
-  // Rows of several replicas are compared, so they use the one clock that all share.
+  // Entries written by different replicas are compared, so all use the API server's clock.
   const now = (): string => new Date(deps.kube.now()).toISOString();
 
   async function take(
@@ -61,7 +59,7 @@ export function createPlanLock(deps: DrDeps): PlanLock {
         const holder = await inspectHolder(deps, result.object, busy);
         if (holder.kind === 'live') throw new Refused(planBusy(plan.metadata.name, holder.why));
         const stale = busy;
-        deps.log.warn({ ...fieldsOfHolder(plan, stale), why: holder.why }, 'freeing a stale lock');
+        deps.log.warn({ ...fieldsOfHolder(plan, stale), why: holder.why }, 'releasing a stale plan lock');
         await deps.writer.status(
           caches.plans,
           refOf(plan),
@@ -83,7 +81,7 @@ export function createPlanLock(deps: DrDeps): PlanLock {
         caches.plans,
         refOf(plan),
         ({ status }) => status && next(status),
-        // The plan may have been taken by another replica.
+        // Another replica may have acquired the lock.
         { confirm: true },
       ),
     );

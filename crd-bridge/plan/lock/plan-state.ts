@@ -1,6 +1,6 @@
 /**
- * What executions do to the status of their plan: take it, end on it, free it. Pure, so that a write can be computed
- * again after a conflict.
+ * The changes that executions make to their plan's status: acquiring the lock, recording completion and releasing the
+ * lock. The functions are pure, so that a write can be recomputed after a conflict.
  */
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
@@ -10,22 +10,24 @@ import { findCondition, setCondition } from '../../core/conditions.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
 import { recordRow, rowOf } from './history.js';
 
-/** Condition that records whether a plan is executed, whatever its phase is in the meantime. */
+/** The condition that records whether a plan is executed, independently of its current phase. */
 export const EXECUTED_CONDITION = 'Executed';
 
-/** An execution, as far as its plan is concerned. */
+/** The fields of an execution that its plan's status refers to. */
 export interface ExecutionIdentity {
   name: string;
   namespace: string;
   uid: string;
   operation: 'Execute' | 'Revert';
-  /** Execute: its mode. */
+  /** The mode of an Execute. */
   mode?: string;
-  /** Revert: the execution that is undone. Its uid is known once it was looked up. */
+  /** The execution that a Revert undoes. The UID is set once the target has been looked up. */
   target?: { name: string; uid?: string };
 }
 
-/** Whether the reference is to this execution. One without a uid was written by the original controller. */
+/**
+ * Whether the lock reference points to this execution. A reference without a UID was written by bcs-drplan-controller.
+ */
 export function holds(
   holder: ObjectReference | undefined,
   execution: { name: string; uid: string },
@@ -35,11 +37,12 @@ export function holds(
 }
 
 /**
- * Gives the plan to an execution: the lock, and a history row that says Running. The caller writes it under the
- * resourceVersion it was computed from: only that makes it a lock.
+ * Returns the status with the lock assigned to the execution and a Running history entry. The result only acts as a
+ * lock if the caller writes it with the resourceVersion that it was computed from.
  *
- * @param temporal where the run is about to be started: the row keeps it for when the execution is gone
- * @returns undefined when somebody else holds it
+ * @param temporal the Temporal in which the run will start. The history entry records it in case the execution is
+ *   deleted.
+ * @returns undefined if another execution holds the lock
  */
 export function takeLock(
   status: DRPlanStatus | undefined,
@@ -85,9 +88,9 @@ export interface ExecutionEnd {
 }
 
 /**
- * Ends an execution on its plan: history row, phase, last execution, lock. Guarded by uid: an execution that does not
- * hold the plan only closes a row of its own that is still open, so a late or repeated end never changes what a newer
- * execution has written (S5.24).
+ * Records the end of an execution in its plan's status: history entry, phase, last execution and lock. Guarded by UID:
+ * an execution that does not hold the lock only closes its own open entry, so a late or repeated call never overwrites
+ * what a newer execution wrote (S5.24).
  */
 export function endOnPlan(
   status: DRPlanStatus | undefined,
@@ -119,7 +122,7 @@ export function endOnPlan(
   next.lastExecutionTime = end.completionTime;
   const restored = restoredBy(next.executionHistory, execution);
   if (execution.operation === 'Execute' && execution.mode === 'Delete') {
-    // What the plan has brought about is gone: it can be executed again.
+    // The plan's effects were deleted, so it can be executed again.
     delete next.executedBy;
   } else if (execution.operation === 'Execute') {
     const { name, namespace, uid } = execution;
@@ -127,7 +130,7 @@ export function endOnPlan(
   } else if (restored !== undefined) {
     next.executedBy = { apiVersion: API_VERSION, kind: 'DRPlanExecution', ...restored };
   } else if (!isInEffect(status, execution.target?.name, execution.target?.uid ?? row?.revertOf)) {
-    // An earlier or a failed run was undone: what the newest successful one did is still there.
+    // An earlier or failed run was reverted. The newest successful run is still in effect.
     return next;
   } else {
     delete next.executedBy;
@@ -153,7 +156,7 @@ function describe({ operation, mode }: ExecutionIdentity, restored: boolean): [s
   return restored ? ['Restored', 'deletion reverted'] : ['Reverted', 'reverted'];
 }
 
-/** Revert of a run in mode Delete: the run whose effects exist again. */
+/** For a Revert of a run in mode Delete, returns the execution whose effects exist again. */
 function restoredBy(
   history: readonly ExecutionRecord[] = [],
   { operation, uid, target }: ExecutionIdentity,
@@ -181,10 +184,10 @@ function restoredBy(
 }
 
 /**
- * Removes from the plan an execution that another controller has left: the lock, and its row, which is still open.
- * Nothing else: how the execution ended is not known.
+ * Releases the lock and closes the open history entry of an execution that another controller abandoned. Nothing else
+ * changes, because the execution's result is unknown.
  *
- * @returns undefined when there is nothing to remove
+ * @returns undefined if there is nothing to change
  */
 export function abandonOnPlan(
   status: DRPlanStatus,
@@ -213,7 +216,7 @@ export function abandonOnPlan(
   };
 }
 
-/** Whether this is the run that made the plan Executed, or no such run is known. */
+/** Whether this is the run that made the plan Executed. Also true if no such run is known. */
 function isInEffect(
   status: DRPlanStatus | undefined,
   name: string | undefined,
@@ -226,7 +229,10 @@ function isInEffect(
     : executedBy.uid === uid;
 }
 
-/** The newest Execute that succeeded and is not reverted; in statuses without the field, as far as history shows. */
+/**
+ * Returns the newest successful Execute that has not been reverted. Falls back to the history if `status.executedBy` is
+ * not set.
+ */
 export function executedByOf(
   status: DRPlanStatus | undefined,
 ): { name: string; uid?: string | undefined } | undefined {
@@ -237,7 +243,7 @@ export function executedByOf(
   );
 }
 
-/** Frees a plan whose holder is known to be over but has not written its end. */
+/** Clears the lock of a holder that is known to have finished but has not recorded its end. */
 export function freeLock(status: DRPlanStatus, uid: string | undefined): DRPlanStatus {
   if (status.currentExecution === undefined || status.currentExecution.uid !== uid) return status;
   const { currentExecution: _, ...next } = status;
@@ -245,8 +251,8 @@ export function freeLock(status: DRPlanStatus, uid: string | undefined): DRPlanS
 }
 
 /**
- * Whether the last successful operation was an Execute. Survives Invalid and edits: kept as a condition, and read from
- * the phase or the history in statuses that the original controller wrote.
+ * Whether the last successful operation was an Execute. This is stored as a condition, so it survives edits and the
+ * Invalid phase. For a status written by bcs-drplan-controller, it is derived from the phase or the history.
  */
 export function wasExecuted(status: DRPlanStatus | undefined): boolean {
   const condition = findCondition(status?.conditions, EXECUTED_CONDITION);

@@ -1,27 +1,29 @@
-/** A run whose execution is gone is followed by nobody: the plan that it holds sees to what is left of it. */
+/**
+ * No controller tracks a run whose execution was deleted, so the reconciler of the plan that it locks cleans up after
+ * it.
+ */
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
 import { fieldsOfRun } from '../log-fields.js';
 import { endStages } from '../status/end-stages.js';
 import type { DrDeps } from '../types.js';
 
-/** What seeing to the remains of a run needs. */
 export type RemainsDeps = Pick<DrDeps, 'runs' | 'cluster' | 'sealer' | 'settings' | 'log'>;
 
 /**
- * What of a run that was ended from outside may still act; undefined when it is over.
+ * Describes the parts of an externally ended run that may still be active. Returns undefined if there are none.
  *
- * @param isActing whether to end and settle it too; otherwise it is only looked at
+ * @param isActing whether to also terminate and settle them. If false, they are only inspected.
  */
 export async function remainsOf(
   deps: RemainsDeps,
   run: RunDescription,
   isActing: boolean,
 ): Promise<string | undefined> {
-  // A run that has completed by itself has waited for its stages.
+  // A run that completed normally has waited for its stages.
   if (run.state === 'Completed') return undefined;
   const input = await deps.runs.input(run.workflowId, run.runId);
   if (input === undefined) return undefined;
-  // How far each of them had come is not known any more: all are looked at.
+  // The progress of each stage is no longer known, so all stages are checked.
   const names = input.undoStatuses?.map(({ name }) => name) ?? input.stages.map(({ name }) => name);
   const stages = names.map((name) => ({ name, phase: 'Running' }));
   const runs = isActing ? deps.runs : lookingOnly(deps.runs);

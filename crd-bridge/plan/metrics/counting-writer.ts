@@ -5,8 +5,9 @@ import { endedBetween } from './ended-between.js';
 import type { PlanMetrics } from './plan-metrics.js';
 
 /**
- * A writer that tells the metrics what has ended with each written status of an execution, whoever writes it. Every write
- * is made under the version that it was computed from, so of all replicas and repetitions one tells each end.
+ * Wraps a status writer so that every write of an execution's status reports the newly finished items to the metrics.
+ * Each write is conditional on the resourceVersion that it was computed from, so each completion is counted once across
+ * all replicas and retries.
  */
 export function countingWriter(writer: StatusWriter, metrics: Pick<PlanMetrics, 'ended'>): StatusWriter {
   return {

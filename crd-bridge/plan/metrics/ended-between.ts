@@ -6,16 +6,16 @@ import type {
   WorkflowExecutionStatus,
 } from '../../../api/plan/types.js';
 
-/** Something that has ended, for the metrics. */
+/** A finished run, stage or action. */
 export interface Ended {
   phase: string;
-  /** From its start to its end; absent where it never began or does not say. */
+  /** Duration from start to completion. Absent if the item never started or a timestamp is missing. */
   seconds?: number;
 }
 
-/** What has ended from one state of an execution to the next. */
+/** The items that finished between two statuses of an execution. */
 export interface EndedBetween {
-  /** `phase` is `NotStarted` where there was no run. */
+  /** `phase` is `NotStarted` if the execution had no run. */
   run?: Ended;
   stages: Ended[];
   actions: (Ended & { type: string })[];
@@ -23,7 +23,10 @@ export interface EndedBetween {
 
 type Status = DRPlanExecutionStatus | undefined;
 
-/** Compares two states of an execution. An action that is tried again in a further round ends once a round. */
+/**
+ * Finds the items that finished between two statuses of an execution. An action that is retried in a later round counts
+ * once per round.
+ */
 export function endedBetween(before: Status, after: Status): EndedBetween {
   const ended: EndedBetween = { stages: [], actions: [] };
   const isOver = isTerminalExecution(after?.phase) && !isTerminalExecution(before?.phase);
@@ -32,7 +35,7 @@ export function endedBetween(before: Status, after: Status): EndedBetween {
   }
   after?.stageStatuses?.forEach((stage, index) => {
     const was = before?.stageStatuses?.[index];
-    // A stage that has ended does not change any more; most stages of a large run are such.
+    // A finished stage no longer changes, and most stages of a large run are finished.
     if (was !== undefined && isTerminalItem(was.phase)) return;
     if (isTerminalItem(stage.phase)) ended.stages.push(endOf(stage));
     collectActions(ended, was, stage);
@@ -53,7 +56,7 @@ function collectActions(ended: EndedBetween, was: StageStatus | undefined, stage
 const isSameEnd = (was: ActionStatus | undefined, action: ActionStatus): boolean =>
   was !== undefined && isTerminalItem(was.phase) && was.round === action.round;
 
-/** The original controller and Drover spell one phase differently. */
+/** bcs-drplan-controller writes `Canceled` where Drover writes `Cancelled`. */
 const phaseOf = ({ phase }: DRPlanExecutionStatus): string =>
   phase === 'Canceled' ? 'Cancelled' : (phase ?? 'unknown');
 

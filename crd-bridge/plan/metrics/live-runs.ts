@@ -1,4 +1,4 @@
-/** What the executions and plans there are come to in numbers, read from the caches at each scrape. */
+/** Counts executions and plans from the caches on each scrape. */
 import { isTerminalExecution, PLAN_PHASES } from '../../../api/core/phase.js';
 import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan } from '../../../api/plan/types.js';
@@ -8,7 +8,7 @@ import { TROUBLES } from '../../core/trouble.js';
 import { holds } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
 
-/** How an execution that is not over stands. */
+/** The states reported for unfinished executions. */
 export const STANDINGS = [
   'Pending',
   'Running',
@@ -17,10 +17,13 @@ export const STANDINGS = [
   'Cancelling',
   'Stalled',
 ] as const;
-/** One of {@link STANDINGS}. The last four are runs too; `Stalled` means that nothing can go on, and nobody was asked. */
+/**
+ * One of {@link STANDINGS}. The last four also have an active run. `Stalled` means that the run cannot progress and is
+ * not waiting for a user.
+ */
 export type Standing = (typeof STANDINGS)[number];
 
-/** Reasons for which a run stalls. Others would be counted as `Other`, so that the label stays bounded. */
+/** Known stall reasons. Any other reason is counted as `Other` to bound the label's cardinality. */
 export const STALLS: ReadonlySet<string> = new Set([
   ...TROUBLES,
   'NoWorker',
@@ -35,16 +38,19 @@ export const STALLS: ReadonlySet<string> = new Set([
   'PlanNotObserved',
 ]);
 
-/** What the executions come to that are not over. */
+/** Counts of unfinished executions. */
 export interface LiveRuns {
   standings: Map<Standing, number>;
-  /** By reason of condition Progressing, of those that do not go on; a pause is no stall. */
+  /** Stalled executions by the reason of their Progressing condition. A pause does not count as a stall. */
   stalls: Map<string, number>;
-  /** Actions that run, by type. */
+  /** Running actions by type. */
   running: Map<string, number>;
 }
 
-/** Follows a cache and keeps those that are not over: of a hundred thousand that have ended none is looked at. */
+/**
+ * Tracks the unfinished executions in a cache, so that a scrape never iterates over the finished ones, which can number
+ * 100,000.
+ */
 export function watchLive(
   executions: Pick<Informer<CachedExecution>, 'onChange'>,
 ): () => Iterable<CachedExecution> {
@@ -57,7 +63,6 @@ export function watchLive(
   return () => live.values();
 }
 
-/** Counts them. */
 export function countLive(live: Iterable<CachedExecution>): LiveRuns {
   const counted: LiveRuns = { standings: new Map(), stalls: new Map(), running: new Map() };
   for (const standing of STANDINGS) counted.standings.set(standing, 0);
@@ -99,15 +104,14 @@ const runningTypes = ({ status }: CachedExecution): (string | undefined)[] =>
         ),
   );
 
-/** What the plans come to. */
 export interface PlanCounts {
-  /** By phase; `Unchecked` for those that nobody has looked at yet. */
+  /** Plans by phase. `Unchecked` counts plans that have not been reconciled yet. */
   phases: Map<string, number>;
-  /** Plans that an execution holds: one that goes on (run), or one that is over or gone (nobody). */
+  /** Locked plans by holder: an active execution (`run`), or a finished or deleted one (`nobody`). */
   held: Map<'run' | 'nobody', number>;
 }
 
-/** Counts plans, and by whom they are held. */
+/** Counts plans by phase and by lock holder. */
 export function countPlans(
   plans: Iterable<DRPlan>,
   executions: Pick<Informer<CachedExecution>, 'get'>,

@@ -1,4 +1,4 @@
-/** What the bridge counts of plans and their runs, in the registry of what it counts for all kinds. */
+/** The bridge's metrics for plans and their runs. They share a registry with the metrics of all other kinds. */
 import { Counter, Gauge } from 'prom-client';
 import type { Histogram, Registry } from 'prom-client';
 import { isActionType } from '../../../api/plan/actions/table.js';
@@ -10,27 +10,25 @@ import type { CachedExecution } from '../types.js';
 import type { EndedBetween } from './ended-between.js';
 import { countLive, countPlans, watchLive } from './live-runs.js';
 
-/** What is told of plans and runs. */
 export interface PlanMetrics {
-  /** A state was written; what has ended with it. */
+  /** Records the items that finished in a status write. */
   ended: (operation: DRPlanExecutionSpec['operationType'], ended: EndedBetween) => void;
   retention: RetentionMetrics;
-  /** Counts what the caches have, at each scrape. */
+  /** Registers gauges that are computed from the caches on each scrape. */
   watch: (caches: { executions: Informer<CachedExecution>; plans: Informer<DRPlan> }) => void;
 }
 
-/** What is told of the removal of executions that have ended. */
+/** Metrics for the deletion of finished executions. */
 export interface RetentionMetrics {
-  /** A pass over all plans has ended; so many executions were due when it came to them. */
+  /** Records a completed sweep over all plans, and how many executions it found due for deletion. */
   passed: (due: number) => void;
   removed: () => void;
 }
 
-/** From a second to half a day: people wait within runs. */
+/** From one second to 12 hours, because runs can wait for users. */
 const RUN_BUCKETS = [1, 3, 10, 30, 100, 300, 1000, 3600, 10_800, 43_200];
 const ACTION_BUCKETS = [0.1, 0.3, 1, 3, 10, 30, 100, 300, 1000, 3600];
 
-/** Makes them in a registry. */
 export const createPlanMetrics = (registry: Registry): PlanMetrics => ({
   ended: endedMetrics(registry),
   retention: retentionMetrics(registry),
@@ -49,30 +47,30 @@ function endedMetrics(registry: Registry): PlanMetrics['ended'] {
 
   const runs = counter(
     'drover_bridge_runs_ended_total',
-    'Executions that have ended, by operation and outcome (Succeeded, Failed, Cancelled; NotStarted: ended without a run).',
+    'Finished executions by operation and outcome (Succeeded, Failed, Cancelled, or NotStarted if there was no run).',
     ['operation', 'outcome'],
   );
-  const runTime = times('drover_bridge_run_seconds', 'Time of a run from its start to its end.', {
+  const runTime = times('drover_bridge_run_seconds', 'Duration of a run from start to completion.', {
     labelNames: ['operation', 'outcome'],
     buckets: RUN_BUCKETS,
   });
   const stages = counter(
     'drover_bridge_stages_ended_total',
-    'Stages that have ended, by operation and phase (Succeeded, Failed, Skipped).',
+    'Finished stages by operation and phase (Succeeded, Failed, Skipped).',
     ['operation', 'phase'],
   );
-  const stageTime = times('drover_bridge_stage_seconds', 'Time of a stage from its start to its end.', {
+  const stageTime = times('drover_bridge_stage_seconds', 'Duration of a stage from start to completion.', {
     labelNames: ['operation', 'phase'],
     buckets: RUN_BUCKETS,
   });
   const actions = counter(
     'drover_bridge_actions_ended_total',
-    'Actions that have ended, by type and phase (Succeeded, Failed, Skipped); once for each round in which a person has one tried again.',
+    'Finished actions by type and phase (Succeeded, Failed, Skipped). An action that a user retries counts once per round.',
     ['type', 'phase'],
   );
   const actionTime = times(
     'drover_bridge_action_seconds',
-    'Time of an action from its start to its end, all attempts and waits included, by type.',
+    'Duration of an action from start to completion, including all attempts and waits, by type.',
     { labelNames: ['type'], buckets: ACTION_BUCKETS },
   );
   return (operation, ended) => {
@@ -97,17 +95,17 @@ function retentionMetrics(registry: Registry): RetentionMetrics {
   const registers = [registry];
   const due = new Gauge({
     name: 'drover_bridge_retention_due',
-    help: 'Executions that were due for removal when the last pass came to them. Each replica removes; what one was too late for, another has removed.',
+    help: 'Executions that were due for deletion in the last retention sweep. Every replica sweeps, so another replica may have deleted some of them.',
     registers,
   });
   const lastPass = new Gauge({
     name: 'drover_bridge_retention_last_pass_timestamp_seconds',
-    help: 'When a pass for executions that are due was last complete; 0 before the first.',
+    help: 'Time at which the last retention sweep completed, or 0 before the first.',
     registers,
   });
   const removed = new Counter({
     name: 'drover_bridge_retention_removed_total',
-    help: 'Executions that were removed because historyLimit or ttlSecondsAfterFinished says so.',
+    help: 'Executions deleted because of historyLimit or ttlSecondsAfterFinished.',
     registers,
   });
   return {
@@ -121,31 +119,31 @@ function retentionMetrics(registry: Registry): RetentionMetrics {
   };
 }
 
-/** All replicas see the same objects, so each tells the whole: take the greatest, not the sum. */
+/** All replicas see the same objects, so each reports the total. Aggregate with max, not sum. */
 function stateMetrics(registry: Registry): PlanMetrics['watch'] {
   const runs = readGauge(registry, {
     name: 'drover_bridge_runs',
-    help: 'Executions that are not over, by phase: Pending, Running, AwaitingApproval, Paused, Cancelling, or Stalled where nothing can go on. Each replica tells the whole.',
+    help: 'Unfinished executions by phase: Pending, Running, AwaitingApproval, Paused, Cancelling, or Stalled if the run cannot progress. Each replica reports the total.',
     labelNames: ['phase'],
   });
   const stalled = readGauge(registry, {
     name: 'drover_bridge_runs_stalled',
-    help: 'Executions that cannot go on, or not start, by reason of condition Progressing. Those that a person was asked about are not among them. Each replica tells the whole.',
+    help: 'Executions that cannot progress or start, by reason of the Progressing condition. Excludes those waiting for a user. Each replica reports the total.',
     labelNames: ['reason'],
   });
   const running = readGauge(registry, {
     name: 'drover_bridge_actions_running',
-    help: 'Actions that run, by type: Wait waits for an object, Approval for a person, Plan for another run. Each replica tells the whole.',
+    help: 'Running actions by type. Wait waits for an object, Approval for a user, Plan for another run. Each replica reports the total.',
     labelNames: ['type'],
   });
   const plans = readGauge(registry, {
     name: 'drover_bridge_plans',
-    help: 'Plans by phase (Ready, Executed, Invalid; Unchecked: nobody has looked yet). Each replica tells the whole.',
+    help: 'Plans by phase (Ready, Executed, Invalid, or Unchecked if not reconciled yet). Each replica reports the total.',
     labelNames: ['phase'],
   });
   const held = readGauge(registry, {
     name: 'drover_bridge_plans_held',
-    help: 'Plans that an execution holds, so that no other can start: by one that goes on (run), or by one that is over or gone (nobody). Each replica tells the whole.',
+    help: 'Locked plans, on which no other execution can start, by holder: an active execution (run), or a finished or deleted one (nobody). Each replica reports the total.',
     labelNames: ['by'],
   });
   return (caches) => {
@@ -160,13 +158,13 @@ function stateMetrics(registry: Registry): PlanMetrics['watch'] {
   };
 }
 
-/** Several gauges of one scrape share a reading. */
+/** Memoizes a computation so that all gauges of one scrape share it. */
 function memo<T>(read: () => T): () => T {
   let known: { value: T } | undefined;
   return () => {
     if (known === undefined) {
       known = { value: read() };
-      // All gauges of a scrape are read before the next turn.
+      // All gauges of a scrape are read before the next turn of the event loop.
       setImmediate(() => {
         known = undefined;
       });

@@ -12,7 +12,10 @@ import { isOurs, nameTaken, nestingOf } from './objects.js';
 import type { NestedObjects } from './objects.js';
 import { executed, failed, waiting } from './outcome.js';
 
-/** Brings the Execute of a nested plan one step forward: makes its execution, waits for it, or reports its end. */
+/**
+ * Advances the Execute of a nested plan by one step: creates its execution, reports that it is still running, or
+ * reports its outcome.
+ */
 export async function lookAtExecute(
   objects: NestedObjects,
   look: NestedTask,
@@ -32,9 +35,9 @@ export async function lookAtExecute(
 
   const spec = specOf(action, scope, task);
   const uid = await objects.remembered(run, spec.planRef, name);
-  // Made by an attempt that was lost, and deleted since: a plan is never run twice for one action.
+  // A lost attempt created the execution, and it has since been deleted. An action never runs its plan twice.
   if (uid !== undefined) return gone(objects, run, { name, uid, plan: spec.planRef, phase: 'Unknown' }, how);
-  if (stop) return failed({ reason: 'Cancelled', message: 'no execution was made' });
+  if (stop) return failed({ reason: 'Cancelled', message: 'no execution was created' });
   const refusal = checkRequest(run, spec) ?? checkNesting(task, spec.planRef);
   if (refusal !== undefined) return failed(refusal);
   const parent = await objects.find(run, run.name);
@@ -47,14 +50,14 @@ export async function lookAtExecute(
   return 'reason' in made ? failed(made) : waiting(made);
 }
 
-/** Whether a look is to end what it finds, and whether also a rollback in it. */
+/** Whether a poll should cancel the nested execution, and whether it should also abort a rollback in progress. */
 type Stop = ReturnType<typeof stopOf>;
 const stopOf = ({ stop, force }: NestedTask): { stop: boolean; force: boolean } => ({
   stop: stop === true,
   force: stop === true && force === true,
 });
 
-/** Ends what is to be stopped, and reports how far it is. */
+/** Cancels the execution if requested, and reports its state. */
 async function follow(
   objects: NestedObjects,
   run: RunIdentity,
@@ -66,7 +69,7 @@ async function follow(
   return waiting(execution);
 }
 
-/** Somebody has deleted the execution, which cancels its run; what it did can only be looked up. */
+/** Handles a deleted execution. Deletion cancels the run, and its effects can only be checked manually. */
 async function gone(
   objects: NestedObjects,
   run: RunIdentity,
@@ -81,7 +84,7 @@ async function gone(
       message: `${what}; its run has not ended yet`,
     };
   }
-  const message = `${what} before it was over, which cancelled its run; what it did cannot be undone automatically: see the history of the plan and the systems that it acts on`;
+  const message = `${what} before it finished, which cancelled its run; its changes cannot be undone automatically: check the plan's history and the systems that the plan acts on`;
   return failed({ reason: 'ExecutionDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
 }
 
@@ -101,7 +104,7 @@ function specOf(action: Action, scope: RenderScope, task: NestedTask['task']): D
   };
 }
 
-/** A part runs in the mode of the whole; the undo of a run that had a mode rolls back. */
+/** A nested plan runs in its parent's mode. The undo of a run that had a mode uses mode Rollback. */
 function modeOf({ run, direction }: NestedTask['task']): Pick<DRPlanExecutionSpec, 'mode'> {
   const given = (run.target === undefined ? run.mode : run.target.mode) as DRPlanExecutionSpec['mode'];
   const mode = direction === 'forward' ? (run.mode as typeof given) : given && 'Rollback';
@@ -113,17 +116,19 @@ function checkRequest(run: RunIdentity, { planRef }: DRPlanExecutionSpec): Refus
   if (planRef !== '' && problem === undefined) return undefined;
   return {
     reason: 'InvalidName',
-    message: `plan.name ${problem?.message ?? 'is empty'}; name a plan of namespace "${run.namespace}"`,
+    message: `plan.name ${problem?.message ?? 'is empty'}; specify a plan in namespace "${run.namespace}"`,
   };
 }
 
-/** The final check of depth and cycles: parameters may name another plan than the check of the plans saw. */
+/**
+ * The final check for depth and cycles. Parameters can select a different plan than the one that plan validation saw.
+ */
 function checkNesting(task: NestedTask['task'], plan: string): Refusal | undefined {
   const { plans } = nestingOf(task);
   if (plans.includes(plan)) {
     return {
       reason: 'PlanCycle',
-      message: `plan "${plan}" runs already, above this action: ${[...plans, plan].join(' → ')}; a plan cannot be part of itself`,
+      message: `plan "${plan}" is already running as an ancestor of this action: ${[...plans, plan].join(' → ')}; a plan cannot be nested in itself`,
     };
   }
   if (plans.length <= MAX_NESTING) return undefined;
