@@ -10,24 +10,24 @@ import { isOurs, nameTaken } from './objects.js';
 import type { NestedObjects } from './objects.js';
 import { failed, lookAt, nameOf, nestedRef, waiting } from './outcome.js';
 
-/** What undoing one nested execution takes, or has led to. */
+/** The progress or result of undoing one nested execution. */
 type Undo =
-  /** Not over yet, or failed. */
+  /** The undo is still in progress, or has failed. */
   | { kind: 'state'; state: NestedState }
   | { kind: 'nothing' }
-  /** Somebody else has undone it. */
+  /** Another execution has already reverted it. */
   | { kind: 'already'; message: string }
   | { kind: 'undone'; message: string; revert: DRPlanExecution }
   | { kind: 'partly'; message: string }
   | { kind: 'gone'; message: string };
 
 /**
- * Undoes what an action of type Plan did: a Revert of each execution that the action has made, newest first, one step
- * at a time. There are several when a person had the action tried again.
+ * Advances the undo of a Plan action by one step. Each execution that the action created is reverted in turn, newest
+ * first. There are several if a user retried the action.
  */
 export async function lookAtInverse(objects: NestedObjects, look: NestedTask): Promise<NestedState> {
   const ends: Exclude<Undo, { kind: 'state' }>[] = [];
-  // An action that was interrupted in a further round has not recorded that round.
+  // An action that was interrupted in a later round has not recorded that round.
   for (let round = lastRound(look) + 1; round >= 0; round -= 1) {
     const undo = await undoRound(objects, look, round);
     if (undo.kind === 'state') return undo.state;
@@ -48,11 +48,11 @@ async function undoRound(objects: NestedObjects, look: NestedTask, round: number
   const found = await objects.find(run, name);
   const nested = found !== undefined && isOurs(found, { ...run, uid: undone.uid }, key) ? found : undefined;
   if (nested === undefined) {
-    // Earlier rounds that have failed may never have made an execution.
+    // Earlier rounds that failed may never have created an execution.
     const recorded = forward?.outputs?.planExecutionRef?.name === name;
     const lost = round === lastRound(look) && forward?.effect === 'Done' && forward.outputs === undefined;
     if (!recorded && !lost) return { kind: 'nothing' };
-    const message = `execution "${name}" is not there any more, so that what it did cannot be undone automatically`;
+    const message = `execution "${name}" no longer exists, so its changes cannot be undone automatically`;
     return { kind: 'gone', message };
   }
   if (!isTerminalExecution(nested.status?.phase)) {
@@ -102,16 +102,16 @@ function revertOf(nested: DRPlanExecution, { task }: NestedTask): DRPlanExecutio
   };
 }
 
-/** What the end of a Revert means for its target. */
+/** Maps a finished Revert to the undo result for its target. */
 function judge(nested: DRPlanExecution, revert: DRPlanExecution): Undo {
   const { phase, reason, message = '' } = revert.status ?? {};
   if (phase === 'Succeeded') {
     const full = findCondition(revert.status?.conditions, 'FullyReverted');
     return full?.status === 'False'
-      ? { kind: 'partly', message: `${nameOf(nested)} was reverted in part: ${full.message}` }
+      ? { kind: 'partly', message: `${nameOf(nested)} was partially reverted: ${full.message}` }
       : { kind: 'undone', message: `${nameOf(nested)} was reverted by "${revert.metadata.name}"`, revert };
   }
-  // Somebody else reverted it before this revert's own start.
+  // Another execution reverted the target before this Revert started.
   if (reason === 'AlreadyReverted') return { kind: 'already', message };
   if (reason === 'NothingToUndo') return { kind: 'nothing' };
   const why = `reverting ${nameOf(nested)} by "${revert.metadata.name}" ended ${phase ?? ''}: ${reason ?? ''}: ${message}; ${lookAt(revert.metadata)}`;
@@ -144,5 +144,5 @@ function conclude(ends: readonly Exclude<Undo, { kind: 'state' }>[]): NestedStat
   const already = messages('already');
   return already.length > 0
     ? skipped('AlreadyUndone', already.join('; '))
-    : skipped('NothingToUndo', 'the nested plan has left nothing that could be undone');
+    : skipped('NothingToUndo', 'the nested plan made no changes that can be undone');
 }

@@ -15,16 +15,17 @@ import { lookAtRun } from './run-execute.js';
 import { lookAtRunUndo } from './run-undo.js';
 
 /**
- * The activity by which runs have other plans run, and workspaces: each call looks at the current state and does the next thing, so
- * that it does not matter how often, from where and after which crash it is called. It never waits.
+ * Creates the activity that runs nested plans and Terraform workspaces on behalf of a run. Each call reads the current
+ * state and performs the next step without blocking, so it is safe to call any number of times, from any replica and
+ * after any crash.
  *
- * Values of placeholders are filled in here and not in the run, so that possible secrets stay out of its history.
+ * Placeholders are rendered here and not in the workflow, which keeps possible secrets out of the workflow history.
  */
 export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nestedPlan'> {
   const objects = createNestedObjects(deps);
   const runs = createRunObjects(deps);
 
-  /** What a task is carried out by, and the task with everything by name that it carries by position. */
+  /** Resolves the task's action body, and expands the phases that the task carries by position into phases by name. */
   async function read(
     task: ActionTask,
   ): Promise<{ body: ActionBody; task: ActionTask } | { unreadable: string }> {
@@ -55,7 +56,7 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
       if (task.direction === 'undo' && !custom)
         return isRun ? lookAtRunUndo(runs, look, action) : lookAtInverse(objects, look);
       try {
-        // Once the nested plan runs, it does not matter what the condition would give now.
+        // Once the nested plan is running, the condition is not evaluated again.
         const unmet =
           action.when === undefined || look.known !== undefined || look.knownRun !== undefined
             ? undefined

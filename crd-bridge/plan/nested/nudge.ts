@@ -8,12 +8,12 @@ import { findCondition } from '../../core/conditions.js';
 import { fieldsOf } from '../log-fields.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** A process that starts up reports only executions that ended less than this ago. */
+/** On startup, only executions that ended within this period trigger a refresh signal. */
 const RECENT_MS = 3_600_000;
 
 /**
- * Tells a run that an execution of one of its nested plans has changed, so that it looks at once. Only a hint: a run that
- * misses it looks by itself a while later.
+ * Creates a watch handler that sends the refresh signal to a run when one of its nested executions changes. The signal
+ * is only an optimization: a run that misses it polls again later.
  */
 export function createNudge(
   deps: Pick<DrDeps, 'runs' | 'cluster' | 'log'>,
@@ -30,11 +30,11 @@ export function createNudge(
     const { namespace = '' } = object.metadata;
     const runId = runWorkflowId({ cluster: deps.cluster, namespace, ...parent });
     const stage = Number(at.split('/', 1)[0]);
-    // Rollbacks and hooks around them belong to another workflow than the stage itself.
+    // Rollbacks and their hooks run in a different workflow than the stage.
     tell(stageWorkflowId(runId, stage), rollbackWorkflowId(runId, stage)).catch((error: unknown) => {
       deps.log.debug(
         { ...fieldsOf(object), runId, err: error },
-        'could not tell a run to look at its nested execution',
+        'could not signal a run to refresh its nested execution',
       );
     });
   };
@@ -48,7 +48,7 @@ function isNews(change: Change<CachedExecution>): boolean {
   return isTerminalExecution(object.status?.phase) && Date.now() - ended < RECENT_MS;
 }
 
-/** What a waiting action shows of it, except its progress. */
+/** The fields of a nested execution that the waiting action displays, excluding progress. */
 function stateOf({ status, metadata }: CachedExecution): string {
   const progressing = findCondition(status?.conditions, 'Progressing');
   return JSON.stringify([

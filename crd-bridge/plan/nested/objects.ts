@@ -1,4 +1,7 @@
-/** The executions that nested plans run in: made, found and stopped under names that every replica derives alike. */
+/**
+ * Creates, finds and cancels the executions of nested plans. Their names are deterministic, so all replicas derive the
+ * same ones.
+ */
 import { cancelAsked, CANCEL_VALUES } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -23,41 +26,42 @@ import type { ActionRuns } from '../../terraform/action-runs.js';
 import { mayRun } from './permission.js';
 import type { Permission, PermissionDeps } from './permission.js';
 
-/** What nested plans are built from. */
 export type NestedDeps = Pick<DrDeps, 'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing'> &
   PermissionDeps & { vouching: BridgeVouching; actionRuns: ActionRuns };
 
-/** What becomes a nested execution. */
+/** A request to create a nested execution. */
 export interface NestedRequest {
   name: string;
-  /** From `idempotencyKey`: an execution of that name is ours only if it carries it. */
+  /** From `idempotencyKey`. An execution with this name belongs to the action only if it carries this key. */
   key: string;
   spec: DRPlanExecutionSpec;
 }
 
-/** Executions, as they are now: a cache may be behind, and one that was just made is looked for first. */
+/**
+ * Access to nested executions. Reads bypass the cache, which may not yet contain an execution that was just created.
+ */
 export interface NestedObjects {
   find(run: Pick<RunIdentity, 'namespace'>, name: string): Promise<CachedExecution | undefined>;
-  /** Makes the execution, owned by the run's own; or returns why it may not be made. */
+  /** Creates the execution, owned by the parent execution, or returns the reason why it cannot be created. */
   create(task: ActionTask, request: NestedRequest): Promise<CachedExecution | Refusal>;
-  /** Asks for its cancel; repeating that has no effect. With `force`, a rollback that it is in is aborted too. */
+  /** Requests cancellation. Idempotent. With `force`, a rollback in progress is aborted too. */
   cancel(run: RunIdentity, execution: CachedExecution, options: { force: boolean }): Promise<void>;
-  /** Whether the run of a deleted execution still goes on, after asking it to end where that is wanted. */
+  /** Whether the run of a deleted execution is still open. With `stop`, also signals the run to cancel. */
   isOpen(
     run: RunIdentity,
     execution: { name: string; uid: string },
     options: { stop: boolean; force: boolean },
   ): Promise<boolean>;
-  /** Uid of an execution of that name that its plan remembers. */
+  /** Returns the UID that the plan's history records for an execution with this name. */
   remembered(run: RunIdentity, plan: string, name: string): Promise<string | undefined>;
 }
 
-/** Whether an execution was made for this effect of this run. */
+/** Whether the execution was created by this run with this idempotency key. */
 export const isOurs = ({ metadata }: CachedExecution, run: RunIdentity, key: string): boolean =>
   metadata.annotations?.[ANNOTATIONS.key] === key &&
   metadata.ownerReferences?.some(({ uid }) => uid === run.uid) === true;
 
-/** Nested executions over the API server and Temporal. */
+/** Implements {@link NestedObjects} with the API server and Temporal. */
 export function createNestedObjects(deps: NestedDeps): NestedObjects {
   const { kube, caches, runs } = deps;
   const workflowIdOf = ({ namespace }: RunIdentity, { name, uid = '' }: { name: string; uid?: string }) =>
@@ -83,21 +87,21 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
           type: 'Normal',
           reason: 'NestedExecutionCreated',
           action: 'Execute',
-          message: `action "${task.name}" made execution "${request.name}": ${request.spec.operationType} of plan "${request.spec.planRef}"`,
+          message: `action "${task.name}" created execution "${request.name}": ${request.spec.operationType} of plan "${request.spec.planRef}"`,
           key: request.key,
         });
         return made;
       } catch (error) {
         if (isAlreadyExists(error)) {
           const found = await find(run, request.name);
-          // It was deleted again at this very moment: the next look sees that.
+          // The execution was deleted again in the meantime. The next poll will detect that.
           if (found === undefined) throw error;
           return isOurs(found, run, request.key) ? found : nameTaken(request.name);
         }
         if (!(error instanceof KubeError) || isRetryable(error)) throw error;
         return {
           reason: error.reason === '' ? 'Refused' : error.reason,
-          message: `execution "${request.name}" could not be made: ${error.message}`,
+          message: `execution "${request.name}" could not be created: ${error.message}`,
         };
       }
     },
@@ -113,7 +117,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
           },
         };
       });
-      // An annotation cannot force.
+      // The annotation cannot express `force`.
       if (force) await runs.signalCancel(workflowIdOf(run, execution.metadata), stopOf(run, force));
     },
     async isOpen(run, execution, { stop, force }) {
@@ -131,7 +135,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
 }
 
 const stopOf = ({ namespace, name }: RunIdentity, force: boolean): CancelRequest => ({
-  reason: `execution "${name}", which it is part of, was stopped`,
+  reason: `parent execution "${name}" was stopped`,
   requestedBy: `DRPlanExecution ${namespace}/${name}`,
   via: 'Signal',
   ...(force && { force }),
@@ -139,10 +143,10 @@ const stopOf = ({ namespace, name }: RunIdentity, force: boolean): CancelRequest
 
 const executionGone = ({ name }: RunIdentity): Refusal => ({
   reason: 'ExecutionGone',
-  message: `execution "${name}" is not there any more`,
+  message: `execution "${name}" no longer exists`,
 });
 
-/** Nothing new is made for a run whose execution has ended or is being deleted. */
+/** Rejects creating anything for a run whose execution has ended or is being deleted. */
 export function checkParent(run: RunIdentity, parent: DRPlanExecution | undefined): Refusal | undefined {
   if (parent === undefined || parent.metadata.uid !== run.uid) return executionGone(run);
   if (parent.metadata.deletionTimestamp !== undefined) {
@@ -151,19 +155,19 @@ export function checkParent(run: RunIdentity, parent: DRPlanExecution | undefine
   if (isTerminalExecution(parent.status?.phase)) {
     return {
       reason: 'ExecutionEnded',
-      message: `execution "${run.name}" is ${parent.status?.phase ?? ''} already`,
+      message: `execution "${run.name}" is already ${parent.status?.phase ?? ''}`,
     };
   }
   return undefined;
 }
 
-/** The refusal to take somebody else's execution for one that was made here. */
+/** The rejection for an execution that has the expected name but was not created by this action. */
 export const nameTaken = (name: string): Refusal => ({
   reason: 'NameTaken',
-  message: `there is an execution "${name}" already, which this action has not made; delete or rename it, then try again`,
+  message: `execution "${name}" already exists and was not created by this action; delete or rename it, then try again`,
 });
 
-/** The action that a nested execution belongs to. */
+/** Identifies the action that a nested execution belongs to. */
 export function nestingOf({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesting {
   return {
     parent: { name: run.name, uid: run.uid },
@@ -172,7 +176,7 @@ export function nestingOf({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesting 
   };
 }
 
-/** Admission does not review what the bridge makes, so the bridge stamps it itself. */
+/** The admission webhook skips the bridge's own requests, so the bridge adds the stamp itself. */
 function stampedExecution(sealer: Sealer, execution: KubeObject): KubeObject {
   const { metadata } = execution;
   const { annotations = {}, namespace = '' } = metadata;
@@ -219,7 +223,7 @@ function nestedExecution(
         [ANNOTATIONS.nestedIn]: JSON.stringify(nestingOf(task)),
         ...stamps,
         ...(place !== undefined && { [ANNOTATIONS.traceparent]: place.traceparent }),
-        // The requester of the whole is the requester of its parts.
+        // Nested executions inherit the parent's requester.
         ...(run.requestedBy !== undefined && { [ANNOTATIONS.requestedBy]: run.requestedBy }),
       },
       ownerReferences: [

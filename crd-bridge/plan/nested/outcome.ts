@@ -1,4 +1,4 @@
-/** What a nested execution means for the action that it was made for. */
+/** Maps the state of a nested execution to the state of the action that created it. */
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -7,7 +7,7 @@ import { findCondition } from '../../core/conditions.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
-/** An execution as outputs show it. */
+/** Builds the reference to an execution that appears in the action's outputs. */
 export function nestedRef({ metadata, spec, status }: DRPlanExecution): NestedRef {
   return {
     apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
@@ -20,7 +20,7 @@ export function nestedRef({ metadata, spec, status }: DRPlanExecution): NestedRe
   };
 }
 
-/** An execution that has not ended. */
+/** Builds the action state for an execution that is still running. */
 export function waiting(execution: DRPlanExecution): NestedState {
   const { status, metadata } = execution;
   const progress = status?.summary?.progress;
@@ -29,7 +29,7 @@ export function waiting(execution: DRPlanExecution): NestedState {
     `${nameOf(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
     progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
     pendingApprovals(status?.stageStatuses ?? []).length > 0
-      ? `it waits for an approval: drover approve ${metadata.name}`
+      ? `it is waiting for approval: drover approve ${metadata.name}`
       : '',
   ];
   return {
@@ -39,7 +39,7 @@ export function waiting(execution: DRPlanExecution): NestedState {
   };
 }
 
-/** How an Execute that has ended counts. */
+/** Builds the action outcome for a finished Execute. */
 export function executed(execution: DRPlanExecution): NestedOutcome {
   const { status, metadata } = execution;
   const outputs = { planExecutionRef: nestedRef(execution) };
@@ -51,7 +51,7 @@ export function executed(execution: DRPlanExecution): NestedOutcome {
     .filter((part) => part !== undefined && part !== '')
     .join(': ');
   const by = status?.cancelRequest?.requestedBy;
-  // An execution that never ran gives its own reason: PlanBusy, PlanInvalid and the like.
+  // An execution that never ran passes on its own reason, such as PlanBusy or PlanInvalid.
   const neverRan = status?.temporal === undefined;
   return {
     phase: 'Failed',
@@ -62,11 +62,10 @@ export function executed(execution: DRPlanExecution): NestedOutcome {
   };
 }
 
-/** Says how to look at an execution. */
+/** Returns a hint with the command that describes an execution. */
 export const lookAt = ({ name, namespace }: { name: string; namespace?: string }): string =>
   `see: drover describe ${name} -n ${namespace ?? 'default'}`;
 
-/** An outcome without success. */
 export const failed = (
   { reason, message }: { reason: string; message: string },
   effect: Failed['effect'] = 'None',
@@ -82,6 +81,5 @@ export const failed = (
   },
 });
 
-/** An execution, for a person. */
 export const nameOf = ({ metadata, spec }: DRPlanExecution): string =>
   `execution "${metadata.name}" of plan "${spec.planRef}"`;

@@ -10,7 +10,6 @@ import type { Authority } from '../review/authority.js';
 import type { Subject } from '../../core/access.js';
 import { readRequester } from '../../core/requester.js';
 
-/** What the question needs. */
 export interface PermissionDeps extends Pick<
   DrDeps,
   'kube' | 'caches' | 'snapshots' | 'settings' | 'isAdmitted' | 'events'
@@ -18,13 +17,13 @@ export interface PermissionDeps extends Pick<
   authority: Authority;
 }
 
-/** What is known of the person a nested execution is made for. */
+/** The result of authorizing the user for whom a nested execution is created. */
 export interface Permission {
-  /** Stamps that admission would set, had the requester made the execution. */
+  /** The annotations that admission would have set if the requester had created the execution. */
   stamps: Record<string, string>;
 }
 
-/** Who asked for a run of a plan; undefined where admission stamps nobody. */
+/** Returns the user who requested a plan run, or undefined if admission does not record requesters. */
 export const requesterOf = (
   { settings, isAdmitted }: Pick<PermissionDeps, 'settings' | 'isAdmitted'>,
   { namespace }: Pick<RunIdentity, 'namespace'>,
@@ -35,11 +34,11 @@ export const requesterOf = (
     : undefined;
 
 /**
- * Whether the requester of a run may also run a plan that is part of it: checked as if they had made the nested
- * execution themselves (S5.58), since the bridge, which does make it, may do everything.
+ * Checks that the requester of a run may also run a nested plan, as if they had created the nested execution themselves
+ * (S5.58). The bridge creates it and is allowed to do everything, so the API server cannot enforce this.
  *
- * Nothing is checked where admission stamps nobody, nor for the undo of what a run itself has done: whoever may start a
- * run may have it take back its own work.
+ * The check is skipped if admission does not record requesters. It is also skipped when a run undoes its own work,
+ * which permission to start the run implies.
  */
 export async function mayRun(
   deps: PermissionDeps,
@@ -54,7 +53,7 @@ export async function mayRun(
   const stamps = { [ANNOTATIONS.requester]: annotations?.[ANNOTATIONS.requester] ?? '' };
   const plan = await findPlan(deps, run.namespace, spec.planRef);
   const acting = plan && (await actingOf(deps, { metadata: { name: '' }, spec }, plan));
-  // Its own start reports better what is missing.
+  // The nested execution's own start reports more precisely what is missing.
   if (acting === undefined) return { stamps };
   const permitted = {
     stamps: { ...stamps, [ANNOTATIONS.authorizedAs]: accountUser(run.namespace, acting.account) },

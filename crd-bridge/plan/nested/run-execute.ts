@@ -11,7 +11,10 @@ import type { NestedRun, NestedState, NestedTask } from '../../../workflows/plan
 import { failedRun, nameTaken, runEnded, runWaiting } from './run-outcome.js';
 import type { RunObjects } from './run-objects.js';
 
-/** Brings the run of a workspace one step forward: makes it, waits for it, or reports its end (T14.1). */
+/**
+ * Advances a Terraform action by one step: creates its TerraformRun, reports that it is still running, or reports its
+ * outcome (T14.1).
+ */
 export async function lookAtRun(
   objects: RunObjects,
   look: NestedTask,
@@ -26,7 +29,7 @@ export async function lookAtRun(
   if (found.run !== undefined) return followRun(objects, run, found.run, stop);
   if (knownRun?.uid !== undefined) return runGone(objects, run, { ...knownRun, uid: knownRun.uid });
   if (found.taken) return failedRun(nameTaken(name));
-  if (stop) return failedRun({ reason: 'Cancelled', message: 'no run was made' });
+  if (stop) return failedRun({ reason: 'Cancelled', message: 'no run was created' });
   const spec = specOf(action, scope, run);
   const refusal = checkWorkspaceName(run, spec);
   if (refusal !== undefined) return failedRun(refusal);
@@ -34,7 +37,7 @@ export async function lookAtRun(
   return 'reason' in made ? failedRun(made) : followRun(objects, run, made, false);
 }
 
-/** Ends what is to be stopped, as far as that is possible, and reports how far it is. */
+/** Cancels the run if requested and possible, and reports its state. */
 export async function followRun(
   objects: RunObjects,
   by: RunIdentity,
@@ -49,7 +52,7 @@ export async function followRun(
   return runWaiting(run, { workspace, stop });
 }
 
-/** Somebody has deleted the run; what it did can only be looked up. */
+/** Handles a deleted TerraformRun. Its effects can only be checked manually. */
 export async function runGone(
   objects: RunObjects,
   { namespace }: RunIdentity,
@@ -64,11 +67,11 @@ export async function runGone(
       message: `${what}; its workflow has not ended yet`,
     };
   }
-  const message = `${what} before its end was seen; what it did is in the state of the workspace: see drover tf describe ${ref.workspace} -n ${namespace}`;
+  const message = `${what} before its result was observed; its changes are in the workspace's state: see drover tf describe ${ref.workspace} -n ${namespace}`;
   return failedRun({ reason: 'RunDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
 }
 
-/** A Drill only plans. */
+/** A Drill only runs `terraform plan`. */
 function specOf({ name, terraform }: Action, scope: RenderScope, run: RunIdentity): TerraformRunSpec {
   const {
     workspaceRef,
@@ -103,6 +106,6 @@ function checkWorkspaceName(
   if (name !== '' && problem === undefined) return undefined;
   return {
     reason: 'InvalidName',
-    message: `terraform.workspaceRef.name ${problem?.message ?? 'is empty'}; name a workspace of namespace "${namespace}"`,
+    message: `terraform.workspaceRef.name ${problem?.message ?? 'is empty'}; specify a workspace in namespace "${namespace}"`,
   };
 }

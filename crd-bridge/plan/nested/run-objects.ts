@@ -1,4 +1,7 @@
-/** The runs of workspaces that actions of type Terraform make (T14.1): under names that every replica derives alike. */
+/**
+ * The TerraformRuns that Terraform actions create (T14.1). Their names are deterministic, so all replicas derive the
+ * same ones.
+ */
 import { API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
@@ -14,30 +17,30 @@ import type { NestedDeps } from './objects.js';
 import { checkParent } from './objects.js';
 import { requesterOf } from './permission.js';
 
-/** What becomes a run. */
+/** A request to create a TerraformRun. */
 export interface RunRequest {
   name: string;
-  /** From `idempotencyKey`: a run of that name is ours only if it carries it. */
+  /** From `idempotencyKey`. A run with this name belongs to the action only if it carries this key. */
   key: string;
   spec: TerraformRunSpec;
 }
 
-/** Runs of workspaces, as they are now. */
+/** Access to the current state of TerraformRuns. */
 export interface RunObjects {
-  /** `taken`: another one has its name. */
+  /** `taken` is true if an unrelated run has the same name. */
   find(
     namespace: string,
     wanted: Pick<RunRequest, 'name' | 'key'>,
     owner: { uid: string },
   ): Promise<{ run?: TerraformRun; taken: boolean }>;
-  /** Makes the run, owned by the execution of the plan; or returns why it may not be made. */
+  /** Creates the run, owned by the plan's execution, or returns the reason why it cannot be created. */
   create(task: ActionTask, request: RunRequest): Promise<TerraformRun | Refusal>;
   cancel(by: Pick<RunIdentity, 'namespace' | 'name'>, run: TerraformRun): Promise<void>;
   isOpen(run: { namespace: string; name: string; uid: string }): Promise<boolean>;
   workspace(namespace: string, name: string): Promise<Workspace | undefined>;
 }
 
-/** Over what the system of these runs offers. */
+/** Implements {@link RunObjects} with the Terraform controller's `ActionRuns`. */
 export function createRunObjects(deps: NestedDeps): RunObjects {
   const { kube, events, actionRuns } = deps;
   return {
@@ -66,7 +69,7 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
           owner: ownerOf(run),
           labels: { [LABELS.execution]: run.uid, [LABELS.action]: positionLabel(task.at) },
           requester: requesterOf(deps, run, parent),
-          // Whoever may start a run may have it take back its own work.
+          // Permission to start a run implies permission to undo that run's own work.
           needsRights: task.direction === 'forward' || run.operation === 'Revert',
         },
         ({ reason, message }) => {
@@ -75,7 +78,7 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
         },
       );
       if (!('reason' in made)) {
-        const message = `action "${task.name}" made run "${name}" of workspace "${spec.workspaceRef.name}"`;
+        const message = `action "${task.name}" created run "${name}" of workspace "${spec.workspaceRef.name}"`;
         events.record(parent, {
           ...({ type: 'Normal', reason: 'TerraformRunCreated', action: 'Execute' } as const),
           message,
@@ -92,7 +95,7 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
 
 const gone = ({ name }: RunIdentity): Refusal => ({
   reason: 'ExecutionGone',
-  message: `execution "${name}" is not there any more`,
+  message: `execution "${name}" no longer exists`,
 });
 
 const ownerOf = ({ name, uid }: RunIdentity) => ({
@@ -111,7 +114,8 @@ function originOf(
 ): ActionOrigin {
   const { namespace, name, uid } = run;
   const runId = runWorkflowId({ cluster, namespace, name, uid });
-  // Rollbacks and hooks around them belong to another workflow than the stage itself.
+  // `tells` lists the workflows that receive the refresh signal. Rollbacks and their hooks run in a different workflow
+  // than the stage.
   const tells = [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)];
   return { kind: 'action', key, execution: name, tells };
 }

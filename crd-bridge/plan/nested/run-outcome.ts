@@ -1,4 +1,4 @@
-/** What the run of a workspace means for the action that it was made for (T14.1, T14.3). */
+/** Maps the state of a TerraformRun to the state of the action that created it (T14.1, T14.3). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import { isGoodEnd } from '../../../api/terraform/run-ends.js';
@@ -12,7 +12,7 @@ import { findCondition } from '../../core/conditions.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
-/** A run as outputs show it. */
+/** Builds the reference to a run that appears in the action's outputs. */
 export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
   return {
     apiVersion: TERRAFORM_API,
@@ -25,7 +25,7 @@ export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
   };
 }
 
-/** A run that has not ended. */
+/** Builds the action state for a run that has not finished. */
 export function runWaiting(
   run: TerraformRun,
   { workspace, stop }: { workspace?: Workspace | undefined; stop: boolean },
@@ -37,22 +37,22 @@ export function runWaiting(
   const words = [
     `${runName(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
     progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
-    isAsking ? `it waits for ${approversOf(run, workspace)}: drover tf approve ${run.metadata.name}` : '',
-    stop && isApplying ? 'a cancel does not stop an apply: its end is waited for' : '',
+    isAsking ? `it is waiting for ${approversOf(run, workspace)}: drover tf approve ${run.metadata.name}` : '',
+    stop && isApplying ? 'cancelling does not interrupt an apply; waiting for it to finish' : '',
   ];
   return { kind: 'waiting', run: runRef(run), message: words.filter((part) => part !== '').join('; ') };
 }
 
-/** Whom a plan waits for. */
+/** Describes the approvals that a Terraform plan is waiting for. */
 function approversOf({ status, metadata }: TerraformRun, workspace: Workspace | undefined): string {
   const { approvers, quorum = 1, excludeRequester } = workspace?.spec.approval ?? {};
   const { users = [], groups = [] } = approvers ?? {};
   const named = [...users, ...groups.map((group) => `group ${group}`)].join(', ');
-  const who = named === '' ? 'somebody with the verb approve on the workspace' : named;
+  const who = named === '' ? 'a user with the approve verb on the workspace' : named;
   const given = (status?.answers ?? []).filter(({ answer }) => answer === 'approve').length;
   const requester = status?.requester ?? '';
   return [
-    quorum > 1 ? `${quorum} approvals (${given} so far) of ${who}` : `an approval of ${who}`,
+    quorum > 1 ? `${quorum} approvals (${given} so far) from ${who}` : `approval from ${who}`,
     excludeRequester === true && requester !== '' ? `not ${requester}` : '',
     metadata.namespace === undefined ? '' : `in namespace ${metadata.namespace}`,
   ]
@@ -60,7 +60,7 @@ function approversOf({ status, metadata }: TerraformRun, workspace: Workspace | 
     .join(', ');
 }
 
-/** How a run that has ended counts. */
+/** Builds the action outcome for a finished run. */
 export function runEnded(run: TerraformRun): NestedOutcome {
   const { status } = run;
   const phase = status?.phase;
@@ -82,18 +82,19 @@ export function runEnded(run: TerraformRun): NestedOutcome {
 
 function reasonOf({ status }: TerraformRun): string {
   const own = status?.reason ?? 'RunFailed';
-  // One that never ran gives its own reason, such as WorkspaceDeleted; and what a person decided is no failure of the engine.
+  // A run that never started passes on its own reason, such as WorkspaceDeleted. A user's decision is not an engine
+  // failure.
   if (status?.temporal === undefined || own === 'Rejected' || own === 'ApprovalTimeout') return own;
   if (status.phase === 'apply_unknown') return 'ApplyUnknown';
   return status.phase === 'cancelled' ? 'RunCancelled' : 'RunFailed';
 }
 
-/** Whether a run that has not ended well has changed something. */
+/** Whether an unsuccessful run changed anything. */
 export function effectOf({ status, spec }: TerraformRun): Failed['effect'] {
   if (spec.type === 'plan_only' || status?.temporal === undefined) return 'None';
   if (status.phase === 'apply_unknown') return 'Unknown';
   if (status.partial === true) return 'Done';
-  // Of a run whose workflow was lost, the stage may be an older one.
+  // If the workflow was lost, the recorded stage may be out of date.
   if (status.reason === 'RunLost' || status.reason === 'RunTerminated') return 'Unknown';
   const { stage = 'pending' } = status;
   return RUN_STAGES.indexOf(stage) < RUN_STAGES.indexOf('applying') ? 'None' : 'Unknown';
@@ -113,13 +114,12 @@ function outputsOf(run: TerraformRun): ActionOutputs {
   };
 }
 
-/** A text as it is; anything else as JSON. */
+/** Returns a string value without quotes, and any other value as JSON. */
 function plain(json: string): string {
   const value: unknown = parseJson(json);
   return typeof value === 'string' ? value : json;
 }
 
-/** An outcome without success. */
 export const failedRun = (
   { reason, message }: Refusal,
   effect: Failed['effect'] = 'None',
@@ -132,12 +132,11 @@ export const failedRun = (
   },
 });
 
-/** The refusal to take somebody else's run for one that was made here. */
+/** The rejection for a run that has the expected name but was not created by this action. */
 export const nameTaken = (name: string): Refusal => ({
   reason: 'NameTaken',
-  message: `there is a run "${name}" already, which this action has not made; delete it, then try again`,
+  message: `run "${name}" already exists and was not created by this action; delete it, then try again`,
 });
 
-/** A run, for a person. */
 export const runName = ({ metadata, spec }: TerraformRun): string =>
   `run "${metadata.name}" of workspace "${spec.workspaceRef.name}"`;

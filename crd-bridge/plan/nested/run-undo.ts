@@ -9,9 +9,9 @@ import { effectOf, failedRun, nameTaken, runEnded, runName, runRef, runWaiting }
 import type { RunObjects } from './run-objects.js';
 
 /**
- * Undoes what an action of type Terraform did (T14.3): one run takes down what all runs of the action may have made. There
- * are several of these when a person had the action tried again. Where an apply has an unknown end, that run waits in the
- * queue of the workspace until the run that reconciles is over.
+ * Advances the undo of a Terraform action by one step (T14.3). A single destroy run removes what all of the action's
+ * runs may have created. There are several runs if a user retried the action. If an apply has an unknown outcome, the
+ * destroy run waits in the workspace's queue until the reconciling run has finished.
  */
 export async function lookAtRunUndo(
   objects: RunObjects,
@@ -33,11 +33,11 @@ export async function lookAtRunUndo(
   const [newest] = changed;
   if (newest === undefined) {
     return made.gone === undefined
-      ? skipped('NothingToUndo', 'the run of the workspace has changed nothing')
-      : skipped('RunGone', `run "${made.gone}" is not there any more, so that what it did is not undone`);
+      ? skipped('NothingToUndo', 'the workspace run made no changes')
+      : skipped('RunGone', `run "${made.gone}" no longer exists, so its changes are not undone`);
   }
   if (terraform?.undo !== 'Destroy') {
-    const message = `${runName(newest)} stays as it is: terraform.undo of the action is None; to take it down, run the workspace with isDestroy`;
+    const message = `${runName(newest)} is not undone because the action's terraform.undo is None; to destroy its resources, run the workspace with isDestroy`;
     return skipped('UndoNone', message);
   }
   if (stop) return failedRun({ reason: 'Cancelled', message: 'not undone' }, 'Unknown');
@@ -46,7 +46,7 @@ export async function lookAtRunUndo(
   return 'reason' in created ? failedRun(created, 'Unknown') : runWaiting(created, { stop: false });
 }
 
-/** The runs that an action has made, newest first, and one that was recorded and is gone. */
+/** Returns the runs that the action created, newest first, and the name of a recorded run that no longer exists. */
 async function runsOf(
   objects: RunObjects,
   { task }: NestedTask,
@@ -55,7 +55,7 @@ async function runsOf(
   const undone = run.target ?? { name: run.name, uid: run.uid };
   const runs: TerraformRun[] = [];
   let gone: string | undefined;
-  // An action that was interrupted in a further round has not recorded that round.
+  // An action that was interrupted in a later round has not recorded that round.
   for (let round = (forward?.round ?? 0) + 1; round >= 0; round -= 1) {
     const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
     const name = nestedExecutionName({ executionName: undone.name, actionName: task.name, key });
@@ -66,13 +66,12 @@ async function runsOf(
   return { runs, ...(gone !== undefined && { gone }) };
 }
 
-/** Whether a run may have changed something. */
 function hasChanged(run: TerraformRun): boolean {
   const { phase } = run.status ?? {};
   return isGoodEnd(phase) ? phase === 'applied' : effectOf(run) !== 'None';
 }
 
-/** The same resources, by the same variables. */
+/** Destroys the same targets with the same variables. */
 function destroyOf({ metadata, spec }: TerraformRun): TerraformRunSpec {
   const { workspaceRef, targets, variables } = spec;
   return {
@@ -81,7 +80,7 @@ function destroyOf({ metadata, spec }: TerraformRun): TerraformRunSpec {
     isDestroy: true,
     ...(targets !== undefined && { targets }),
     ...(variables !== undefined && { variables }),
-    description: `takes down what run ${metadata.name} has built`,
+    description: `destroys the resources created by run ${metadata.name}`,
   };
 }
 
@@ -90,23 +89,23 @@ const skipped = (reason: string, message: string): NestedState => ({
   outcome: { phase: 'Skipped', reason, message },
 });
 
-/** What is waited for before anything is undone; it may have ended in this very moment. */
+/** Keeps waiting for a forward run that must finish before the undo, even if it finished during this poll. */
 const waitsFor = (state: NestedState, live: TerraformRun): NestedState =>
   state.kind === 'waiting' ? state : runWaiting(live, { stop: true });
 
-/** What the end of a run that takes down means. */
+/** Maps the state of the destroy run to the state of the undo. */
 async function judge(objects: RunObjects, state: NestedState, run: TerraformRun): Promise<NestedState> {
   if (state.kind === 'waiting') return state;
   const outcome = runEnded(run);
   if (outcome.phase === 'Failed') {
     return failedRun({ reason: 'UndoFailed', message: outcome.message }, 'Unknown', runRef(run));
   }
-  // What is in no state was taken down by nobody.
+  // Resources that are not in the Terraform state were not destroyed.
   const { name } = run.spec.workspaceRef;
   const workspace = await objects.workspace(run.metadata.namespace ?? '', name);
   const doubts = (workspace?.status?.inDoubt ?? []).map(({ address }) => address);
   if (doubts.length === 0) return { kind: 'ended', outcome };
   const named = `${doubts.slice(0, 3).join(', ')}${doubts.length > 3 ? ` and ${doubts.length - 3} more` : ''}`;
-  const message = `${outcome.message ?? ''}; what an earlier apply has left in doubt may still exist: ${named}; look at it, then: drover tf resolve ${name}`;
+  const message = `${outcome.message ?? ''}; resources that an earlier apply left in doubt may still exist: ${named}; check them, then run: drover tf resolve ${name}`;
   return skipped('NotFullyReverted', message);
 }

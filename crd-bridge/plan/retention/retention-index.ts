@@ -5,13 +5,16 @@ import { planKeyOf } from './retention.js';
 import type { RetentionView } from './retention.js';
 import type { CachedExecution } from '../types.js';
 
-/** Executions, grouped as retention needs them. */
+/** Executions indexed by plan and by parent execution. */
 export interface RetentionIndex extends Pick<RetentionView, 'ofPlan' | 'nestedIn'> {
   /** Keys of all plans that have executions. */
   plans(): string[];
 }
 
-/** An index that follows its cache, change by change: thousands may be looked up one after the other. */
+/**
+ * Creates an index that is updated incrementally from the cache, because a sweep can make thousands of lookups in a
+ * row.
+ */
 export function createRetentionIndex(cache: Pick<Informer<CachedExecution>, 'onChange'>): RetentionIndex {
   const byPlan = createGroups();
   const byParent = createGroups();

@@ -10,35 +10,35 @@ import { createRetentionIndex } from './retention-index.js';
 import { planKeyOf, removable } from './retention.js';
 import type { RetentionDefaults, RetentionView } from './retention.js';
 
-/** What the sweep is made of. */
 export interface RetentionOptions {
   defaults: RetentionDefaults;
-  /** Time between two passes, in milliseconds. */
+  /** Interval between sweeps, in milliseconds. */
   intervalMs: number;
-  /** Least time between two deletions: thousands that are due at once must not crowd out what runs. */
+  /** Minimum time between deletions, so that thousands of expired executions do not starve active runs. */
   paceMs: number;
-  /** Whether anything may be done; while not, passes do nothing. */
+  /** Sweeps do nothing while this returns false. */
   mayAct: () => boolean;
   metrics: RetentionMetrics;
   now?: () => number;
 }
 
-/** Removes executions that have ended and are due. */
+/** Deletes finished executions that have expired. */
 export interface RetentionSweep {
-  /** One pass. */
+  /** Runs one sweep. */
   sweep(signal: AbortSignal): Promise<void>;
-  /** Passes until the signal aborts. Never rejects. */
+  /** Sweeps periodically until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
 const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
-/** Most names in an Event. */
+/** Maximum number of names in an Event. */
 const NAMED = 20;
 
 /**
- * Removes what {@link removable} allows. Age counts from the end that is in status, so that a restart of the bridge
- * changes nothing. Each deletion is of the very object and version that was judged, and of a plan that the API server
- * reports free at that moment; replicas that do the same meet Conflict or NotFound and leave it.
+ * Creates the sweep that deletes what {@link removable} returns. Age is measured from `status.completionTime`, so
+ * restarting the bridge does not affect it. Each deletion has preconditions on the UID and resourceVersion that were
+ * evaluated, and only happens if the API server reports the plan as unlocked at that moment. Replicas that race get
+ * Conflict or NotFound and move on.
  */
 export function createRetentionSweep(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'events' | 'log' | 'mutex'>,
@@ -56,14 +56,14 @@ export function createRetentionSweep(
     },
   };
 
-  /** @returns false when the plan is not free, or its executions have changed */
+  /** @returns false if the plan is locked or its executions have changed */
   async function remove(execution: CachedExecution): Promise<boolean> {
     const { namespace = '', uid, resourceVersion } = execution.metadata;
     const name = execution.spec.planRef;
     return deps.mutex.run(`DRPlan ${namespace}/${name}`, async () => {
       const plan = await kube.get<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan', namespace, name });
       if (plan !== undefined) caches.plans.learn(plan);
-      // Changes since the pass began count.
+      // Reevaluate to account for changes since the sweep began.
       const due = removable(view, planKeyOf(execution), options.defaults, now());
       const isDue = due.some(
         ({ metadata }) => metadata.uid === uid && metadata.resourceVersion === resourceVersion,
@@ -84,7 +84,7 @@ export function createRetentionSweep(
       const { phase, completionTime } = execution.status ?? {};
       removed.push(execution.metadata.name);
       options.metrics.removed();
-      log.info({ ...fieldsOf(execution), phase, completionTime }, 'removed an execution that has ended');
+      log.info({ ...fieldsOf(execution), phase, completionTime }, 'removed a finished execution');
       await pause(options.paceMs, signal);
     }
     const plan = view.plan(planKey);
@@ -108,7 +108,7 @@ export function createRetentionSweep(
     async run(signal) {
       while (!signal.aborted) {
         await sweep(signal).catch((error: unknown) => {
-          log.warn({ err: error }, 'could not remove executions that have ended; trying again');
+          log.warn({ err: error }, 'could not remove finished executions; retrying');
         });
         await pause(spread(options.intervalMs), signal);
       }
@@ -116,7 +116,7 @@ export function createRetentionSweep(
   };
 }
 
-/** The Event on a plan whose executions of these names were removed. */
+/** Builds the plan's Event about removed executions. */
 function removalOf(names: readonly string[]): EventNote {
   const named = names
     .slice(0, NAMED)
@@ -127,7 +127,7 @@ function removalOf(names: readonly string[]): EventNote {
     type: 'Normal',
     reason: 'ExecutionsRemoved',
     action: 'Remove',
-    message: `removed ${names.length} that had ended, by historyLimit or ttlSecondsAfterFinished: ${named}${more}`,
+    message: `removed ${names.length} finished execution(s) because of historyLimit or ttlSecondsAfterFinished: ${named}${more}`,
     key: names.join(' '),
   };
 }

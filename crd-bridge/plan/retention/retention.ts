@@ -1,6 +1,6 @@
 /**
- * Which executions that have ended may be removed: due by age or by number, and no longer needed by anybody. Pure:
- * decided from what the cache keeps of them and from the status of their plan.
+ * Decides which finished executions can be deleted: those that exceed the age or count limit and are no longer needed.
+ * The functions are pure, and use only the cached executions and the status of their plan.
  */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan } from '../../../api/plan/types.js';
@@ -8,31 +8,31 @@ import { rowOf } from '../lock/history.js';
 import { executedByOf } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
 
-/** What holds where neither execution nor plan sets a limit; absent means: for ever. */
+/** The limits that apply if neither the execution nor the plan sets one. An absent limit keeps executions forever. */
 export interface RetentionDefaults {
-  /** How many of a plan are kept. */
+  /** Number of executions to keep per plan. */
   historyLimit?: number;
-  /** How long one is kept after its end, in milliseconds. */
+  /** How long to keep an execution after it finishes, in milliseconds. */
   ttlMs?: number;
 }
 
-/** All executions, as far as they matter to one of them. */
+/** The lookups that a retention decision needs. */
 export interface RetentionView {
   /** Executions of a plan, by its `namespace/name`. */
   ofPlan(plan: string): readonly CachedExecution[];
   plan(plan: string): DRPlan | undefined;
-  /** Executions that one has made as parts of itself, by its uid. */
+  /** The nested executions of a parent, by the parent's UID. */
   nestedIn(uid: string): readonly CachedExecution[];
 }
 
-/** Key of the plan of an execution. */
+/** Returns the `namespace/name` of an execution's plan. */
 export const planKeyOf = ({ metadata, spec }: CachedExecution): string =>
   `${metadata.namespace ?? ''}/${spec.planRef}`;
 
 /**
- * Executions of a plan that are due and not needed, oldest first.
+ * Returns the executions of a plan that have expired and are no longer needed, oldest first.
  *
- * @param now in milliseconds since the epoch
+ * @param now milliseconds since the Unix epoch
  */
 export function removable(
   view: RetentionView,
@@ -62,7 +62,7 @@ function dueOf(
   if (!isAsked) return [];
   return (
     executions
-      // An execution that is part of another is removed with that one.
+      // A nested execution is garbage-collected with its parent.
       .filter((execution) => isOver(execution) && !hasOwner(execution))
       .sort((a, b) => endOf(b) - endOf(a))
       .filter((execution, index) => {
@@ -75,7 +75,7 @@ function dueOf(
   );
 }
 
-/** Over for good: ended, with a completion time, and not being deleted already. */
+/** Whether the execution is terminal, has a completion time and is not already being deleted. */
 const isOver = ({ status, metadata, stub }: CachedExecution): boolean =>
   isTerminalExecution(status?.phase) &&
   stub !== undefined &&
@@ -86,7 +86,7 @@ const endOf = ({ status }: CachedExecution): number => Date.parse(status?.comple
 const hasOwner = ({ metadata }: CachedExecution): boolean =>
   metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
 
-/** Decides whether somebody may still need an execution: then it stays, whatever the limits. */
+/** Returns a predicate for executions that may still be needed. These are kept regardless of the limits. */
 function judge(view: RetentionView): (execution: CachedExecution) => boolean {
   const plans = new Map<string, { isBusy: boolean; standing: ReadonlySet<string> }>();
 
@@ -94,8 +94,8 @@ function judge(view: RetentionView): (execution: CachedExecution) => boolean {
     let facts = plans.get(key);
     if (facts === undefined) {
       const executions = view.ofPlan(key);
-      // While an execution runs on the plan, nothing of the plan is touched: what it builds on or undoes is not known
-      // yet.
+      // While an execution is running on the plan, none of the plan's executions are deleted, because it is not yet
+      // known which ones it builds on or reverts.
       const isBusy =
         view.plan(key)?.status?.currentExecution !== undefined ||
         executions.some(({ status }) => !isTerminalExecution(status?.phase));
@@ -121,19 +121,19 @@ function judge(view: RetentionView): (execution: CachedExecution) => boolean {
       (inEffect.uid === undefined ? inEffect.name === name : inEffect.uid === uid)
     )
       return true;
-    // Removing it also removes all executions that it has made as parts of itself.
+    // Deleting an execution also deletes all of its nested executions.
     return view.nestedIn(uid).some((nested) => isNeeded(nested));
   };
 }
 
-/** A revert of it has stopped half way, and can be run again. */
+/** Whether a revert of the execution stopped partway and can be run again. */
 const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
   stub?.isTouched === true && stub.hasEffects && status?.revertedBy === undefined;
 
 /**
- * Executions that are in effect and can be reverted step by step: the newest run that is not reverted, and all before
- * it that it builds on, back to the last one that carried out the plan as a whole. That one covers everything before
- * it.
+ * Returns the UIDs of the executions that are in effect and can be reverted one by one: the newest run that is not
+ * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. That run supersedes
+ * everything before it.
  */
 function standing(executions: readonly CachedExecution[]): Set<string> {
   const found = new Set<string>();

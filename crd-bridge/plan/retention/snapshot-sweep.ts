@@ -9,34 +9,34 @@ import { REVISION_TYPE } from '../start/revisions.js';
 import type { DrDeps } from '../types.js';
 import { deleteJudged } from '../../core/delete-judged.js';
 
-/** What the sweep is made of. */
 export interface SnapshotSweepOptions {
-  /** How long a snapshot that no execution names is kept after it was last used, in milliseconds. */
+  /** How long an unreferenced snapshot is kept after its last use, in milliseconds. */
   unusedMs: number;
-  /** Time between two passes, in milliseconds. */
+  /** Interval between sweeps, in milliseconds. */
   intervalMs: number;
-  /** Least time between two deletions, in milliseconds. */
+  /** Minimum time between deletions, in milliseconds. */
   paceMs: number;
-  /** Whether anything may be done; while not, passes do nothing. */
+  /** Sweeps do nothing while this returns false. */
   mayAct: () => boolean;
   now?: () => number;
 }
 
-/** Removes snapshots that nobody can use any more. */
+/** Deletes snapshots that can no longer be used. */
 export interface SnapshotSweep {
-  /** One pass. */
+  /** Runs one sweep. */
   sweep(signal: AbortSignal): Promise<void>;
-  /** Passes until the signal aborts. Never rejects. */
+  /** Sweeps periodically until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
 /**
- * Removes snapshots that were last used long ago and that no execution names. Executions are listed after the snapshots,
- * from the API server, and each deletion is of the very version that was judged: a start marks its snapshot as used before
- * its execution names it, so that one of the two is seen. Replicas that do the same meet Conflict or NotFound.
+ * Creates the sweep that deletes snapshots that have not been used for a long time and that no execution references.
+ * Executions are listed from the API server after the snapshots, and each deletion has a precondition on the
+ * resourceVersion that was evaluated. A start marks its snapshot as used before its execution references it, so the
+ * sweep sees at least one of the two. Replicas that race get Conflict or NotFound.
  *
- * A snapshot that an earlier release has stored and nobody has used since belongs to its owners: garbage collection
- * removes it with the last of them.
+ * A snapshot that an earlier release stored and that has not been used since is left to its owners: it is
+ * garbage-collected with the last of them.
  */
 export function createSnapshotSweep(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'log'>,
@@ -61,7 +61,7 @@ export function createSnapshotSweep(
         await pause(options.paceMs, signal);
       }
       if (removed > 0) {
-        log.info({ namespace, revisions: removed }, 'removed snapshots that no execution names any more');
+        log.info({ namespace, revisions: removed }, 'removed snapshots that no execution references');
       }
     }
   }
@@ -73,7 +73,7 @@ export function createSnapshotSweep(
         await pause(spread(options.intervalMs), signal);
         if (signal.aborted) return;
         await sweep(signal).catch((error: unknown) => {
-          if (!signal.aborted) log.warn({ err: error }, 'could not remove unused snapshots; trying again');
+          if (!signal.aborted) log.warn({ err: error }, 'could not remove unused snapshots; retrying');
         });
       }
     },
@@ -81,9 +81,9 @@ export function createSnapshotSweep(
 }
 
 /**
- * Snapshots that were last used before a moment, by namespace.
+ * Returns the snapshots that were last used before the given time, by namespace.
  *
- * @param before in milliseconds since the epoch
+ * @param before milliseconds since the Unix epoch
  */
 async function findUnused(
   kube: KubeClient,
@@ -111,7 +111,7 @@ function isUnused(
   return Date.parse(used ?? creationTimestamp ?? '') <= before;
 }
 
-/** The part of the metadata that a deletion needs: thousands may be kept until their turn. */
+/** Keeps only the metadata that a deletion needs, because thousands of entries may be held in memory. */
 function judgedPart({
   name,
   namespace = '',
@@ -128,7 +128,7 @@ function judgedPart({
   };
 }
 
-/** Values of label `snapshot` that executions of a namespace name. */
+/** Returns the `snapshot` label values that the executions in a namespace reference. */
 async function namedIn(kube: KubeClient, namespace: string, signal: AbortSignal): Promise<Set<string>> {
   const named = new Set<string>();
   const type = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
@@ -141,8 +141,8 @@ async function namedIn(kube: KubeClient, namespace: string, signal: AbortSignal)
 }
 
 /**
- * Values of label `plan` of the plans that are locked: the execution that holds one may have been removed by force, while
- * its run goes on and still reads the snapshot.
+ * Returns the `plan` label values of locked plans. The lock holder may have been force-deleted while its run is still
+ * active and reading the snapshot.
  */
 const busyIn = (plans: readonly DRPlan[], namespace: string): Set<string> =>
   new Set(

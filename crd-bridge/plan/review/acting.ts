@@ -6,18 +6,19 @@ import { accountOf } from '../start/account.js';
 import { Refused } from '../start/refused.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** What an execution asks to be allowed. */
+/** The permissions that the requester of an execution needs. */
 export interface Acting {
-  /** One of these is needed. */
+  /** Any one of these verbs is sufficient. */
   verbs: PlanVerb[];
-  /** Account in the plan's namespace; undefined = the controller. */
+  /** A service account in the plan's namespace, or undefined for the controller's own identity. */
   account: string | undefined;
 }
 
 /**
- * What the requester of an execution must be allowed. A revert acts as the account of its target.
+ * Determines the permissions that the requester of an execution needs. A revert runs as the service account of its
+ * target.
  *
- * @returns undefined where nothing can be run; the start explains that better
+ * @returns undefined if the execution cannot run. The start reports the reason more precisely.
  */
 export async function actingOf(
   { kube, snapshots, settings }: Pick<DrDeps, 'kube' | 'snapshots' | 'settings'>,
@@ -35,7 +36,7 @@ export async function actingOf(
     const ref = target?.status?.snapshotRef;
     if (ref === undefined) return undefined;
     const snapshot = await snapshots.read({ ...ref, namespace }).catch((error: unknown) => {
-      // The API server did not answer: then nobody can decide, and nothing is let in.
+      // The API server did not respond, so no decision is possible and the request is not admitted.
       if (error instanceof Error && error.name === 'KubeError') throw error;
       return undefined;
     });

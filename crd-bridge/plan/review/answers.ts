@@ -7,15 +7,15 @@ import { readAnswers } from '../status/answers.js';
 import { refusedBy } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
-/** Most answers that one execution keeps; a run asks for far fewer. */
+/** Maximum number of answers stored on one execution. A run needs far fewer. */
 const MAX_ANSWERS = 200;
 
-/** What the annotations about approvals have to be after a review; undefined values are removed. */
+/** The desired approval annotations after a review. An undefined value removes the annotation. */
 export type AnswerStamps = Record<string, string | undefined>;
 
 /**
- * Turns a new `approve` or `reject` into a record of who gave it, which nobody else can write. Reports at once why an
- * answer cannot count.
+ * Converts a new `approve` or `reject` annotation into a record of who gave the answer, which users cannot write
+ * themselves. Rejects the request immediately if the answer cannot be accepted.
  */
 export function stampAnswer(
   request: ReviewRequest,
@@ -30,7 +30,7 @@ export function stampAnswer(
   );
   const [first, second] = given;
   if (first === undefined) return { stamps, isNew: false };
-  if (second !== undefined) return refuse('approve and reject were given at once; give one of them');
+  if (second !== undefined) return refuse('approve and reject were both set; set only one of them');
   const [key, decision] = first;
   const { at, comment } = readAnswer(annotations[key] ?? '');
   const status = object.status as { stageStatuses?: StageStatus[] } | undefined;
@@ -44,7 +44,7 @@ export function stampAnswer(
     at: pending.at,
     decision,
     user: request.user,
-    // Only the groups that matter: a person may be in hundreds.
+    // Record only the relevant groups, because a user can be in hundreds.
     groups: (request.groups ?? []).filter((group) => allowed.includes(group)),
     ...(comment !== undefined && { comment }),
     time: new Date().toISOString(),
@@ -52,7 +52,7 @@ export function stampAnswer(
   };
   const refused = refuseAnswer(pending.state, answer, before[requestedBy]);
   if (refused !== undefined) return refuse(refused);
-  if (known.length >= MAX_ANSWERS) return refuse(`the execution has ${known.length} answers already`);
+  if (known.length >= MAX_ANSWERS) return refuse(`the execution already has ${known.length} answers`);
   return {
     isNew: true,
     stamps: { [approve]: undefined, [reject]: undefined, [approvals]: JSON.stringify([...known, answer]) },

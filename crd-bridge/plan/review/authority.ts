@@ -1,4 +1,4 @@
-/** Asks the API server who may do what (SubjectAccessReview): this program keeps no list of its own. */
+/** Authorizes users with SubjectAccessReviews. The bridge keeps no permission list of its own. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { ACCOUNT_VERBS, PLAN_RESOURCE } from '../../../api/plan/authority.js';
 import type { PlanVerb } from '../../../api/plan/authority.js';
@@ -9,30 +9,30 @@ import type { Subject } from '../../core/access.js';
 import { refusedBy } from '../../core/review.js';
 import type { ReviewResponse } from '../../core/review.js';
 
-/** What happens to a request that somebody may not make: refused, let in with a warning, not checked. */
+/** How an unauthorized request is handled: rejected, admitted with a warning, or not checked. */
 export type AuthorizationMode = 'Enforce' | 'Warn' | 'Off';
 
-/** Decides who may do what. */
+/** Authorizes users for operations on plans. */
 export interface Authority {
   readonly mode: AuthorizationMode;
-  /** Why the subject may do none of these with the plan; undefined when they may do one. */
+  /** Returns a rejection unless the subject has at least one of the verbs on the plan. */
   onPlan(
     subject: Subject,
     verbs: readonly PlanVerb[],
     plan: { namespace: string; name: string },
   ): Promise<Refusal | undefined>;
-  /** Why the subject may not have a plan act as the account; undefined when they may. */
+  /** Returns a rejection unless the subject may run a plan as the service account. */
   useAccount(
     subject: Subject,
     account: { namespace: string; name: string },
     plan: string,
   ): Promise<Refusal | undefined>;
   /**
-   * Whether the subject may write the status of executions of the namespace, whatever the mode: who may can say of a run
-   * what they like. False where it cannot be found out.
+   * Whether the subject may write the status of executions in the namespace, regardless of the mode. Such a user can
+   * already make any claim about a run. Returns false if the check fails.
    */
   mayWriteStatus(subject: Subject, of: { namespace: string }): Promise<boolean>;
-  /** Why the subject may not have a plan use the workflow; undefined when they may read it. */
+  /** Returns a rejection unless the subject may read the workflow that the plan uses. */
   readWorkflow(
     subject: Subject,
     workflow: { namespace: string; name: string },
@@ -40,7 +40,7 @@ export interface Authority {
   ): Promise<Refusal | undefined>;
 }
 
-/** An authority that asks the API server each time. */
+/** Creates an authorizer that queries the API server on every call. */
 export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Authority {
   const may = createAccess(kube);
 
@@ -71,7 +71,7 @@ export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Auth
       }
       return {
         reason: 'NotAuthorized',
-        message: `user ${JSON.stringify(subject.user)} may not use service account "${namespace}/${name}", which plan "${plan}" acts as; an administrator can grant the verb "use" on serviceaccounts/${name} in that namespace`,
+        message: `user ${JSON.stringify(subject.user)} may not use service account "${namespace}/${name}", which plan "${plan}" runs as; an administrator can grant the verb "use" on serviceaccounts/${name} in that namespace`,
       };
     },
     async mayWriteStatus(subject, { namespace }) {
@@ -98,7 +98,7 @@ export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Auth
   };
 }
 
-/** Adds a refusal to a response, as the mode requires. */
+/** Applies a rejection to a response according to the authorization mode. */
 export function withAuthority(
   mode: AuthorizationMode,
   refusal: Refusal | undefined,
