@@ -1,4 +1,4 @@
-/** The rows of DR plans in the bridge's table. */
+/** The bridge's controllers for the DR plan kinds. */
 import { activityInfo } from '@temporalio/activity';
 import { cancelAsked } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
@@ -41,20 +41,20 @@ import { trimExecution } from './status/stub.js';
 import { unfinishedActivity } from './status/unfinished.js';
 import type { CachedExecution, DrDeps } from './types.js';
 
-/** At most ten ended executions are removed per second. */
+/** At most ten finished executions are deleted per second. */
 const RETENTION_PACE_MS = 100;
-/** Number of looks for unused snapshots in the time for which one is kept. */
+/** Number of sweeps for unused snapshots within one snapshot retention period. */
 const SNAPSHOT_LOOKS = 6;
-/** At most twenty finalizers that a crash or an earlier release has left are removed per second. */
+/** At most twenty finalizers left behind by a crash or an earlier release are removed per second. */
 const FINALIZER_PACE_MS = 50;
 const FINALIZER_INTERVAL_MS = 30_000;
-/** A plan whose holder is over is looked at this much later: most runs have freed it by then. */
+/** Delay before reconciling a plan whose lock holder has finished. Most runs have released the lock by then. */
 const LOCK_LOOK_MS = 1000;
 
 /**
- * Makes the rows of workflows, plans, executions and policies.
+ * Creates the controllers for workflows, plans, executions and policies.
  *
- * @param actionRuns by which actions make runs of workspaces
+ * @param actionRuns creates TerraformRuns for Terraform actions
  */
 export function planRows(services: Services, actionRuns: ActionRuns): Row[] {
   const policies = services.cache<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
@@ -71,7 +71,7 @@ export function planRows(services: Services, actionRuns: ActionRuns): Row[] {
     show: (execution, { reason, message }) => executions.held(execution, reason, message),
     acceptUnsealedUntil: services.config['accept-unsealed-until'],
   });
-  // One set of rules, whichever of the kinds is asked about first.
+  // All kinds share one set of admission rules, created on first use.
   let rules: KindReview | undefined;
   const review = (): KindReview => (rules ??= createRules(deps, { workflows, plans }));
 
@@ -134,7 +134,7 @@ function dependencies(services: Services, policies: Informer<DRPolicy>, planMetr
   };
 }
 
-/** A plan depends on its workflows, on the plans that it runs, on policies, and on whoever holds it. */
+/** A plan depends on its workflows, its nested plans, the policies and its lock holder. */
 function planWakes({ caches }: DrDeps, plans: PlanKind, policies: Informer<DRPolicy>): Wake[] {
   return [
     wakeOn(caches.workflows, (change) => {
@@ -158,7 +158,7 @@ function planWakes({ caches }: DrDeps, plans: PlanKind, policies: Informer<DRPol
   ];
 }
 
-/** A change of a plan brings up the executions that have not started and wait for it. */
+/** When a plan changes, enqueues its executions that have not started yet. */
 function waitingForPlan({ caches }: DrDeps): Wake {
   const waiting = new Map<string, Set<string>>();
   return {
@@ -181,7 +181,7 @@ function waitingForPlan({ caches }: DrDeps): Wake {
   };
 }
 
-/** An execution that is part of another one's run tells that run of its changes. */
+/** When a nested execution changes, sends the refresh signal to its parent run. */
 function nudging(deps: DrDeps): Wake {
   return {
     connect() {
@@ -221,7 +221,10 @@ function sweepsOf({ config, gate }: Services, deps: DrDeps, metrics: PlanMetrics
   ];
 }
 
-/** Cancelled and deleted executions come first, as somebody waits for their end; then those that run, then new ones. */
+/**
+ * Canceled and deleted executions come first because a user is waiting for them to end, then running ones, then new
+ * ones.
+ */
 function rankOf({ metadata, status }: CachedExecution): QueueRank {
   if (metadata.deletionTimestamp !== undefined || cancelAsked(metadata.annotations) !== undefined) return 0;
   const isNew = status?.temporal === undefined && metadata.annotations?.[ANNOTATIONS.nestedIn] === undefined;

@@ -1,7 +1,7 @@
 import type { BridgeConfig } from '../config.js';
 import type { DrSettings } from './types.js';
 
-/** What the flags of the bridge say about DR plans. */
+/** Builds the DR plan settings from the bridge's flags. */
 export function drSettings(config: BridgeConfig): DrSettings {
   const account = config['default-service-account'];
   return {

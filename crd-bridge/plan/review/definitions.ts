@@ -1,4 +1,4 @@
-/** Reviews of workflows and plans that are created or changed. */
+/** Admission reviews for created or updated workflows and plans. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { isAccountName } from '../../../api/core/service-account.js';
@@ -24,7 +24,6 @@ import { overrideWarnings } from './override-warnings.js';
 import { refusedBy, responseTo, warningsOf } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
-/** What the reviews need. */
 export interface DefinitionDeps {
   kube: DrDeps['kube'];
   caches: DrDeps['caches'];
@@ -34,13 +33,13 @@ export interface DefinitionDeps {
   settings: Pick<DrSettings, 'defaultServiceAccount' | 'controllerIdentity'>;
   lookups: Lookups;
   authority: Authority;
-  /** The fields of the cluster's kinds. */
+  /** The OpenAPI schemas of the cluster's kinds. */
   openApi: OpenApi<Map<string, Shape>>;
 }
 
 /**
- * Problems that depend on objects that may still come, or on how the installation is set up: objects are applied in any
- * order, so these make a plan Invalid in its status and are only warnings here.
+ * Problems that depend on objects that may not exist yet, or on the installation's configuration. Objects can be
+ * applied in any order, so admission only warns about these. They still make the plan Invalid in its status.
  */
 const CIRCUMSTANCES: ReadonlySet<string> = new Set([
   'WorkflowNotFound',
@@ -48,27 +47,29 @@ const CIRCUMSTANCES: ReadonlySet<string> = new Set([
   'NestedPlanNotFound',
   'NestedPlanInvalid',
 ]);
-/** Problems found in other plans, of which the cache may have old versions. */
+/** Problems that involve other plans, whose cached versions may be stale. */
 const ABOUT_PLANS: ReadonlySet<string> = new Set([
   'NestedPlanNotFound',
   'NestedPlanInvalid',
   'PlanCycle',
   'NestingTooDeep',
 ]);
-/** How long plans of a changed workflow are looked at, for warnings only. */
+/** Time budget for checking the plans that use a changed workflow. The check only produces warnings. */
 const PLANS_BUDGET_MS = 50;
 
-/** How long the definitions of what a workflow writes are looked at. */
+/** Time budget for checking a workflow's manifests against their OpenAPI schemas. */
 const DEFINITIONS_BUDGET_MS = 500;
 
-/** Reviews a workflow by the checks of the bridge itself, and by the definitions of what it writes. */
+/**
+ * Reviews a workflow with the bridge's own validation and against the OpenAPI schemas of the objects that it writes.
+ */
 export async function reviewWorkflow(
   deps: DefinitionDeps,
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
   const problems = validateWorkflow(object);
-  // A stored spec is not judged again by definitions that have changed since.
+  // An unchanged spec is not revalidated against schemas that may have changed since it was stored.
   const isJudged =
     errorsOf(problems).length === 0 && !isDeepStrictEqual(request.oldObject?.spec, object.spec);
   const response = responseTo(isJudged ? [...problems, ...(await checkFields(deps, object))] : problems);
@@ -80,25 +81,25 @@ export async function reviewWorkflow(
 }
 
 /**
- * Definitions that come late or that the cluster does not report find no problem: the action itself is then refused
- * when it runs.
+ * A schema that arrives too late, or that the cluster does not publish, yields no problems. An invalid manifest is then
+ * rejected when the action runs.
  */
 async function checkFields({ openApi, log }: DefinitionDeps, object: ReviewedObject): Promise<Problem[]> {
   try {
     return await problemsByDefinitions(object as unknown as DRWorkflow, openApi, DEFINITIONS_BUDGET_MS);
   } catch (error) {
-    log.warn({ err: error }, 'could not look at the definitions of what a workflow writes');
+    log.warn({ err: error }, 'could not check the manifests of a workflow against their OpenAPI schemas');
     return [];
   }
 }
 
-/** Reviews a plan, with the workflows that are there. */
+/** Reviews a plan against the workflows that currently exist. */
 export async function reviewPlan(
   deps: DefinitionDeps,
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
-  // Only the spec is new: the status belongs to the object that is stored.
+  // Only the spec is new. The status belongs to the stored object.
   const plan = object as unknown as DRPlan;
   await deps.lookups.learnWorkflows(plan, false);
   let problems = check(deps, plan);
@@ -119,13 +120,13 @@ export async function reviewPlan(
   if (unauthorized === undefined) response.warnings.push(...warningsOf(await overrideWarnings(deps, plan)));
   const holder = (request.oldObject as DRPlan | undefined)?.status?.currentExecution?.name;
   if (holder === undefined) return response;
-  const busy = `execution "${holder}" goes on with the plan as it was when it started; this change counts from the next one on`;
+  const busy = `execution "${holder}" continues with the plan as it was when it started; this change applies from the next execution`;
   return { ...response, warnings: [busy, ...response.warnings] };
 }
 
 /**
- * Whether the plan could be run and reverted as it is. A plan that needs values of an execution is judged when that is
- * created, by which time all workflows exist.
+ * Checks that the plan is small enough to be run and reverted. A plan that needs values from an execution is checked
+ * when the execution is created, by which time all workflows exist.
  */
 function checkPlanFits({ caches }: DefinitionDeps, plan: DRPlan): Refusal | undefined {
   const { snapshot, missing } = takeSnapshot({
@@ -140,7 +141,7 @@ function checkPlanFits({ caches }: DefinitionDeps, plan: DRPlan): Refusal | unde
   return checkFits(snapshot);
 }
 
-/** Whoever writes a plan decides what its account does, so they must be allowed to use that account. */
+/** The author of a plan controls what its service account does, so they must be allowed to use that account. */
 async function checkAccountUse(
   { authority, settings }: DefinitionDeps,
   request: ReviewRequest,
@@ -152,12 +153,12 @@ async function checkAccountUse(
   return authority.useAccount(subjectOf(request), { namespace: request.namespace, name }, plan.metadata.name);
 }
 
-/** Most workflows of other namespaces that one review checks, each with a request. */
+/** Maximum number of workflows in other namespaces that one review checks. Each needs one request. */
 const MAX_READ = 20;
 
 /**
- * A plan carries the text of its workflows into snapshots and statuses that its own namespace may read: whoever writes
- * it must be allowed to read those of other namespaces. Those that it used before are not checked again.
+ * A plan copies its workflows into snapshots and statuses that are readable in its own namespace, so its author must be
+ * allowed to read the workflows of other namespaces. Workflows that the plan already referenced are not checked again.
  */
 async function checkForeignWorkflows(
   { authority }: DefinitionDeps,
@@ -176,7 +177,7 @@ async function checkForeignWorkflows(
   if (asked.length > MAX_READ && authority.mode !== 'Off') {
     return {
       reason: 'TooManyNamespaces',
-      message: `plan "${plan.metadata.name}" names ${asked.length} workflows of other namespaces that it did not name before; at most ${MAX_READ} can be checked at once: add them in steps`,
+      message: `plan "${plan.metadata.name}" adds references to ${asked.length} workflows in other namespaces; at most ${MAX_READ} can be checked at once: add them in several updates`,
     };
   }
   const refusals = await Promise.all(
@@ -190,7 +191,7 @@ const check = (deps: DefinitionDeps, plan: DRPlan): Problem[] =>
     .problems(plan)
     .map((problem) => (CIRCUMSTANCES.has(problem.reason) ? { ...problem, severity: 'warning' } : problem));
 
-/** A valid change of a workflow can still make valid plans invalid. */
+/** A valid change to a workflow can still invalidate the plans that use it. */
 function warnUsers(deps: DefinitionDeps, workflow: DRWorkflow): string[] {
   const { caches, workflows } = deps;
   const { name, namespace } = workflow.metadata;

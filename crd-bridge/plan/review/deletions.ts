@@ -1,4 +1,4 @@
-/** Reviews of deletions: what somebody still needs is not deleted (S5.37). */
+/** Admission reviews for deletions: objects that are still in use cannot be deleted (S5.37). */
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/conditions.js';
@@ -11,16 +11,15 @@ import type { Lookups } from './lookups.js';
 import { allowed, refusedBy } from '../../core/review.js';
 import type { ReviewedObject, ReviewResponse } from '../../core/review.js';
 
-/** What the reviews need. */
 export interface DeletionDeps {
   dr: Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'cluster' | 'temporal' | 'sealer' | 'settings' | 'log'>;
   lookups: Lookups;
 }
 
-/** Most plans that a refusal names. */
+/** Maximum number of plans listed in a rejection. */
 const NAMED_PLANS = 3;
 
-/** A workflow that plans of any namespace use stays; not when its own namespace is deleted. */
+/** Rejects deleting a workflow that a plan in any namespace uses, unless the workflow's namespace is terminating. */
 export async function reviewWorkflowDeletion(
   deps: DeletionDeps,
   workflow: ReviewedObject,
@@ -42,11 +41,11 @@ export async function reviewWorkflowDeletion(
   const more = candidates.length > NAMED_PLANS ? ` and up to ${candidates.length - NAMED_PLANS} more` : '';
   return refusedBy({
     reason: 'WorkflowInUse',
-    message: `DRWorkflow "${namespace}/${name}" is used by DRPlan ${named}${more}; delete these plans or take the workflow out of them first`,
+    message: `DRWorkflow "${namespace}/${name}" is used by DRPlan ${named}${more}; delete these plans or remove the workflow from them first`,
   });
 }
 
-/** A plan that somebody runs on, or that is part of another, stays; not when its namespace is deleted. */
+/** Rejects deleting a plan that is running or nested in another plan, unless its namespace is terminating. */
 export async function reviewPlanDeletion(
   deps: DeletionDeps & { plans: Pick<PlanKind, 'nestedIn'> },
   object: ReviewedObject,
@@ -66,8 +65,8 @@ export async function reviewPlanDeletion(
 }
 
 /**
- * An execution that is being reverted stays: what its undo restores from would go with it. Not when its namespace is
- * deleted.
+ * Rejects deleting an execution that is being reverted, unless its namespace is terminating. The data that the revert
+ * restores from would be garbage-collected with it.
  */
 export async function reviewExecutionDeletion(
   deps: DeletionDeps,
@@ -82,13 +81,13 @@ export async function reviewExecutionDeletion(
     if (await deps.lookups.isTerminating(namespace)) return allowed();
     return refusedBy({
       reason: 'ExecutionInUse',
-      message: `DRPlanExecution "${namespace}/${name}" is being reverted by execution "${revert.metadata.name}", which needs what it has kept; cancel that one or wait until it has ended, then delete this`,
+      message: `DRPlanExecution "${namespace}/${name}" is being reverted by execution "${revert.metadata.name}", which needs its saved data; cancel the revert or wait for it to finish, then delete this execution`,
     });
   }
   return allowed();
 }
 
-/** Refuses while other plans run this one; plans that are being deleted themselves no longer need it. */
+/** Rejects the deletion while other plans nest this one. Plans that are being deleted themselves do not count. */
 async function checkNested(
   deps: DeletionDeps & { plans: Pick<PlanKind, 'nestedIn'> },
   { metadata: { name, namespace = '' } }: ReviewedObject,
@@ -97,7 +96,7 @@ async function checkNested(
   for (const candidate of deps.plans.nestedIn({ namespace, name })) {
     if (users.length === NAMED_PLANS) break;
     const live = await deps.lookups.livePlan(namespace, candidate.metadata.name);
-    // Plans in a cycle would keep each other, and none of them can be run.
+    // Plans in a cycle would block each other's deletion, and none of them can run.
     if (live !== undefined && findCondition(live.status?.conditions, 'Ready')?.reason !== 'PlanCycle')
       users.push(live.metadata.name);
   }
@@ -106,6 +105,6 @@ async function checkNested(
   const named = still.map((plan) => `"${plan.metadata.name}"`).join(', ');
   return refusedBy({
     reason: 'PlanInUse',
-    message: `DRPlan "${namespace}/${name}" is run by an action of DRPlan ${named}; delete these plans or take the action out of them first`,
+    message: `DRPlan "${namespace}/${name}" is run by an action of DRPlan ${named}; delete these plans or remove the action from them first`,
   });
 }

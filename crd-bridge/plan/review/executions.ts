@@ -1,4 +1,4 @@
-/** Reviews of executions: the checks before a start that can be made when one is created. */
+/** Admission reviews for executions: the start checks that can already run at creation time. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -32,7 +32,6 @@ import { overrideWarnings } from './override-warnings.js';
 import { allowed, refusedBy, responseTo, warningsOf } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
-/** What the reviews need. */
 export interface ExecutionDeps {
   dr: Pick<
     DrDeps,
@@ -43,13 +42,13 @@ export interface ExecutionDeps {
   lookups: Lookups;
 }
 
-/** How long to wait until a plan that was just applied is checked. */
+/** How long to wait for a newly applied plan to be reconciled. */
 const PLAN_WAIT_MS = 2000;
 const PLAN_LOOK_MS = 50;
 
 /**
- * Reviews an execution. What the bridge records as a failed execution on purpose, a restored copy or a name used again,
- * is let in with a warning: it never starts, and its record shows people why.
+ * Reviews an execution. A restored copy or a reused name is admitted with a warning, because the bridge deliberately
+ * records these as failed executions: they never start, and their status shows why.
  */
 export async function reviewExecution(
   deps: ExecutionDeps,
@@ -66,7 +65,7 @@ export async function reviewExecution(
   if (changed !== undefined) return refusedBy(changed, checked.warnings);
   const late = checkRequestedAt(execution, new Date(deps.dr.kube.now()), deps.dr.settings.gitOps);
   if (late !== undefined) {
-    // A request time in the past is that of a record; it is let in as one that never starts.
+    // An explicit request time that is too old marks a historical record. It is admitted but never starts.
     const isRecord = execution.spec.requestedAt !== undefined && late.reason === 'RequestTooOld';
     return isRecord ? allowed([late.message, ...checked.warnings]) : refusedBy(late, checked.warnings);
   }
@@ -74,7 +73,7 @@ export async function reviewExecution(
   const { namespace, name: planName } = { namespace: request.namespace, name: execution.spec.planRef };
   const known = await deps.lookups.plan(namespace, planName);
   if (known === undefined) return refusedBy(planNotFound(namespace, planName), checked.warnings);
-  // This comes before anything that reveals something about the plan.
+  // Authorize before any check that reveals information about the plan.
   const unauthorized = await checkAuthority(deps, request, execution, known);
   if (unauthorized !== undefined && deps.authority.mode === 'Enforce') return refusedBy(unauthorized);
   const response = await reviewStart(deps, execution, known, checked);
@@ -87,7 +86,9 @@ export async function reviewExecution(
   return withAuthority(deps.authority.mode, unauthorized, response);
 }
 
-/** Another webhook may have changed what the stamp was written for; the start would never accept that. */
+/**
+ * Another webhook may have mutated the fields that the stamp covers. The start would never accept such an execution.
+ */
 async function checkStamp(
   { dr }: ExecutionDeps,
   { namespace }: ReviewRequest,
@@ -100,7 +101,7 @@ async function checkStamp(
   return found.kind === 'refused' ? found.refusal : undefined;
 }
 
-/** What the bridge itself will decide at the start. */
+/** Runs the checks that the bridge will repeat when it starts the execution. */
 async function reviewStart(
   deps: ExecutionDeps,
   execution: DRPlanExecution,
@@ -124,7 +125,7 @@ async function reviewStart(
   return { ...response, warnings: [...response.warnings, ...warnings] };
 }
 
-/** Whether the requester may run this plan, and may have it act as its account. */
+/** Checks that the requester may run this plan and use its service account. */
 async function checkAuthority(
   { dr, authority }: ExecutionDeps,
   request: ReviewRequest,
@@ -142,21 +143,21 @@ async function checkAuthority(
   if (recorded !== undefined && recorded !== accountUser(namespace, acting.account)) {
     return {
       reason: 'AccountChanged',
-      message: `plan "${namespace}/${name}" changed whom it acts as while this was reviewed; look at the plan and try again`,
+      message: `the service account of plan "${namespace}/${name}" changed during admission; check the plan and try again`,
     };
   }
   if (acting.account === undefined) return undefined;
   return authority.useAccount(subject, { namespace, name: acting.account }, name);
 }
 
-/** The definition has the same rule; this one is for clusters with an older definition. */
+/** The CRD has the same rule. This check covers clusters with an older CRD. */
 function reviewChange({ oldObject }: ReviewRequest, object: ReviewedObject): ReviewResponse {
   if (oldObject?.metadata.generation === object.metadata.generation) return allowed();
   const problem: Problem = {
     severity: 'error',
     path: 'spec',
     reason: 'Immutable',
-    message: 'spec of an execution cannot be changed; create a new execution',
+    message: 'the spec of an execution is immutable; create a new execution',
   };
   return responseTo([problem]);
 }
@@ -164,7 +165,10 @@ function reviewChange({ oldObject }: ReviewRequest, object: ReviewedObject): Rev
 const isObserved = ({ status, metadata }: DRPlan): boolean =>
   (status?.phase ?? '') !== '' && status?.observedGeneration === metadata.generation;
 
-/** Gives the plan a moment when its status may be about to change, and reads it anew when it would be refused. */
+/**
+ * Waits briefly if the plan's status may be about to change, and rereads the plan if the cached status would cause a
+ * rejection.
+ */
 async function awaitStatus(deps: ExecutionDeps, first: DRPlan): Promise<DRPlan | undefined> {
   const { name, namespace = '' } = first.metadata;
   const until = Date.now() + PLAN_WAIT_MS;
@@ -197,10 +201,10 @@ async function checkBusy(
     const state = await inspectHolder(deps.dr, plan, holder);
     return state.kind === 'live' ? planBusy(plan.metadata.name, state.why) : undefined;
   } catch (error) {
-    // The state of the holder cannot be found out now; the start itself asks again.
+    // The holder's state cannot be determined now. The start checks it again.
     deps.dr.log.warn(
       { ...fieldsOfHolder(plan, holder), err: error },
-      'could not find out about the holder of a plan',
+      'could not determine the state of a plan\'s lock holder',
     );
     return undefined;
   }
@@ -230,7 +234,7 @@ async function checkRevert(
     : nothingToUndo(target.metadata.name, phase);
 }
 
-/** Compiles the run as its start will, so that missing or wrong parameters are reported now. */
+/** Compiles the run as the start will, so that missing or invalid parameters are reported at admission. */
 function checkRun({ dr }: ExecutionDeps, execution: DRPlanExecution, plan: DRPlan): ReviewResponse {
   const { snapshot, missing } = takeSnapshot({
     plan,

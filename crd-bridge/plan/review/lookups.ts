@@ -8,17 +8,17 @@ import { references } from '../kinds/plan-references.js';
 import type { DrDeps } from '../types.js';
 
 /**
- * Reads behind the caches. A cache may be a moment behind: what is missing in it is looked up, and nobody is refused
- * before the grounds for the refusal were read anew.
+ * Reads that fall back from the caches to the API server. A cache can be slightly stale, so missing objects are
+ * fetched, and a request is only rejected after the objects that justify the rejection have been reread.
  */
 export interface Lookups {
-  /** A plan that exists and is not being deleted. */
+  /** Returns the plan if it exists and is not being deleted. */
   plan(namespace: string, name: string): Promise<DRPlan | undefined>;
   livePlan(namespace: string, name: string): Promise<DRPlan | undefined>;
   liveExecution(namespace: string, name: string): Promise<DRPlanExecution | undefined>;
-  /** Takes into the cache those workflows of a plan that it lacks; with `all`, also those it has. */
+  /** Fetches the plan's workflows that are missing from the cache. With `all`, also refreshes the cached ones. */
   learnWorkflows(plan: DRPlan, all: boolean): Promise<void>;
-  /** Reads anew the plans that a plan runs as parts of itself, and what those run in turn. */
+  /** Refreshes the plan's nested plans in the cache, recursively. */
   learnNestedPlans(plan: DRPlan): Promise<void>;
   isTerminating(namespace: string): Promise<boolean>;
 }
@@ -26,7 +26,6 @@ export interface Lookups {
 const TIMEOUT_MS = 2000;
 const MAX_READS = 30;
 
-/** Lookups over caches and client. */
 export function createLookups(deps: Pick<DrDeps, 'kube' | 'caches'>): Lookups {
   const { kube, caches } = deps;
 

@@ -6,12 +6,12 @@ import type { Subject } from '../../core/access.js';
 import type { Authority } from './authority.js';
 import type { Lookups } from './lookups.js';
 
-/** Most plans that are checked; each takes up to four requests. */
+/** Maximum number of plans to check. Each needs up to four requests. */
 const MAX_PLANS = 10;
 
 /**
- * Warns before a run which of the plans inside it its requester may not run: their actions will fail. Only a warning,
- * as a condition may leave the action out, and only as far as names are known now.
+ * Returns warnings for the nested plans that the requester may not run, whose actions will fail. These are only
+ * warnings because a condition may skip the action. Only plan names that are already known are checked.
  */
 export async function nestedWarnings(
   {

@@ -11,15 +11,16 @@ import { accountOf } from '../start/account.js';
 import { Refused } from '../start/refused.js';
 import type { DrDeps } from '../types.js';
 
-/** Time for all reads of one review together; warnings that would come later are left out. */
+/** Time budget for all reads of one review. Warnings that would take longer are omitted. */
 const BUDGET_MS = 500;
-/** Most feeds that are looked up for one review. */
+/** Maximum number of feeds to look up in one review. */
 const MAX_FEEDS = 20;
 
 /**
- * Warns of JSON patches whose path does not exist in what is deployed now. It never refuses and never takes long: what
- * cannot be read in time is judged when the action runs. It reads as the account of the plan, which the requester must
- * be allowed to use: nobody learns more than they could through the plan.
+ * Returns warnings for JSON patches whose path does not exist in the currently deployed object. It never rejects and
+ * never takes long: anything that cannot be read in time is checked when the action runs. It reads as the plan's
+ * service account, which the requester must be allowed to use, so it reveals nothing that they could not learn by
+ * running the plan.
  */
 export async function overrideWarnings(
   {
@@ -56,14 +57,14 @@ export async function overrideWarnings(
       const sources = await readOverrideSources(client, query, { signal: controller.signal });
       if (!controller.signal.aborted) found.set(key, sources);
     };
-    // The signal ends a request that waits for its answer, but not all of what may come before it.
+    // The signal aborts a request that is waiting for its response, but not every step that precedes the request.
     const late = new Promise((resolve) => {
       controller.signal.addEventListener('abort', resolve, { once: true });
     });
     await Promise.race([Promise.allSettled([...wanted].slice(0, MAX_FEEDS).map(read)), late]);
     return checkOverridePaths(written, (one) => found.get(keyOf(one)));
   } catch (error) {
-    if (!(error instanceof Refused)) log.debug({ err: error }, 'could not look at what overrides change');
+    if (!(error instanceof Refused)) log.debug({ err: error }, 'could not check the targets of overrides');
     return [];
   } finally {
     clearTimeout(timer);

@@ -1,4 +1,4 @@
-/** Reviews of policies: what they say, and which plans they would stop. */
+/** Admission reviews for policies: validates the spec and reports the plans that it would invalidate. */
 import { errorsOf } from '../../../api/core/problem.js';
 import type { DRPolicy, DRPolicySpec } from '../../../api/plan/schema/policy.js';
 import { validatePolicySpec } from '../../../api/plan/validate/index.js';
@@ -7,10 +7,10 @@ import { allowed, responseTo } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 import type { DrDeps } from '../types.js';
 
-/** How long plans are looked at, for warnings only. */
+/** Time budget for checking plans. The check only produces warnings. */
 const PLANS_BUDGET_MS = 50;
 
-/** Reviews a policy that is created, changed or deleted. Plans that it would stop are warned of, never a reason to refuse. */
+/** Reviews a created, updated or deleted policy. Plans that it would invalidate cause warnings, never a rejection. */
 export function reviewPolicy(
   dr: Pick<DrDeps, 'caches' | 'policies' | 'settings'>,
   { operation, object, oldObject }: ReviewRequest,
@@ -24,7 +24,7 @@ export function reviewPolicy(
   };
 }
 
-/** Plans that are valid now and would not be with the policy as it is to become. */
+/** Returns warnings for plans that are valid now and would be invalid after the policy change. */
 function warnPlans(
   { caches, policies, settings }: Pick<DrDeps, 'caches' | 'policies' | 'settings'>,
   { before, after }: { before?: ReviewedObject | undefined; after?: ReviewedObject | undefined },

@@ -14,7 +14,7 @@ import { stamp } from './stamp.js';
 import { createAuthority } from './authority.js';
 import { reviewPolicy } from './policies.js';
 
-/** What admission asks about DR plans, over the bridge's own caches and checks. */
+/** Creates the admission handlers for the DR plan kinds. They use the bridge's own caches and validation. */
 export function createRules(dr: DrDeps, kinds: { workflows: WorkflowKind; plans: PlanKind }): KindReview {
   const lookups = createLookups(dr);
   const authority = createAuthority(dr.kube, dr.settings.authorization);

@@ -15,7 +15,6 @@ import { writeRequester } from '../../core/requester.js';
 import { refusedBy } from '../../core/review.js';
 import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
-/** What the stamps need. */
 export interface StampDeps {
   dr: Pick<DrDeps, 'kube' | 'snapshots' | 'settings' | 'sealer'>;
   authority: Authority;
@@ -23,10 +22,10 @@ export interface StampDeps {
 }
 
 /**
- * Records on an execution who asked for it, as whom it may act, who asked for its cancel, and who answered its
- * approvals (S5.1), and that it is part of no other unless the bridge has made it so. Whatever an object
- * claims about these itself is replaced: on a create by the user of the request, on an update by what was recorded
- * before. Cancels and answers of people who may not give them are refused.
+ * Mutates an execution to record who requested it, the identity it may run as, who requested its cancellation and who
+ * answered its approvals (S5.1). Only the bridge can mark an execution as nested. Any values that the request itself
+ * supplies for these annotations are replaced: on create with the requesting user, on update with the previously
+ * recorded values. Cancellations and answers from unauthorized users are rejected.
  */
 export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<ReviewResponse> {
   const { object, oldObject, user } = request;
@@ -36,7 +35,8 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
   const isCreate = request.operation === 'CREATE';
   const isCancelNew = annotations?.[ANNOTATIONS.cancel] !== before?.[ANNOTATIONS.cancel];
   const canceller = annotations?.[ANNOTATIONS.cancel] === undefined ? undefined : user;
-  // A backup is restored with all its marks by who may write status anyway: it is a record, and never starts (S5.60).
+  // A user who may write status anyway can restore a backup with all of its annotations. It is only a record and never
+  // starts (S5.60).
   if (isCreate && isRecord(object) && (await deps.authority.mayWriteStatus(subjectOf(request), request)))
     return { allowed: true, warnings: [] };
   const answered = stampAnswer(request, object);
@@ -44,7 +44,7 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
 
   const warnings: string[] = [];
   const needed = [
-    // Whoever asked for a run may also stop it.
+    // The user who requested a run may also cancel it.
     ...(!isCreate && isCancelNew && canceller !== undefined && before?.[ANNOTATIONS.requestedBy] !== user
       ? (['cancel'] as const)
       : []),
@@ -73,10 +73,10 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
     ...answered.stamps,
     ...requester,
     [ANNOTATIONS.admission]: isCreate ? admitted?.stamp : before?.[ANNOTATIONS.admission],
-    // A bridge writes this when the execution ends, or at its start where there is no admission.
+    // The bridge writes this when the execution ends, or when it starts if admission is not in use.
     [ANNOTATIONS.stamp]: isCreate ? admitted?.copy : before?.[ANNOTATIONS.stamp],
     [ANNOTATIONS.cancelRequestedBy]: isCancelNew ? canceller : before?.[ANNOTATIONS.cancelRequestedBy],
-    // Only the bridge writes these, and its own requests do not come here.
+    // Only the bridge writes these, and its own requests bypass the webhook.
     [ANNOTATIONS.nestedIn]: before?.[ANNOTATIONS.nestedIn],
     [ANNOTATIONS.key]: before?.[ANNOTATIONS.key],
   };
@@ -94,10 +94,10 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
 }
 
 /**
- * The stamp of a new object, or the mark of a copy: what arrives with our finalizer or stamps, or with the label of a
- * restore tool, was an execution before, and is let in as a record that never starts. The API server must therefore ask
- * only once. The review checks nobody's right to run the plan for a record like this, so it must not start without its
- * label either.
+ * Returns the stamp for a new object, or the marker for a copy. An object that arrives with Drover's finalizer or
+ * stamps, or with the label of a restore tool, is a copy of an earlier execution and is admitted as a record that never
+ * starts. The API server must therefore call the webhook only once (no reinvocation). The review does not check
+ * permission to run the plan for such a record, so it must not start even if its label is removed.
  */
 function admission(
   { dr }: StampDeps,
@@ -118,11 +118,11 @@ function admission(
   return { stamp: executionStamps(dr.sealer).write(object, { namespace, requester, now: new Date() }) };
 }
 
-/** Whether an object that arrives says of which execution it is a copy; its own uid it cannot know yet. */
+/** Whether an incoming object names the execution that it is a copy of. A new object cannot know its own UID yet. */
 const isRecord = ({ metadata }: ReviewedObject): boolean =>
   UID.test(metadata.annotations?.[ANNOTATIONS.stamp] ?? '');
 
-/** Finalizer and label of an execution that is let in: its start has nothing to write on it. */
+/** Adds the finalizer and label to an admitted execution, so that the start does not need a metadata write. */
 function ownership(object: ReviewedObject): JsonPatch {
   const { labels, finalizers } = object.metadata;
   const { planRef } = (object.spec ?? {}) as Partial<DRPlanExecution['spec']>;
@@ -138,7 +138,7 @@ function ownership(object: ReviewedObject): JsonPatch {
   return patch;
 }
 
-/** The old object shows the plan of an execution: its spec cannot change. */
+/** Reads the plan from the old object if there is one, because the spec is immutable. */
 function planOf(
   { oldObject, namespace }: ReviewRequest,
   object: ReviewedObject,
@@ -147,7 +147,10 @@ function planOf(
   return { namespace, name: typeof spec?.planRef === 'string' ? spec.planRef : '' };
 }
 
-/** Whom the run will act as, by the present plan; the review refuses where the requester may not use it. */
+/**
+ * Returns the identity that the run will use according to the current plan. The validating review rejects the request
+ * if the requester may not use it.
+ */
 async function authorizedAs(
   { dr, authority, lookups }: StampDeps,
   request: ReviewRequest,

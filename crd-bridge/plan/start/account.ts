@@ -4,17 +4,17 @@ import { refuse } from './refused.js';
 import type { DrSettings } from '../types.js';
 
 /**
- * Service account that a run acts as; undefined = the controller's own identity. What a run did is undone as the account
- * that did it: the plan of today may name another, with other rights.
+ * Returns the service account that a run uses, or undefined for the controller's own identity. A revert uses the
+ * account that ran its target, because the current plan may specify another account with different permissions.
  *
- * An empty or impossible name is nobody: it never means the default, nor the controller.
+ * An empty or invalid name is rejected. It never falls back to the default account or the controller.
  *
- * @throws {@link Refused} when nobody is named
+ * @throws {@link Refused} if no valid identity is configured
  */
 export function accountOf(
   plan: { name: string; spec: Pick<DRPlanSpec, 'serviceAccountName'> },
   settings: Pick<DrSettings, 'defaultServiceAccount' | 'controllerIdentity'>,
-  /** Revert: the plan as its target ran it. */
+  /** For a Revert, the plan spec that its target ran with. */
   undone?: Pick<DRPlanSpec, 'serviceAccountName'>,
 ): string | undefined {
   const account =
@@ -28,10 +28,8 @@ export function accountOf(
   return refuse('NoServiceAccount', noServiceAccount(plan.name));
 }
 
-/** What to do about a name that no service account can have. */
 const invalidAccount = (plan: string, account: string): string =>
-  `plan "${plan}" is to act as service account ${JSON.stringify(account.slice(0, 260))}, which no account can be called; correct spec.serviceAccountName, or leave it out for the default of the installation`;
+  `plan "${plan}" specifies service account ${JSON.stringify(account.slice(0, 260))}, which is not a valid name; correct spec.serviceAccountName, or omit it to use the installation's default`;
 
-/** What to do about a plan that names nobody to act as. */
 export const noServiceAccount = (plan: string): string =>
-  `plan "${plan}" names no service account to act as; set spec.serviceAccountName, or start the bridge with --default-service-account NAME or --controller-identity`;
+  `plan "${plan}" specifies no service account to run as; set spec.serviceAccountName, or start the bridge with --default-service-account NAME or --controller-identity`;

@@ -13,12 +13,12 @@ import { refOf } from '../../core/object-ref.js';
 import { identityOf } from './identity.js';
 import { fieldsOf } from '../log-fields.js';
 
-/** Reasons of executions that are not ours: their metadata is evidence and stays as it is. */
+/** Reasons for executions that this bridge does not own. Their metadata is evidence and is left unchanged. */
 const FOREIGN: ReadonlySet<string> = new Set(['RestoredCopy', ABANDONED]);
 
 /**
- * Ends an execution that never started. Does nothing to one that another replica has started or ended meanwhile: the live
- * object decides, not the one that was passed.
+ * Ends an execution that never started. Does nothing if another replica has started or ended it in the meantime. The
+ * decision is based on the live object, not on the argument.
  */
 export async function endUnstarted(
   deps: DrDeps,
@@ -40,18 +40,18 @@ export async function endUnstarted(
   });
   if (live === undefined || live.metadata.uid !== identity.uid) return;
   caches.executions.learn(live);
-  // Another replica was faster, and the refusal is out of date.
+  // Another replica was faster, so the rejection is out of date.
   if (isDecided(live)) return;
   const cancelRun = (): Promise<SignalResult> =>
     deps.runs.signalCancel(workflowId, { reason: refusal.message });
-  // An earlier attempt may have got as far as the start: a run of an execution that ends now must not go on.
+  // An earlier attempt may have started the run. It must not continue once the execution has ended.
   const { annotations } = live.metadata;
   const isStamped =
     annotations?.[ANNOTATIONS.stamp] === identity.uid || annotations?.[ANNOTATIONS.admission] !== undefined;
   const sent = isStamped && !FOREIGN.has(refusal.reason) ? await cancelRun() : 'notRunning';
   // The run did start; it will write its own terminal status.
   if (sent === 'accepted' && phase === 'Cancelled') return;
-  // The plan first: an execution that has ended holds nothing.
+  // Release the plan first, because a finished execution must not hold the lock.
   if (refusal.reason === ABANDONED) await plans.abandon(execution, identity, { phase, completionTime: at });
   else await plans.giveBack(execution, identity);
   const result = await deps.writer.status(caches.executions, refOf(execution), (current) =>
@@ -59,7 +59,7 @@ export async function endUnstarted(
       ? undefined
       : refusedStatus(current.status, { ...refusal, phase, generation: current.metadata.generation }, at),
   );
-  // The start was recorded in the meantime: the plan was given back, so the run must not act without it.
+  // The start was recorded in the meantime. The lock has been released, so the run must not continue.
   if (result.kind === 'unchanged' && !isTerminalExecution(result.object.status?.phase)) await cancelRun();
   if (result.kind !== 'written') return;
   await letGo(deps, result.object, { isForeign: FOREIGN.has(refusal.reason) });

@@ -1,4 +1,4 @@
-/** Checks before a run begins whether it can be begun and reverted. */
+/** Checks in advance that a run and its revert fit within Temporal's payload limit. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
@@ -7,19 +7,19 @@ import { MAX_STATUS_BYTES } from '../status/size-guard.js';
 import { checkInputSize, workOf } from './work.js';
 import type { Work } from './work.js';
 
-/** Most bytes that an action without texts of its own takes in the input of a run. */
+/** Maximum size in bytes of an action in the run input, excluding its own strings. */
 const ACTION_BYTES = 1024;
-/** Most bytes of the outputs of an action whose type does not say how many. */
+/** Maximum size in bytes of an action's outputs, if its type declares no limit. */
 const OUTPUT_BYTES = 700;
-/** An input below this size fits without being put together to see that. */
+/** An input whose estimate is below this size fits, so it does not need to be built and measured. */
 const SURELY_FITS_BYTES = 512 * 1024;
 
 /**
- * Whether Temporal accepts a run of a plan, and its revert after all of it was done: what cannot be undone must not
- * begin (S6.10). What actions leave behind is not known yet: what custom rollbacks read of it counts at
- * its largest; a revert does without the rest where that would not fit.
+ * Checks that Temporal will accept both a run of the plan and the revert of the completed run, because a run that
+ * cannot be undone must not start (S6.10). Action outputs are not known yet. Those that custom rollbacks read are
+ * counted at their maximum size. A revert omits the other outputs if they do not fit.
  *
- * @param snapshot one that compiles
+ * @param snapshot a snapshot that compiles
  */
 export function checkFits(snapshot: Snapshot): Refusal | undefined {
   if (isSurelySmall(snapshot)) return undefined;
@@ -37,8 +37,8 @@ export function checkFits(snapshot: Snapshot): Refusal | undefined {
 }
 
 /**
- * How many bytes the outputs that rollbacks read may come to: a revert carries each of them once, and status holds no
- * more.
+ * Returns the maximum total size of the outputs that rollbacks read. A revert carries each output once, and the total
+ * cannot exceed the status size limit.
  */
 function readByRollbacks({ input }: Work): number {
   const bytes = input.undo.flatMap((stage) => {
@@ -56,10 +56,10 @@ function readByRollbacks({ input }: Work): number {
   );
 }
 
-/** Whether a snapshot is so small that its run fits, as nearly all are: then it need not be compiled to know. */
+/** Whether a snapshot is small enough that its run is known to fit without compiling it. Nearly all are. */
 export const isSurelySmall = (snapshot: Snapshot): boolean => atMost(snapshot) < SURELY_FITS_BYTES;
 
-/** Upper bound for the input of a run: texts of workflows and parameters for each use, and what is added to them. */
+/** Returns an upper bound for the run input: the workflow and parameter text for each use, plus per-action overhead. */
 function atMost({ plan, workflows, params }: Snapshot): number {
   const sizes = new Map(
     Object.entries(workflows).map(([key, { spec }]) => [

@@ -1,4 +1,4 @@
-/** Executions that wait for their start: marked as ours, and showing why they wait. */
+/** Handles executions that are waiting to start: claims them and reports the reason in their status. */
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { labelValue } from '../../../api/plan/naming.js';
@@ -10,16 +10,16 @@ import { refOf } from '../../core/object-ref.js';
 
 type HoldDeps = Pick<DrDeps, 'caches' | 'writer'>;
 
-/** Why an execution waits. */
+/** The reason why an execution is waiting. */
 export interface Wait {
   reason: string;
   message: string;
 }
 
 /**
- * Shows what keeps an execution from being started; leaves alone what belongs to another controller.
+ * Reports in status why an execution cannot start yet. Executions of another controller are left unchanged.
  *
- * @returns whether the execution exists and is ours
+ * @returns whether the execution exists and belongs to this bridge
  */
 export async function hold(
   deps: HoldDeps,
@@ -28,7 +28,7 @@ export async function hold(
 ): Promise<boolean> {
   const { caches, writer } = deps;
   if ((checkAbandoned(execution) ?? checkRestored(execution)) !== undefined) return false;
-  // A phase without our stamp would make it another controller's.
+  // A phase without Drover's stamp would make the execution appear to belong to another controller.
   if ((await stamp(deps, execution)) === undefined) return false;
   await writer.status(caches.executions, refOf(execution), ({ status, metadata }) =>
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
@@ -38,7 +38,7 @@ export async function hold(
   return true;
 }
 
-/** Shows it, and looks again after a time. */
+/** Reports why the execution is waiting, and requeues it after `ms`. */
 export async function holdFor(
   deps: HoldDeps,
   ms: number,
@@ -49,8 +49,9 @@ export async function holdFor(
 }
 
 /**
- * Finalizer, label and a stamp: from here on the execution is marked as ours. Admission has written them on what it
- * has let in, except for the uid, which is not known then; without admission they are written here.
+ * Claims an execution for this bridge by adding the finalizer, the label and a stamp. The admission webhook has already
+ * written these on executions that it admitted, except for the UID, which is not known at that point. Without admission
+ * they are written here.
  */
 export async function stamp(
   { caches, writer }: HoldDeps,

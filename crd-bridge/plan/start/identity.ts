@@ -2,7 +2,7 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 
-/** An execution as its plan sees it. */
+/** Returns the fields of an execution that its plan's status refers to. */
 export function identityOf(execution: DRPlanExecution): ExecutionIdentity {
   const { name, namespace = 'default', uid = '' } = execution.metadata;
   const { operationType: operation, revertExecutionRef: target, mode } = execution.spec;
@@ -16,6 +16,5 @@ export function identityOf(execution: DRPlanExecution): ExecutionIdentity {
   };
 }
 
-/** A Temporal, for a person. */
 export const nameOfTemporal = (temporal: (TemporalIdentity & { namespace?: string }) | undefined): string =>
   `Temporal namespace ${temporal?.namespaceId ?? ''}${temporal?.namespace === undefined ? '' : ` (${temporal.namespace})`}${temporal?.clusterId === undefined ? '' : ` of cluster ${temporal.clusterId}`}`;

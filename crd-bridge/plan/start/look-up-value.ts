@@ -1,4 +1,4 @@
-/** Looks up one value in an object of the cluster, for a parameter that is taken from there (S1.23). */
+/** Reads a parameter value from an object in the cluster (S1.23). */
 import { isObject } from '../../../api/core/json.js';
 import { findByPath, readJsonPath } from '../../../api/core/json-path.js';
 import type { ResolvedValue } from '../../../api/plan/snapshot/snapshot.js';
@@ -10,34 +10,33 @@ import type { KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { refuse } from './refused.js';
 
-/** Most objects that a selector may match; more are most likely a mistake. */
+/** Maximum number of objects that a selector may match. More is most likely a mistake. */
 const MAX_MATCHES = 5000;
-/** Most names shown when several objects match where one is asked for. */
+/** Maximum number of names listed when several objects match but only one is expected. */
 const NAMED_MATCHES = 5;
-/** Most characters of a value that is looked up. */
+/** Maximum length of a value, in characters. */
 export const MAX_VALUE_CHARACTERS = 4096;
 
-/** Who looks. */
 export interface LookupContext {
-  /** As the identity that the run acts as. */
+  /** A client that impersonates the run's identity. */
   kube: KubeClient;
-  /** Whom {@link kube} acts as, for messages. */
+  /** The identity of {@link kube}, for messages. */
   identity: string;
 }
 
-/** A value, and where it was found. */
+/** A value and its source. */
 export interface FoundValue {
   value: Scalar;
   source: Pick<ResolvedValue, 'from' | 'uid' | 'resourceVersion'>;
 }
 
 /**
- * Finds the object that a reference names or selects, and reads one value of it.
+ * Finds the object that a reference names or selects, and reads one value from it.
  *
- * @param ref without placeholders
- * @param who the parameter that the value is for, as messages name it
- * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid`, `ValueForbidden`, `SecretRefused`; `KubeError`
- * when trying again may help
+ * @param ref the reference, with placeholders already rendered
+ * @param who the parameter's name as it appears in messages
+ * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid`, `ValueForbidden` or `SecretRefused`;
+ *   `KubeError` if a retry may succeed
  */
 export async function lookUpValue(
   ref: ManifestRef,
@@ -56,7 +55,7 @@ export async function lookUpValue(
   if (found.some((value) => Array.isArray(value) || isObject(value))) {
     return refuse(
       'ValueInvalid',
-      `${who}: ${shown} has no single value at ${ref.jsonPath} but an object or a list; name a field of it`,
+      `${who}: ${shown} has an object or a list at ${ref.jsonPath}, not a single value; select one of its fields`,
     );
   }
   // Several values are joined as kubectl prints them.
@@ -64,7 +63,7 @@ export async function lookUpValue(
   if (String(value).length > MAX_VALUE_CHARACTERS) {
     return refuse(
       'ValueInvalid',
-      `${who}: ${shown} has ${String(value).length} characters at ${ref.jsonPath}; allowed are ${MAX_VALUE_CHARACTERS}`,
+      `${who}: ${shown} has ${String(value).length} characters at ${ref.jsonPath}; the maximum is ${MAX_VALUE_CHARACTERS}`,
     );
   }
   return {
@@ -79,9 +78,9 @@ export async function lookUpValue(
 
 async function findObject(ref: ManifestRef, context: LookupContext, who: string): Promise<KubeObject> {
   const { apiVersion, kind, name = '', namespace = '', labelSelector = '' } = ref;
-  // Refused in any case: a value of a Secret would be kept in the snapshot.
+  // Always rejected, because the Secret's value would be stored in the snapshot.
   if (kind.toLowerCase() === 'secret')
-    return refuse('SecretRefused', `${who}: a Secret is no source of a parameter`);
+    return refuse('SecretRefused', `${who}: a parameter cannot be read from a Secret`);
   const where = `in namespace "${namespace}"`;
   try {
     const { namespaced } = await context.kube.resolve(apiVersion, kind);
@@ -91,7 +90,7 @@ async function findObject(ref: ManifestRef, context: LookupContext, who: string)
       if (object !== undefined) return object;
       return refuse(
         'ValueNotFound',
-        `${who}: there is no ${kind} "${name}" ${namespaced ? where : ''}; create it, or give the parameter a value in the execution`,
+        `${who}: there is no ${kind} "${name}" ${namespaced ? where : ''}; create it, or set the parameter in the execution`,
       );
     }
     const what = `${who}: ${labelSelector === '' ? `${kind}s` : `${kind}s with ${labelSelector}`} ${where}`;
@@ -107,13 +106,16 @@ async function findObject(ref: ManifestRef, context: LookupContext, who: string)
           : 'ValueInvalid';
     const hint =
       error.code === 403
-        ? `; looked up as ${context.identity}: give it the right to ${name === '' ? 'list' : 'get'} them, and the bridge the right to impersonate it`
+        ? `; looked up as ${context.identity}: grant it permission to ${name === '' ? 'list' : 'get'} them, and grant the bridge permission to impersonate it`
         : '';
     return refuse(reason, `${who}: ${error.message}${hint}`);
   }
 }
 
-/** One of several: by age, ties by name, so that the choice is always the same. Only a few are held at a time. */
+/**
+ * Selects one object by age, breaking ties by name so that the choice is deterministic. Only a few objects are held in
+ * memory at a time.
+ */
 async function pick(
   pages: AsyncIterable<KubeList<KubeObject>>,
   { select = 'Last' }: ManifestRef,
@@ -126,7 +128,7 @@ async function pick(
   for await (const { items } of pages) {
     count += items.length;
     if (count > MAX_MATCHES) {
-      return refuse('ValueAmbiguous', `${what}: more than ${MAX_MATCHES}; narrow labelSelector`);
+      return refuse('ValueAmbiguous', `${what}: more than ${MAX_MATCHES} match; narrow labelSelector`);
     }
     first = [...first, ...items]
       .sort((a, b) => sign * (created(a) - created(b) || (a.metadata.name < b.metadata.name ? -1 : 1)))
@@ -134,13 +136,13 @@ async function pick(
   }
   const [chosen] = first;
   if (chosen === undefined) {
-    return refuse('ValueNotFound', `${what}: there are none; nothing was started`);
+    return refuse('ValueNotFound', `${what}: none found; nothing was started`);
   }
   if (select === 'Single' && count > 1) {
     const names = first.map(({ metadata }) => metadata.name);
     return refuse(
       'ValueAmbiguous',
-      `${what}: select is Single, and there are ${count}: ${names.join(', ')}${count > names.length ? ', …' : ''}`,
+      `${what}: select is Single, but there are ${count}: ${names.join(', ')}${count > names.length ? ', …' : ''}`,
     );
   }
   return chosen;
