@@ -1,72 +1,74 @@
 /**
- * What a store keeps, and how safely, without knowing what it means: records and blobs of workspaces, on files or in
- * PostgreSQL. All rules are above it, written once.
+ * The storage layer of the store: each workspace's records and blobs, in files or in PostgreSQL. A backend provides
+ * durability and does not interpret the data. All rules are implemented once, above it.
  */
 
-/** Records of one workspace, inside a transaction. Keys are words of letters, digits and `-`, parted by `/`. */
+/**
+ * The records of one workspace, inside a transaction. A key consists of segments of letters, digits and `-`, separated
+ * by `/`.
+ */
 export interface Records {
   get: (key: string) => Promise<Buffer | undefined>;
-  /** What was written is read by later calls of the same transaction. */
+  /** Later reads in the same transaction see the write. */
   put: (key: string, value: Buffer) => Promise<void>;
   delete: (key: string) => Promise<void>;
-  /** Keys that begin with `<folder>/`, in their order. */
+  /** Lists the keys that start with `<folder>/`, in order. */
   keys: (folder: string) => Promise<string[]>;
-  /** The same with their values. */
+  /** Like `keys`, with the values. */
   entries: (folder: string) => Promise<{ key: string; value: Buffer }[]>;
 }
 
-/** A blob that is kept. */
 export interface BlobEntry {
   name: string;
-  /** When it was begun, in milliseconds since the epoch. */
+  /** When the write started, in milliseconds since the epoch. */
   at: number;
 }
 
-/** A place where records and blobs are kept. Everything throws {@link StoreUnavailable} where the place cannot be reached. */
+/** Stores records and blobs. Every method throws {@link StoreUnavailable} if the storage is unreachable. */
 export interface Backend {
   /**
-   * Carries out some work with the records of a workspace, one at a time for each workspace, whoever asks. What it writes
-   * is there as a whole once this has resolved, also after a loss of power; if the work throws, nothing of it is.
+   * Runs a transaction on the records of a workspace. Transactions of one workspace are serialized across all callers.
+   * Once the promise resolves, all writes are durable, even after a power loss. If `work` throws, nothing is written.
    *
-   * @param options.soft what is written may be lost with the power, as it is said again each second
+   * @param options.soft the writes may be lost in a power failure, because the caller repeats them every second
    */
   transact<T>(
     workspace: string,
     work: (records: Records) => Promise<T>,
     options?: { soft?: boolean },
   ): Promise<T>;
-  /** Says which workspace a run is of, unless that was said already. @returns what counts: the first */
+  /** Binds a run to a workspace unless it is already bound. @returns the workspace of the first binding */
   bindRun(run: string, workspace: string): Promise<string>;
   workspaceOf(run: string): Promise<string | undefined>;
-  /** Of all workspaces that have records. */
+  /** Lists the UIDs of all workspaces that have records. */
   workspaces(): Promise<string[]>;
   /**
-   * Keeps a blob. If the source throws, nothing is left of it.
+   * Stores a blob. If the source throws, nothing is stored.
    *
-   * @param name asked for once the source has ended
+   * @param name called after the source has ended
    */
   putBlob(workspace: string, source: AsyncIterable<Uint8Array>, name: () => string): Promise<void>;
-  /** @throws BlobMissing at the first read where it is not there */
+  /** @throws BlobMissing on the first read if the blob does not exist */
   getBlob(workspace: string, name: string): AsyncIterable<Uint8Array>;
   deleteBlob(workspace: string, name: string): Promise<void>;
-  /** Of a workspace; those that are being written are left out. */
+  /** Lists the blobs of a workspace, except those that are still being written. */
   blobs(workspace: string): Promise<BlobEntry[]>;
-  /** Removes what writers that are gone have left, begun before a time. */
+  /** Removes abandoned partial writes that started before the given time. */
   sweepDrafts(before: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** The place where the store is cannot be reached or written: what was asked may have been done, and may be asked again. */
+/** The storage is unreachable or not writable. The request may have taken effect, and can be retried. */
 export class StoreUnavailable extends Error {
   override readonly name = 'StoreUnavailable';
 }
 
-/** A blob that a record names is not there. */
+/** A record refers to a blob that does not exist. */
 export class BlobMissing extends Error {
   override readonly name = 'BlobMissing';
 }
 
-/** What is kept does not open: it was changed, or cut, or belongs elsewhere. */
+/** Stored data failed verification: it was modified, truncated or moved from elsewhere. */
 export class StoreDamaged extends Error {
   override readonly name = 'StoreDamaged';
 }

@@ -1,28 +1,29 @@
-/** Contents on their way into the store and out of it. */
+/** Streams content into and out of the store. */
 import { createHash, randomBytes } from 'node:crypto';
 import { StoreDamaged, type Backend } from './backend.js';
 import type { Seals } from './seals.js';
 import type { Content } from './rows.js';
 
-/** Keeps contents of workspaces. */
 export interface Contents {
   /**
-   * Keeps a content. It belongs to nobody until a row names it; one that none names within a day is swept.
+   * Stores content. It has no owner until a record refers to it, and is swept if none does within a day.
    *
-   * @param accept called with the digest once the source has ended; throws where the content is not wanted
+   * @param accept called with the digest after the source has ended; throws to reject the content
    */
   keep(
     workspace: string,
     source: AsyncIterable<Uint8Array>,
     accept?: (digest: string) => void,
   ): Promise<Content>;
-  /** Gives out a content; throws StoreDamaged at the latest at its end where it is not what was kept. */
+  /**
+   * Streams content. Throws StoreDamaged, at the latest at the end of the stream, if it differs from what was stored.
+   */
   read(workspace: string, content: Content): AsyncIterable<Buffer>;
-  /** Removes a content that no row names. */
+  /** Removes content that no record refers to. */
   discard(workspace: string, content: Content): Promise<void>;
 }
 
-/** Contents as sealed blobs, each under a name of its own that begins with its keyed digest. */
+/** Stores content as encrypted blobs, each under a unique name that starts with its keyed digest. */
 export function createContents(backend: Backend, seals: Seals): Contents {
   return {
     async keep(workspace, source, accept) {
@@ -38,7 +39,7 @@ export function createContents(backend: Backend, seals: Seals): Contents {
         const digest = hash.digest('hex');
         accept?.(digest);
         const keyed = await seals.keyedDigest(workspace, digest);
-        // One blob for one row: what a row drops can be removed, whatever other rows there are.
+        // Each blob belongs to one record, so it can be removed with that record without reference counting.
         kept = { digest, bytes, keyed, blob: `${keyed}.${randomBytes(8).toString('hex')}` };
       };
       await backend.putBlob(workspace, seals.sealBlob(workspace, counted()), () => kept!.blob);
@@ -50,9 +51,9 @@ export function createContents(backend: Backend, seals: Seals): Contents {
         hash.update(chunk);
         yield chunk;
       }
-      // Each chunk is genuine; this says that it is the content of this row.
+      // Decryption authenticates each chunk. The digest proves that this is the content that the record refers to.
       if (hash.digest('hex') !== digest)
-        throw new StoreDamaged(`the content ${blob} is genuine, but another one than its row says`);
+        throw new StoreDamaged(`the content ${blob} is authentic but does not match the digest in its record`);
     },
     discard: (workspace, { blob }) => backend.deleteBlob(workspace, blob).catch(() => undefined),
   };

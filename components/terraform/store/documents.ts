@@ -1,28 +1,28 @@
-/** Records as sealed JSON, each bound to its workspace and key. */
+/** Stores records as encrypted JSON, each bound to its workspace and key. */
 import type { Backend, Records } from './backend.js';
 import type { Seals } from './seals.js';
 import type { WorkspaceRow } from './rows.js';
 
-/** Rows of one workspace, inside a transaction. */
+/** The decrypted records of one workspace, inside a transaction. */
 export interface Documents {
   readonly workspace: string;
   get<T>(key: string): Promise<T | undefined>;
   put(key: string, row: unknown): Promise<void>;
   delete(key: string): Promise<void>;
-  /** Rows whose keys begin with `<folder>/`, in the order of their keys. */
+  /** Lists the records whose keys start with `<folder>/`, in key order. */
   list<T>(folder: string): Promise<{ key: string; row: T }[]>;
   keys(folder: string): Promise<string[]>;
-  /** Bytes instead of JSON. */
+  /** Reads raw bytes instead of JSON. */
   getBytes(key: string): Promise<Buffer | undefined>;
   putBytes(key: string, bytes: Uint8Array): Promise<void>;
-  /** The row of the workspace itself; a fresh one where there is none. */
+  /** Reads the workspace's own record, or returns an initial one if there is none. */
   workspaceRow(): Promise<WorkspaceRow>;
   putWorkspace(row: WorkspaceRow): Promise<void>;
-  /** A blob that is not needed any more once the transaction counts. */
+  /** Schedules a blob for removal after the transaction commits. */
   drop(blob: string): void;
 }
 
-/** Carries out work on the rows of a workspace as one transaction. */
+/** Runs `work` on the records of a workspace as one transaction. */
 export type Transact = <T>(
   workspace: string,
   work: (documents: Documents) => Promise<T>,
@@ -31,7 +31,9 @@ export type Transact = <T>(
 
 const WORKSPACE = 'workspace';
 
-/** Transactions on sealed rows. Blobs that a transaction drops are removed after it; what is left then is swept. */
+/**
+ * Creates the transaction function. Dropped blobs are removed after the commit, and any that remain are swept later.
+ */
 export function createTransact(backend: Backend, seals: Seals): Transact {
   return async (workspace, work, options) => {
     const dropped: string[] = [];

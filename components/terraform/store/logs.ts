@@ -1,28 +1,28 @@
 /**
- * The log of an operation, in pieces. Of a long one the first half of what may be kept stays, and the newest (T1.6): what
- * is between them is left out, and a reader is told so.
+ * Stores an operation's log in pieces. For a long log, half of the size limit goes to its beginning and half to its end
+ * (T1.6). The middle is dropped, and readers see a note about the gap.
  */
 import type { Documents } from './documents.js';
 
-/** New text of a stream: `offset` bytes of it come before. */
+/** New text of a stream, starting at byte `offset`. */
 export interface LogPart {
   offset: number;
   text: string;
 }
 
-/** A piece grows up to this before the next begins, in bytes. */
+/** A new piece starts once the current one reaches this many bytes. */
 const PIECE_BYTES = 64 * 1024;
 const DIGITS = 15;
 
-/** Does some work in a transaction. */
+/** Runs `work` in a transaction. */
 type Within = <T>(work: (documents: Documents) => Promise<T>) => Promise<T>;
 
 /**
- * Adds what is new.
+ * Appends the bytes of a part that are not stored yet.
  *
- * @param options.stored bytes that there are
- * @param options.maxBytes of which half is the beginning that stays, and half the end
- * @returns bytes that there are now; a part that begins later is not stored
+ * @param options.stored the stream's length so far
+ * @param options.maxBytes the size limit, half for the beginning and half for the end
+ * @returns the stream's new length. A part that would leave a gap is not stored.
  */
 export async function appendLog(
   documents: Documents,
@@ -49,7 +49,7 @@ export async function appendLog(
   return end;
 }
 
-/** Removes pieces between the beginning and the newest. */
+/** Removes the pieces between the retained beginning and end. */
 async function leaveOut(
   documents: Documents,
   keys: readonly string[],
@@ -62,12 +62,12 @@ async function leaveOut(
   }
 }
 
-/** The stream begins anew, as what was there has been lost in part. */
+/** Deletes a stream that is restarting because some of it was lost. */
 async function forget(documents: Documents, log: string): Promise<void> {
   for (const key of await documents.keys(folderOf(log))) await documents.delete(key);
 }
 
-/** Bytes of a log from an offset on, with a line where some were left out. */
+/** Streams a log from an offset, with a marker line where bytes were dropped. */
 export async function* readLog(within: Within, log: string, offset: number): AsyncIterable<Buffer> {
   const keys = await within((documents) => documents.keys(folderOf(log)));
   let at = offset;
@@ -75,7 +75,7 @@ export async function* readLog(within: Within, log: string, offset: number): Asy
     const start = startOf(key);
     const piece = await within((documents) => documents.getBytes(key));
     if (piece === undefined || start + piece.length <= at) continue;
-    if (start > at) yield Buffer.from(`\n... ${start - at} bytes are left out ...\n`);
+    if (start > at) yield Buffer.from(`\n... ${start - at} bytes omitted ...\n`);
     yield start < at ? piece.subarray(at - start) : piece;
     at = start + piece.length;
   }

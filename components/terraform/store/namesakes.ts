@@ -1,25 +1,23 @@
-/** Workspaces that have had the same namespace and name, one after the other (T9.6). */
+/** Tracks successive workspaces that had the same namespace and name (T9.6). */
 import { createHash } from 'node:crypto';
 import type { Transact } from './documents.js';
 
-/** Where the object of a workspace is. */
 interface Named {
   namespace: string;
   name: string;
 }
 
-/** An index from names to uids. States are kept by uid, which a workspace loses when it is created anew or restored. */
+/** An index from names to UIDs. States are stored by UID, which changes when a workspace is recreated or restored. */
 export interface Namesakes {
-  /** Notes that a workspace has this name. May be repeated. */
+  /** Records that a workspace has this name. Idempotent. */
   note(workspace: string, object: Named): Promise<void>;
-  /** Uids of those that had the name before this workspace, the newest first. */
+  /** Lists the UIDs of the workspaces that had the name before this one, newest first. */
   before(workspace: string, object: Named): Promise<string[]>;
 }
 
-/** Takes the place of a workspace's uid for the records of the index. */
+/** Used in place of a workspace UID for the records of the index. */
 const INDEX = 'names';
 
-/** The index of a store. */
 export function createNamesakes(transact: Transact): Namesakes {
   const keyOf = ({ namespace, name }: Named): string =>
     `name/${createHash('sha256').update(`${namespace}/${name}`).digest('hex')}`;

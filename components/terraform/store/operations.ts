@@ -1,6 +1,6 @@
 /**
- * Records of operations: prepared, started, ended; or revoked before they began; or lost (T7.1). Each step is a
- * compare-and-set, and may be asked for again.
+ * The lifecycle of operation records: prepared, started and ended; or revoked before starting; or lost (T7.1). Each
+ * transition is a compare-and-set and is idempotent.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Backend } from './backend.js';
@@ -13,27 +13,27 @@ import { heldBy, holdsSlot } from './slots.js';
 import { refuseOpenTasks, type Gate } from './tasks.js';
 import { makeNewestFinal, newestOf } from './versions.js';
 
-/** An operation with its last sign of life. */
+/** An operation with its latest heartbeat. */
 export interface OperationState {
   operation: OperationRow;
   beat?: BeatRow;
-  /** Rises with every change but for heartbeats. */
+  /** Increases with every change, but not with a heartbeat that reports nothing new. */
   revision: number;
 }
 
-/** What `begin` is asked with (T8.2). */
+/** The arguments of `begin` (T8.2). */
 export interface Begin {
   nonce: string;
   runner: unknown;
   lineage: string;
   serial: number;
-  /** Of an apply: digest of the plan that it carries out, which the permit must name. */
+  /** For an apply, the digest of its plan. The permit must name this digest. */
   planDigest?: string;
-  /** Tasks that must have passed, or be overridden. */
+  /** The run tasks that must have passed or been overridden. */
   gates?: readonly Gate[];
 }
 
-/** A sign of life. */
+/** A runner's heartbeat. */
 export interface Sync {
   runner: { hostId: string };
   step: string;
@@ -42,56 +42,57 @@ export interface Sync {
   log: Record<string, LogPart | undefined>;
 }
 
-/** What is done with operations. */
 export interface Operations {
   /**
-   * Makes an operation, unless it is there.
+   * Creates an operation if it does not exist.
    *
-   * @throws StoreRefused `UnknownOperation` where its run is not pinned, `Ended` where that is over
+   * @throws StoreRefused `UnknownOperation` if its run is not pinned, `Ended` if the run has ended
    */
   prepare(operation: Pick<OperationRow, 'id' | 'run' | 'kind' | 'spec' | 'hostId'>): Promise<OperationState>;
   /**
-   * Asks, before an operation is made, for what its `begin` will need of people and tasks: a run has one apply, and a start
-   * that comes too early would use it up.
+   * Before an operation is created, checks the permit and the run tasks that its `begin` will require. A run has only
+   * one apply, and a premature start would use it up.
    *
    * @throws StoreRefused `NoPermit`, `TasksNotPassed`
    */
   refuseEarly(operation: Pick<OperationRow, 'id' | 'run' | 'kind'>, gates: readonly Gate[]): Promise<void>;
   /** @throws StoreRefused `UnknownOperation` */
   operation(id: string): Promise<OperationState>;
-  /** All of a run. */
+  /** Lists the operations of a run. */
   ofRun(run: string): Promise<OperationRow[]>;
-  /** The fence: yes to one nonce, for ever (T8.2). @throws StoreRefused */
+  /** The fence: only one nonce is ever accepted (T8.2). @throws StoreRefused */
   begin(id: string, begin: Begin): Promise<OperationState>;
-  /** @returns bytes of each stream that are stored, and what the runner is to do */
+  /** Records a heartbeat. @returns the stored length of each log stream, and the orders for the runner */
   sync(id: string, sync: Sync): Promise<{ log: Record<string, number>; control: ControlRow }>;
-  /** How it ended. @throws StoreRefused `Ended`, `OtherRunner`, `BadRequest` */
+  /** Records the result. @throws StoreRefused `Ended`, `OtherRunner`, `BadRequest` */
   end(id: string, end: { runner: unknown; result: unknown; hasBegun: boolean }): Promise<OperationState>;
-  /** It has not begun, and never will. @throws StoreRefused `Begun` */
+  /** Ensures that an operation that has not started never will. @throws StoreRefused `Begun` */
   revoke(id: string, reason: string): Promise<OperationState>;
   /**
-   * It has begun, and its runner is dead. Where nothing of it was found, the newest of its states becomes the final one.
-   * @throws StoreRefused `BadRequest` where it has not begun
+   * Marks a started operation whose runner is dead as lost. If nothing was recovered, its latest state becomes the
+   * final one.
+   * @throws StoreRefused `BadRequest` if it has not started
    */
   lose(
     id: string,
     lost: { proof: unknown; found?: unknown; release?: { reason: string } },
   ): Promise<OperationState>;
-  /** Tells the runner something, once and for all. @throws StoreRefused `BadRequest` */
+  /**
+   * Records an interrupt or kill order for the runner. The first of each is final. @throws StoreRefused `BadRequest`
+   */
   control(id: string, control: ControlRow): Promise<OperationState>;
-  /** Text of a stream, from an offset on. */
+  /** Streams a log from an offset. */
   log(id: string, stream: string, offset: number): AsyncIterable<Buffer>;
 }
 
-/** Rows that one beat keeps. */
+/** The maximum number of resource moves in a heartbeat record. */
 const MAX_MOVES = 200;
 
-/** Operations of a store. */
 export function createOperations(options: {
   backend: Pick<Backend, 'workspaceOf'>;
   transact: Transact;
   streams: readonly string[];
-  /** Of one stream. */
+  /** The size limit of each log stream. */
   maxLogBytes: number;
   now: () => Date;
   /** Called after an operation has changed. */
@@ -118,7 +119,7 @@ export function createOperations(options: {
     );
   }
 
-  /** A step from one row to the next; the same row where nothing is to be changed. */
+  /** Applies a transition to an operation's record. `next` returns the same object if nothing changes. */
   async function change(
     id: string,
     next: (row: OperationRow, documents: Documents) => Promise<OperationRow> | OperationRow,
@@ -149,7 +150,7 @@ export function createOperations(options: {
           await documents.put(`operation/${id}`, made);
           return stateOf(documents, made);
         }
-        // Another host has it from now on; what the first has said of itself is not about this one.
+        // The operation moves to another host. The first host's heartbeats do not apply to the new one.
         const isMoved = before.record.state === 'prepared' && before.hostId !== hostId;
         if (!isMoved) return stateOf(documents, before);
         const moved = { ...before, hostId, revision: before.revision + 1 };
@@ -205,7 +206,7 @@ export function createOperations(options: {
         const { record } = row;
         if (record.state === 'revoked') return row;
         if (record.state !== 'prepared')
-          throw new StoreRefused('Begun', `operation ${id} is ${record.state} already`);
+          throw new StoreRefused('Begun', `operation ${id} is already ${record.state}`);
         const control: ControlRow = { interrupt: { by: 'revoked', reason }, ...row.control };
         return { ...row, control, record: { state: 'revoked', at: at(), reason } };
       }),
@@ -214,7 +215,7 @@ export function createOperations(options: {
         const { record } = row;
         if (record.state === 'lost' || record.state === 'ended') return row;
         if (record.state !== 'started')
-          throw new StoreRefused('BadRequest', `operation ${id} is ${record.state}: it has not begun`);
+          throw new StoreRefused('BadRequest', `operation ${id} is ${record.state}: it has not started`);
         const control: ControlRow =
           release === undefined
             ? row.control
@@ -231,7 +232,7 @@ export function createOperations(options: {
           ...((control.kill ?? kill) && { kill: control.kill ?? kill }),
         };
         if (next.kill !== undefined && next.interrupt === undefined)
-          throw new StoreRefused('BadRequest', 'a kill comes after an interrupt only');
+          throw new StoreRefused('BadRequest', 'a kill requires a previous interrupt');
         return isDeepStrictEqual(next, control) ? row : { ...row, control: next };
       }),
     log: (id, stream, offset) =>
@@ -242,16 +243,16 @@ export function createOperations(options: {
 const unknown = (id: string): StoreRefused =>
   new StoreRefused(
     'UnknownOperation',
-    `there is no operation ${id}: it is not prepared, or its run is not pinned`,
+    `operation ${id} not found: it has not been prepared, or its run is not pinned`,
   );
 
-/** Nothing is done for a run that is over: nobody would look after it. */
+/** Rejects work for a run that has ended, because no workflow would supervise it. */
 async function refuseOver(documents: Documents, run: string): Promise<void> {
   if ((await documents.get<PinRow>(`pin/${run}`))?.endedAt !== undefined)
-    throw new StoreRefused('Ended', `run ${run} is over`);
+    throw new StoreRefused('Ended', `run ${run} has ended`);
 }
 
-/** An id begins with the uid of its run. */
+/** An operation ID starts with the UID of its run. */
 const runOf = (id: string): string => id.slice(0, 36);
 
 async function stateOf(documents: Documents, operation: OperationRow): Promise<OperationState> {
@@ -260,7 +261,10 @@ async function stateOf(documents: Documents, operation: OperationRow): Promise<O
   return { operation, revision, ...(beat !== undefined && { beat }) };
 }
 
-/** The turn that an operation is bound to: the slot's when a plan is prepared, then the plan's. */
+/**
+ * Returns the turn that an operation is bound to. A plan takes the slot's turn when it is prepared, and an apply takes
+ * its plan's.
+ */
 async function turnOf(
   documents: Documents,
   run: string,
@@ -283,9 +287,9 @@ async function begun(
   const { id, record, nonce } = row;
   if (record.state === 'revoked') throw new StoreRefused('Revoked', record.reason);
   if (nonce !== undefined && nonce !== begin.nonce)
-    throw new StoreRefused('OtherNonce', `operation ${id} has begun with another nonce`);
+    throw new StoreRefused('OtherNonce', `operation ${id} was started with a different nonce`);
   if (nonce !== undefined) return row;
-  if (record.state !== 'prepared') throw new StoreRefused('Ended', `operation ${id} is over already`);
+  if (record.state !== 'prepared') throw new StoreRefused('Ended', `operation ${id} has already ended`);
   await refuseOver(documents, row.run);
   if (row.kind === 'apply') await refuseApply(documents, row, begin);
   else await refuseOpenTasks(documents, begin.gates ?? []);
@@ -303,7 +307,7 @@ async function permitOf(documents: Documents, run: string): Promise<{ planDigest
   return permit;
 }
 
-/** All that must hold for an apply to begin, looked at in the transaction that lets it (T8.2). */
+/** Checks all preconditions of an apply, in the transaction that starts it (T8.2). */
 async function refuseApply(documents: Documents, row: OperationRow, begin: Begin): Promise<void> {
   const { run } = row;
   const permit = await permitOf(documents, run);
@@ -316,12 +320,12 @@ async function refuseApply(documents: Documents, row: OperationRow, begin: Begin
   if (held?.kind !== 'run' || held.holder !== run)
     throw new StoreRefused(
       'NotHolder',
-      `run ${run} does not have the slot${held === undefined ? '' : `: it is held ${heldBy(held)}`}`,
+      `run ${run} does not hold the slot${held === undefined ? '' : `: it is held ${heldBy(held)}`}`,
     );
   if (!holdsSlot(workspace, row))
     throw new StoreRefused(
       'OtherTurn',
-      `the plan is of turn ${row.turn ?? 'none'}; the slot is in turn ${turn}`,
+      `the plan belongs to turn ${row.turn ?? 'none'}, but the slot is in turn ${turn}`,
     );
   refuseStale(await newestOf(documents, workspace), begin);
   await documents.putWorkspace({ ...workspace, lastApply: run });
@@ -332,21 +336,21 @@ function refuseStale(newest: VersionRow | undefined, { lineage, serial }: Begin)
   if (stored.lineage === lineage && stored.serial === serial) return;
   throw new StoreRefused(
     'StaleState',
-    `the plan was made from lineage "${lineage}", serial ${serial}; now there is lineage "${stored.lineage}", serial ${stored.serial}`,
+    `the plan was created from lineage "${lineage}", serial ${serial}, but the state now has lineage "${stored.lineage}", serial ${stored.serial}`,
   );
 }
 
-/** A runner that has begun is the only one; before that, only the host counts. */
+/** After `begin`, only the runner that called it is accepted. Before that, the host decides. */
 function refuseOther(row: OperationRow, beat: BeatRow | undefined, runner: Sync['runner']): void {
   const isOther =
     row.runner !== undefined
       ? !isDeepStrictEqual(row.runner, runner)
       : row.hostId !== runner.hostId ||
-        // Of one host the first runner has the folder.
+        // On the same host, the first runner owns the folder.
         (beat !== undefined &&
           (beat.runner as Sync['runner']).hostId === row.hostId &&
           !isDeepStrictEqual(beat.runner, runner));
-  if (isOther) throw new StoreRefused('OtherRunner', `another runner has operation ${row.id}`);
+  if (isOther) throw new StoreRefused('OtherRunner', `another runner owns operation ${row.id}`);
 }
 
 function nextBeat(
@@ -375,24 +379,24 @@ function ended(
   const { id, record } = row;
   switch (record.state) {
     case 'revoked':
-      // It has found out: there is nothing to be said.
+      // The runner has learned of the revocation, so there is nothing to record.
       return row;
     case 'ended':
       if (isDeepStrictEqual(record.result, result)) return row;
-      throw new StoreRefused('Ended', `operation ${id} has ended with another result`);
+      throw new StoreRefused('Ended', `operation ${id} has already ended with a different result`);
     case 'lost':
       if (isDeepStrictEqual(record.found, result)) return row;
-      throw new StoreRefused('Ended', `operation ${id} was given up, as its runner was taken to be dead`);
+      throw new StoreRefused('Ended', `operation ${id} was abandoned because its runner was presumed dead`);
     case 'prepared':
       if (hasBegun)
         throw new StoreRefused(
           'BadRequest',
-          `operation ${id} has not begun, and this is the result of one that has`,
+          `operation ${id} has not started, but the result is of a started operation`,
         );
       return { ...row, record: { state: 'ended', at, result } };
     case 'started':
       if (!isDeepStrictEqual(row.runner, runner))
-        throw new StoreRefused('OtherRunner', `another runner has operation ${id}`);
+        throw new StoreRefused('OtherRunner', `another runner owns operation ${id}`);
       return { ...row, record: { state: 'ended', at, result } };
   }
 }

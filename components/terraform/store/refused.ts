@@ -1,7 +1,7 @@
-/** The store has looked, and refuses: asking again gives the same answer until something else changes. */
+/** The store rejected the request. A retry gets the same response until something else changes. */
 export class StoreRefused extends Error {
   override readonly name = 'StoreRefused';
-  /** Stable, CamelCase: those of the operations' protocol. */
+  /** A stable CamelCase reason from the operation protocol. */
   readonly reason: RefusalReason;
 
   constructor(reason: RefusalReason, message: string) {
@@ -10,7 +10,6 @@ export class StoreRefused extends Error {
   }
 }
 
-/** Why the store refuses. */
 export type RefusalReason =
   | 'BadRequest'
   | 'Begun'

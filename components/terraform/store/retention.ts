@@ -1,4 +1,4 @@
-/** What is kept no longer (T1.6, T5.1, T9.3). */
+/** Removes expired data (T1.6, T5.1, T9.3). */
 import type { Backend } from './backend.js';
 import type { Documents, Transact } from './documents.js';
 import type { ArtefactRow, OperationRow, PinRow, TaskRow, VersionRow } from './rows.js';
@@ -10,10 +10,10 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 const TEMP_MS = DAY_MS;
 const LATE_MS = 30 * DAY_MS;
 const RUN_MS = 7 * DAY_MS;
-/** A blob that no row names after this time was written by somebody who is gone. */
+/** A blob that no record refers to after this long was abandoned by its writer. */
 const ORPHAN_MS = DAY_MS;
 
-/** Removes from all workspaces what is kept no longer. May be repeated, and cut off at any point. */
+/** Removes expired data from all workspaces. It is safe to repeat, and to interrupt at any point. */
 export async function sweep(
   {
     backend,
@@ -24,7 +24,7 @@ export async function sweep(
 ): Promise<void> {
   await backend.sweepDrafts(now - ORPHAN_MS);
   for (const workspace of (await backend.workspaces()).filter(isWorkspace)) {
-    // Listed first: what is written after it is not looked at.
+    // List the blobs first, so that blobs written later are not considered.
     const blobs = await backend.blobs(workspace);
     const named = await transact(workspace, async (documents) => {
       await sweepVersions(documents, now);
@@ -51,7 +51,7 @@ async function sweepRuns(documents: Documents, now: number): Promise<void> {
     if (isGone === true || endedAt === undefined || run === lastApply) continue;
     if (Date.parse(endedAt) >= now - RUN_MS) continue;
     await forgetRun(documents, run);
-    // What stays says that it is never pinned anew.
+    // Leave a tombstone so that the run is never pinned again.
     await documents.put(key, { ...row, pin: null, isGone: true });
   }
 }

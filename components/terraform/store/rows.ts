@@ -1,43 +1,48 @@
-/** What the records of a workspace hold. Bodies that only others understand are `unknown` here, and kept as they are. */
+/**
+ * The stored records of a workspace. Values that the store does not interpret are typed `unknown` and kept unchanged.
+ */
 
-/** Who may change a workspace: its slot (T3.3). */
+/** The holder of a workspace's slot, which is the right to change the workspace (T3.3). */
 export type Holding =
   | { kind: 'run'; holder: string; since: string; over?: RecoveryHolding }
   | RecoveryHolding
-  /** A person's engine, or a person: `holder` is the id of the lock, `info` its body as the engine sent it. */
+  /** A user or a user's engine. `holder` is the lock ID, and `info` is the lock body as the engine sent it. */
   | { kind: 'user'; holder: string; since: string; user: string; info: string; over?: RecoveryHolding };
 
-/** After an apply whose outcome is unknown: a run that reconciles, or a person who mends, may take it over. */
+/**
+ * Holds the slot after an apply with an unknown outcome. A reconcile run, or a user who repairs the state, may take it
+ * over.
+ */
 export interface RecoveryHolding {
   kind: 'recovery';
-  /** The run whose outcome it is. */
+  /** The run whose outcome is unknown. */
   holder: string;
   since: string;
   reason: string;
 }
 
-/** One of each workspace. */
+/** The single top-level record of a workspace. */
 export interface WorkspaceRow {
-  /** Where the object is, once the bridge has said so. */
+  /** The namespace and name of the Workspace, once the bridge has reported them. */
   object?: { namespace: string; name: string };
-  /** A person has locked it: nothing is granted, and no apply begins (T3.2). */
+  /** Set if a user has locked the workspace. The slot is not granted, and no apply starts (T3.2). */
   locked?: { reason: string; since: string };
-  /** Rises with every grant and never falls. */
+  /** Increases with every grant and never decreases. */
   turn: number;
   held?: Holding;
-  /** Number of the newest version of any kind; the next has one more. */
+  /** The number of the latest version of any kind. */
   lastVersion: number;
-  /** Number of the newest final version. */
+  /** The number of the latest final version. */
   final?: number;
-  /** Number of the newest late version (T7.5). */
+  /** The number of the latest late version (T7.5). */
   late?: number;
-  /** The run whose apply began last: its snapshot and plan are kept for ever (T5.1). */
+  /** The run whose apply started last. Its snapshot and plan do not expire (T5.1). */
   lastApply?: string;
-  /** A person has said that it does without the state of a former workspace of its name (T9.6). */
+  /** A user has declined the state of a former workspace of the same name (T9.6). */
   startsEmpty?: true;
 }
 
-/** What a state is known by. */
+/** The identifying metadata of a state. */
 export interface StateFacts {
   lineage: string;
   serial: number;
@@ -45,47 +50,47 @@ export interface StateFacts {
   bytes: number;
 }
 
-/** A content that is kept: where, and how it is called. */
+/** A reference to stored content. */
 export interface Content {
   /** Plain SHA-256. */
   digest: string;
   bytes: number;
-  /** Under a key of the ring: the same for the same content, as long as the key is. */
+  /** The digest keyed with a key of the keyring. It is stable for the same content and key. */
   keyed: string;
-  /** Name of the blob. */
+  /** The name of the blob. */
   blob: string;
 }
 
-/** A state that was stored (T9.3). */
+/** A stored version of a state (T9.3). */
 export interface VersionRow {
   n: number;
-  /** `temp`: while an apply goes on. `late`: brought by an operation whose run has gone on without it. */
+  /** `temp`: stored during an apply. `late`: stored by an operation after its run had moved on without it. */
   kind: 'final' | 'temp' | 'late';
   content: Content;
   facts: StateFacts;
-  /** Objects that the state knows. */
+  /** The number of resource instances in the state. */
   resourceCount: number;
   /** ISO 8601. */
   at: string;
   turn: number;
   by: { operation: string } | { user: string };
-  /** Of a rollback: the version whose bytes they were. */
+  /** For a rollback, the version that was restored. */
   rollbackOf?: number;
 }
 
-/** What the bridge has pinned of a run (T5.1). */
+/** A run as the bridge pinned it (T5.1). */
 export interface PinRow {
   run: string;
   workspace: string;
   pin: unknown;
   at: string;
-  /** When the run had ended. */
+  /** When the run ended. */
   endedAt?: string;
-  /** All of it was removed: the run is over for long, and is never pinned anew. */
+  /** A tombstone: the run's data has expired, and the run can never be pinned again. */
   isGone?: true;
 }
 
-/** How an operation stands (T7.1). */
+/** The lifecycle state of an operation (T7.1). */
 export type RecordRow =
   | { state: 'prepared'; at: string }
   | { state: 'started'; at: string; runner: unknown }
@@ -93,78 +98,75 @@ export type RecordRow =
   | { state: 'revoked'; at: string; reason: string }
   | { state: 'lost'; at: string; proof: unknown; found?: unknown };
 
-/** What an operation's runner is told. */
+/** The orders for an operation's runner. */
 export interface ControlRow {
   interrupt?: { by: 'request' | 'revoked' | 'released'; reason: string };
   kill?: { reason: string; afterMs?: number };
 }
 
-/** An operation. */
 export interface OperationRow {
   id: string;
   run: string;
   kind: 'plan' | 'apply';
-  /** What is to be done. */
   spec: unknown;
   record: RecordRow;
-  /** The host that it is for while it is prepared. */
+  /** The host that the operation is assigned to while it is prepared. */
   hostId: string;
-  /** Turn of the run's slot when its plan was prepared; absent where the run had no slot. */
+  /** The turn of the run's slot when its plan was prepared. Absent if the run held no slot. */
   turn?: number;
   nonce?: string;
-  /** Who runs it, from `begin` on. */
+  /** The runner that called `begin`. */
   runner?: unknown;
   control: ControlRow;
   revision: number;
-  /** The state that it has made the final one. */
+  /** The state version that this operation made final. */
   final?: VersionRow;
 }
 
-/** The last sign of life of an operation. A loss of power may lose it: the runner says it again. */
+/** The latest heartbeat of an operation. It may be lost in a power failure, because the runner repeats it. */
 export interface BeatRow {
   at: string;
   runner: unknown;
   step: string;
-  /** One of each action and address, the first of them. */
+  /** One entry for each action and address. Only the first entries are kept, up to a limit. */
   moves: { address: string; action: string; status: string; id?: string }[];
   interrupted?: unknown;
-  /** Bytes of each stream that are stored. */
+  /** The stored length of each log stream, in bytes. */
   log: Record<string, number>;
   revision: number;
 }
 
-/** An artefact of a run. */
 export interface ArtefactRow extends Content {
   name: string;
   at: string;
 }
 
-/** A task that was called, or is about to be, at a stage of a run (T10.3). */
+/** A run task that has been called, or is about to be, at one stage of a run (T10.3). */
 export interface TaskRow {
   id: string;
   run: string;
   stage: string;
-  /** As the run names it. */
+  /** The task's name in the run's pin. */
   task: string;
   /** When it was first called, ISO 8601. */
   at: string;
-  /** Last sign of life of who was called. */
+  /** When the task's endpoint last responded or called back. */
   heardAt?: string;
-  /** How long it may be silent, and how long it may take in all. */
+  /** `timeoutMs` limits how long the task may be silent, and `maxRunMs` its total duration. */
   timeoutMs: number;
   maxRunMs: number;
-  /** Requests that were let out. */
+  /** The number of requests that were allowed to be sent. */
   sends: number;
-  /** `pending`: nobody has answered yet. */
+  /** `pending`: the endpoint has not responded yet. */
   status: 'pending' | 'running' | TaskEnd;
   message?: string;
   url?: string;
   outcomes?: Content;
   endedAt?: string;
-  /** Whether the task itself has said its result. */
+  /** Whether the task itself reported the result. */
   isVerdict?: true;
   override?: { by: string; at: string; comment: string };
 }
 
-/** How a task ends: the first two are what it says itself. */
+/** How a task ends. The task itself reports `passed` and `failed`. */
 export type TaskEnd = 'passed' | 'failed' | 'error' | 'timeout' | 'unreachable' | 'cancelled';

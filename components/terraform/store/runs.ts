@@ -1,4 +1,4 @@
-/** What the store keeps of runs: pin, snapshot, permit, artefacts (T2.6, T5.1, T6.2, T6.5). What comes first counts. */
+/** The stored data of runs: pin, snapshot, permit and artifacts (T2.6, T5.1, T6.2, T6.5). The first write wins. */
 import type { Backend } from './backend.js';
 import type { Contents } from './contents.js';
 import type { Documents, Transact } from './documents.js';
@@ -6,39 +6,38 @@ import { StoreRefused } from './refused.js';
 import type { ArtefactRow, Content, PinRow } from './rows.js';
 import { endTasks, refuseOpenTasks, type Gate } from './tasks.js';
 
-/** What is done with runs. Each may be asked again, and has the same answer. */
+/** All methods are idempotent. */
 export interface Runs {
   /**
-   * Pins a run: says that it is one, of which workspace, and what it is to do. A run is pinned once.
+   * Pins a run, which records its workspace and what it will do. A run is pinned only once.
    *
-   * @returns what is pinned: the first that was said
-   * @throws StoreRefused `UnknownRun` where it is over for long
+   * @returns the first pin that was stored
+   * @throws StoreRefused `UnknownRun` if the run's data has expired
    */
   pin(run: string, workspace: string, pin: unknown): Promise<PinRow>;
   /** @throws StoreRefused `UnknownRun` */
   pinOf(run: string): Promise<PinRow>;
   /**
-   * A document that is written once: `snapshot` or `permit`.
+   * Stores a write-once document: `snapshot` or `permit`.
    *
-   * @param gates tasks that must have passed, or be overridden
-   * @returns what counts
+   * @param gates the run tasks that must have passed or been overridden
+   * @returns the first value that was stored
    * @throws StoreRefused `TasksNotPassed`
    */
   putOnce(run: string, name: OnceName, value: unknown, gates?: readonly Gate[]): Promise<unknown>;
   once(run: string, name: OnceName): Promise<unknown>;
-  /** Keeps an artefact. @throws StoreRefused `OtherDigest` where another content has its name */
+  /** Stores an artifact. @throws StoreRefused `OtherDigest` if different content is stored under its name */
   putArtefact(run: string, name: string, content: Content): Promise<ArtefactRow>;
   artefacts(run: string): Promise<ArtefactRow[]>;
-  /** Removes artefacts that are to be made anew. */
+  /** Removes artifacts that will be created again. */
   discard(run: string, names: readonly string[]): Promise<void>;
-  /** The run is over: what is kept of it goes in time. */
+  /** Marks the run as ended, which starts its retention period. */
   finish(run: string): Promise<PinRow>;
 }
 
-/** Documents of a run that are written once. */
+/** The write-once documents of a run. */
 export type OnceName = 'snapshot' | 'permit';
 
-/** Runs of a store. */
 export function createRuns(options: {
   backend: Pick<Backend, 'bindRun' | 'workspaceOf'>;
   transact: Transact;
@@ -47,7 +46,7 @@ export function createRuns(options: {
 }): Runs {
   const { backend, transact, contents, now } = options;
 
-  /** Carries out work in the workspace of a run that is pinned. */
+  /** Runs a transaction in the workspace of a pinned run. */
   async function within<T>(run: string, work: (documents: Documents, row: PinRow) => Promise<T>): Promise<T> {
     const workspace = await backend.workspaceOf(run);
     if (workspace === undefined) throw unknownRun(run);
@@ -60,10 +59,10 @@ export function createRuns(options: {
 
   return {
     async pin(run, workspace, pin) {
-      // A crash between the two leaves a run that is bound and not pinned: it is pinned when that is asked again.
+      // A crash between the two steps leaves the run bound but not pinned. A retry pins it.
       const bound = await backend.bindRun(run, workspace);
       if (bound !== workspace)
-        throw new StoreRefused('BadRequest', `run ${run} is of workspace ${bound}, not of ${workspace}`);
+        throw new StoreRefused('BadRequest', `run ${run} belongs to workspace ${bound}, not to ${workspace}`);
       return transact(workspace, async (documents) => {
         const before = await documents.get<PinRow>(`pin/${run}`);
         if (before?.isGone === true) throw unknownRun(run);
@@ -91,7 +90,7 @@ export function createRuns(options: {
         if (before !== undefined)
           throw new StoreRefused(
             'OtherDigest',
-            `${name} of run ${run} is stored with digest ${before.digest}`,
+            `${name} of run ${run} is already stored with digest ${before.digest}`,
           );
         const row: ArtefactRow = { ...content, name, at: now().toISOString() };
         await documents.put(artefactKey(run, name), row);
@@ -118,9 +117,9 @@ export function createRuns(options: {
 
 const artefactKey = (run: string, name: string): string => `artefact/${run}/${name}`;
 const unknownRun = (run: string): StoreRefused =>
-  new StoreRefused('UnknownRun', `no run ${run} is pinned, or it is over for long`);
+  new StoreRefused('UnknownRun', `run ${run} is not pinned, or its data has expired`);
 
-/** Removes an artefact with its content. */
+/** Removes an artifact and its content. */
 export async function dropArtefact(documents: Documents, key: string): Promise<void> {
   const row = await documents.get<ArtefactRow>(key);
   if (row === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * A store in a folder, for one process. Below it: `hold-<n>` says who has it, `runs/` which workspace a run is of, and
- * `workspaces/<uid>/` has the records and blobs of each.
+ * A backend that stores data in a folder, for a single process. In the folder, `hold-<n>` identifies the lock holder,
+ * `runs/` maps runs to workspaces, and `workspaces/<uid>/` has each workspace's records and blobs.
  */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -12,18 +12,17 @@ import { BlobMissing, StoreUnavailable, type Backend, type Records } from '../ba
 import { holdFolder, type Hold, type HoldTimes } from './hold.js';
 import { createRecordFolder, makeFolder, unlessMissing } from './records.js';
 
-/** A backend in a folder. */
 export interface FileBackend extends Backend {
-  /** Rejects when another process has taken the folder. */
+  /** Rejects when another process takes over the folder. */
   lost: Promise<never>;
 }
 
 const READ_BYTES = 1024 ** 2;
 
 /**
- * Opens a store in a folder, which is made where it is not there.
+ * Opens a store in a folder, creating the folder if needed.
  *
- * @throws FolderTaken where another process has it
+ * @throws FolderTaken if another process holds the folder's lock
  */
 export async function openFileBackend(options: { folder: string; times?: HoldTimes }): Promise<FileBackend> {
   const { folder, times } = options;
@@ -87,7 +86,7 @@ export async function openFileBackend(options: { folder: string; times?: HoldTim
   };
 }
 
-/** One transaction at a time for each workspace. */
+/** Serializes the transactions of each workspace. */
 function createLanes(workspaces: string) {
   const folders = new Map<string, ReturnType<typeof createRecordFolder>>();
   const lanes = new Map<string, Promise<unknown>>();
@@ -115,9 +114,9 @@ function createLanes(workspaces: string) {
   };
 }
 
-/** Errors of the disk are the store's absence; a folder that another process has is not written. */
+/** Reports disk errors as an unavailable store, and rejects the work if another process has taken over the folder. */
 async function guarded<T>(hold: Hold, work: () => Promise<T>): Promise<T> {
-  if (hold.isLost()) throw new StoreUnavailable('another process has taken the folder of the store');
+  if (hold.isLost()) throw new StoreUnavailable('another process has taken over the store directory');
   try {
     return await work();
   } catch (error) {
@@ -128,11 +127,11 @@ async function guarded<T>(hold: Hold, work: () => Promise<T>): Promise<T> {
 function asUnavailable(error: unknown): unknown {
   const { code, syscall } = error as NodeJS.ErrnoException;
   if (code === undefined || syscall === undefined) return error;
-  // Errors of sockets that a source reads from are not the disk's.
+  // Socket errors from a source stream are not disk errors.
   return ['open', 'write', 'fsync', 'rename', 'mkdir', 'read', 'link', 'unlink', 'scandir'].includes(
     syscall,
   ) && code !== 'ECONNRESET'
-    ? new StoreUnavailable(`the folder of the store: ${errorMessage(error)}`, { cause: error })
+    ? new StoreUnavailable(`cannot access the store directory: ${errorMessage(error)}`, { cause: error })
     : error;
 }
 
@@ -151,10 +150,10 @@ async function* readBlob(path: string, name: string): AsyncIterable<Uint8Array> 
     yield* createReadStream(path, { highWaterMark: READ_BYTES }) as AsyncIterable<Buffer>;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw asUnavailable(error);
-    throw new BlobMissing(`the content ${name} is not there`);
+    throw new BlobMissing(`the content ${name} does not exist`);
   }
 }
 
-/** Keys of a ring may have names that are none of files. */
+/** Blob names contain key IDs, which may not be valid in file names. */
 const fileName = (name: string): string => encodeURIComponent(name);
 const blobName = (file: string): string => decodeURIComponent(file);

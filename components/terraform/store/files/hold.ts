@@ -1,7 +1,7 @@
 /**
- * Sees to it that one process at a time has a folder. Holds are numbered files, and the highest number counts: whoever
- * finds its holder dead makes the next one, which only one process can. A holder on this machine is dead when there is no
- * such process; of any other one only silence is seen, for as long as it gives a sign of life each second.
+ * An exclusive lock on a folder. Locks are numbered files, and the highest number wins. A process that finds the holder
+ * dead creates the next file, which only one process can do. A holder on this machine is dead if its process does not
+ * exist. Any other holder counts as alive as long as it sends a heartbeat every second.
  */
 import { readFile, readdir, readlink, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -10,14 +10,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { writeOnce } from '../../shared/durable-files.js';
 import { bootId, processStart } from '../../../../runtime/process-identity.js';
 
-/** Another process has the folder. */
+/** Another process holds the folder's lock. */
 export class FolderTaken extends Error {
   override readonly name = 'FolderTaken';
 }
 
-/** A folder that this process has. */
+/** A folder lock that this process holds. */
 export interface Hold {
-  /** Rejects when another process has taken the folder: then nothing may be written any more. */
+  /** Rejects when another process takes over the folder. Nothing may be written after that. */
   lost: Promise<never>;
   isLost(): boolean;
   release(): Promise<void>;
@@ -25,9 +25,9 @@ export interface Hold {
 
 /** Times in milliseconds. */
 export interface HoldTimes {
-  /** Between two signs of life. */
+  /** The heartbeat interval. */
   beat: number;
-  /** A holder that cannot be seen is dead after a silence of this length. */
+  /** A holder whose process is not visible counts as dead after this long without a heartbeat. */
   silence: number;
 }
 
@@ -36,7 +36,7 @@ const HOLD_TIMES: HoldTimes = { beat: 1000, silence: 15_000 };
 interface Holder {
   host: string;
   bootId: string;
-  /** Of the numbers of processes: containers of one machine have their own. */
+  /** The PID namespace. Containers on one machine each have their own. */
   pids: string;
   pid: number;
   startTime: string;
@@ -46,9 +46,9 @@ const NAME = /^hold-(\d+)$/;
 const nameOf = (n: number): string => `hold-${n}`;
 
 /**
- * Takes a folder that is there.
+ * Locks an existing folder.
  *
- * @throws FolderTaken, which says who has it
+ * @throws FolderTaken, which names the holder
  */
 export async function holdFolder(folder: string, times: HoldTimes = HOLD_TIMES): Promise<Hold> {
   const own: Holder = {
@@ -64,12 +64,12 @@ export async function holdFolder(folder: string, times: HoldTimes = HOLD_TIMES):
       const holder = await readHolder(join(folder, nameOf(last)));
       if (holder !== undefined && (await isAlive(join(folder, nameOf(last)), holder, { own, times })))
         throw new FolderTaken(
-          `${folder} is in use by process ${holder.pid} on ${holder.host}: one server at a time has a folder`,
+          `${folder} is in use by process ${holder.pid} on ${holder.host}; only one server at a time can use a store directory`,
         );
     }
     const mine = last + 1;
     if (!(await writeOnce(join(folder, nameOf(mine)), JSON.stringify(own)))) continue;
-    // Another may have gone further with what it saw before: then this one is none.
+    // Another process may have created a higher number in the meantime, in which case this lock is void.
     if ((await highest(folder)) !== mine) continue;
     for (let old = last; old > 0 && old > last - 3; old -= 1)
       await rm(join(folder, nameOf(old)), { force: true });
@@ -89,13 +89,13 @@ function keepHold(folder: string, mine: number, { beat }: HoldTimes): Hold {
     const now = new Date();
     Promise.all([utimes(path, now, now), highest(folder)])
       .then(([, last]) => last === mine)
-      // A disk that does not answer for a while is none that another has.
+      // A temporary disk error does not mean that another process has the lock.
       .catch((error: NodeJS.ErrnoException) => error.code !== 'ENOENT')
       .then((isMine) => {
         if (isMine || isLost) return;
         isLost = true;
         clearInterval(timer);
-        reject(new FolderTaken(`${folder} was taken by another process, as this one seemed to be gone`));
+        reject(new FolderTaken(`${folder} was taken over by another process, because this one appeared to be dead`));
       }, reject);
   }, beat);
   timer.unref();
@@ -118,7 +118,7 @@ async function readHolder(path: string): Promise<Holder | undefined> {
   try {
     return JSON.parse(await readFile(path, 'utf8')) as Holder;
   } catch (error) {
-    // Released, or taken by another, a moment ago.
+    // The lock was just released or taken over.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
@@ -131,7 +131,7 @@ async function isAlive(
 ): Promise<boolean> {
   const isSeen = holder.bootId === own.bootId && holder.pids === own.pids;
   if (isSeen) return (await processStart(holder.pid)) === holder.startTime;
-  // By this machine's own clock: those of others may be wrong.
+  // Use only this machine's clock, because the holder's may be wrong.
   const began = Date.now();
   const first = await beatOf(path);
   while (Date.now() - began < times.silence) {

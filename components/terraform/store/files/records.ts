@@ -1,26 +1,26 @@
 /**
- * Records of a workspace as files. A transaction of one write is a rename. One of several is first a journal, which is
- * itself a rename, and then carried out: what a crash has left of it is carried out before the next one.
+ * Stores the records of a workspace as files. A transaction with one write commits by a rename. A transaction with
+ * several first commits a journal, also by a rename, and then applies it. A journal left by a crash is replayed before
+ * the next transaction.
  */
 import { mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PRIVATE_FILE, syncFolder, writeDurably } from '../../shared/durable-files.js';
 import type { Records } from '../backend.js';
 
-/** `null`: removed. */
+/** `null` marks a deletion. */
 type Writes = Map<string, Buffer | null>;
 
 const JOURNAL = 'journal';
 const DRAFT = /\.draft$/;
 
-/** Transactions on the records in a folder. The caller sees to it that they come one after the other. */
+/** Runs transactions on the records in a folder. The caller must serialize them. */
 export function createRecordFolder(folder: string): {
   transact<T>(work: (records: Records) => Promise<T>, soft: boolean): Promise<T>;
 } {
   const journal = join(folder, JOURNAL);
   const records = join(folder, 'records');
   const pathOf = (key: string): string => join(records, `${key}.rec`);
-  /** Whether a journal may be there. */
   let mayHaveJournal = true;
 
   async function carryOut(writes: Writes, soft: boolean): Promise<void> {
@@ -36,7 +36,7 @@ export function createRecordFolder(folder: string): {
 
   async function commit(writes: Writes, soft: boolean): Promise<void> {
     if (writes.size === 0) return;
-    // What is soft is written in the order in which it was put, and read so that it may be there in part.
+    // Soft writes are applied in the order they were made, and their readers tolerate a partial result.
     if (writes.size === 1 || soft) return carryOut(writes, soft);
     await makeFolder(folder);
     const text = JSON.stringify([...writes].map(([key, value]) => [key, value?.toString('base64') ?? null]));
@@ -46,7 +46,7 @@ export function createRecordFolder(folder: string): {
     await removeJournal();
   }
 
-  /** Its removal is on the disk before anything else is written: a journal that came back would undo that. */
+  /** The removal must be durable before any later write, because a journal that reappeared would undo that write. */
   async function removeJournal(): Promise<void> {
     await rm(journal, { force: true });
     await syncFolder(folder);
@@ -110,7 +110,7 @@ async function write(path: string, value: Buffer, soft: boolean): Promise<void> 
   if (!soft) await syncFolder(dirname(path));
 }
 
-/** Makes a folder whose name, too, outlives a loss of power. */
+/** Creates a folder and makes its directory entry durable. */
 export async function makeFolder(path: string, soft = false): Promise<void> {
   const made = await mkdir(path, { recursive: true, mode: 0o700 });
   if (made === undefined || soft) return;
@@ -134,7 +134,7 @@ function keysOf(names: string[], under: string, writes: Writes): string[] {
   return [...keys].sort();
 }
 
-/** Gives undefined for what is not there. */
+/** Turns a "not found" error into undefined, and rethrows any other. */
 export function unlessMissing(error: unknown): undefined {
   if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
   throw error;

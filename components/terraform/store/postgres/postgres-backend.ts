@@ -1,6 +1,6 @@
 /**
- * A store in a database of PostgreSQL 15 or newer, for any number of processes. A transaction locks the row of its
- * workspace first, so those of one workspace come one after the other, whichever process asks.
+ * A backend on PostgreSQL 15 or newer, for any number of processes. A transaction first locks its workspace's row,
+ * which serializes the transactions of a workspace across processes.
  */
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
@@ -8,21 +8,22 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { BlobMissing, StoreUnavailable, type Backend, type Records } from '../backend.js';
 import { MIGRATIONS, MIGRATION_LOCK } from './schema.js';
 
-/** What queries are asked of: the pool, or the connection of a transaction. */
+/** The pool, or the connection of a transaction. */
 type Asker = Pick<pg.ClientBase, 'query'>;
 
 const OLDEST_SERVER = 150_000;
 const CONNECT_MS = 5000;
-/** A server that does not answer is away: requests wait no longer. */
+/** The query timeout. A database that takes longer counts as unavailable. */
 const QUERY_MS = 30_000;
 
 /**
- * Opens a store in a database, and brings its tables up to date.
+ * Opens a store in a database and migrates its schema.
  *
- * @param options.url `postgres://USER:PASSWORD@HOST/DATABASE`, with `?sslmode=verify-full` and the like
- * @param options.connections at most at once; default 10
- * @param options.onTrouble told of connections that break while nobody uses them
- * @throws StoreUnavailable where it is not reached; Error where it is too old, or newer than this program
+ * @param options.url `postgres://USER:PASSWORD@HOST/DATABASE`, with parameters such as `?sslmode=verify-full`
+ * @param options.connections the maximum number of connections; default 10
+ * @param options.onIdleError called when an idle connection fails
+ * @throws StoreUnavailable if the database is unreachable; Error if PostgreSQL is too old or the schema is newer than
+ *   this release
  */
 export async function openPostgresBackend(options: {
   url: string;
@@ -91,7 +92,7 @@ async function migrate(pool: pg.Pool): Promise<void> {
   const [server] = await ask<{ server_version_num: string }>(pool, 'SHOW server_version_num');
   const version = server?.server_version_num ?? '';
   if (Number(version) < OLDEST_SERVER)
-    throw new Error(`PostgreSQL 15 or newer is needed; this one is ${version}`);
+    throw new Error(`PostgreSQL 15 or newer is required, but the server version is ${version}`);
   await inTransaction(pool, async (client) => {
     await client.query('SELECT pg_advisory_xact_lock($1)', [MIGRATION_LOCK]);
     await client.query(
@@ -104,7 +105,7 @@ async function migrate(pool: pg.Pool): Promise<void> {
     const done = before?.done ?? 0;
     if (done > MIGRATIONS.length) {
       throw new Error(
-        `the database has tables of a newer release (step ${done}; this one knows ${MIGRATIONS.length})`,
+        `the database schema is from a newer release (migration ${done}; this release knows ${MIGRATIONS.length})`,
       );
     }
     for (const [index, step] of MIGRATIONS.entries()) {
@@ -118,7 +119,7 @@ async function migrate(pool: pg.Pool): Promise<void> {
 async function inTransaction<T>(pool: pg.Pool, work: (client: pg.PoolClient) => Promise<T>): Promise<T> {
   const client = await pool.connect();
   let broken: Error | undefined;
-  // A connection that breaks between two queries must not end the program.
+  // A connection that fails between two queries must not crash the process.
   const onError = (error: Error): void => {
     broken = error;
   };
@@ -166,11 +167,11 @@ function recordsOf(client: Asker, workspace: string): Records {
   };
 }
 
-/** Keys that begin with a folder; `0` comes next to `/` in the order of bytes. */
+/** Selects the keys under a folder. `0` follows `/` in byte order. */
 const UNDER = 'FROM records WHERE workspace = $1 AND key > $2 AND key < $3 ORDER BY key';
 const under = (workspace: string, folder: string): string[] => [workspace, `${folder}/`, `${folder}0`];
 
-/** Writes the row of the blob first and its name last: without a name it is none, and is swept one day. */
+/** Inserts the blob's row first and sets its name last. A blob without a name is invisible and is eventually swept. */
 async function putBlob(
   pool: pg.Pool,
   options: { workspace: string; source: AsyncIterable<Uint8Array>; name: () => string },
@@ -197,14 +198,14 @@ async function* readBlob(pool: pg.Pool, workspace: string, name: string): AsyncI
     'SELECT id, (SELECT count(*) FROM chunks WHERE blob = id)::integer AS count FROM blobs WHERE workspace = $1 AND name = $2',
     [workspace, name],
   );
-  if (blob === undefined) throw new BlobMissing(`the content ${name} is not there`);
+  if (blob === undefined) throw new BlobMissing(`the content ${name} does not exist`);
   for (let n = 0; n < blob.count; n += 1) {
     const [chunk] = await ask<{ bytes: Buffer }>(
       pool,
       'SELECT bytes FROM chunks WHERE blob = $1 AND n = $2',
       [blob.id, n],
     );
-    if (chunk === undefined) throw new BlobMissing(`the content ${name} was removed while it was read`);
+    if (chunk === undefined) throw new BlobMissing(`the content ${name} was removed while it was being read`);
     yield chunk.bytes;
   }
 }
@@ -212,13 +213,13 @@ async function* readBlob(pool: pg.Pool, workspace: string, name: string): AsyncI
 const ask = <Row extends pg.QueryResultRow>(asker: Asker, text: string, values?: unknown[]): Promise<Row[]> =>
   guarded(async () => (await asker.query<Row>(text, values)).rows);
 
-/** What goes wrong between here and the database, or inside it, is the store's absence. */
+/** Reports connection and database errors as an unavailable store. */
 async function guarded<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
     throw isTrouble(error)
-      ? new StoreUnavailable(`the database of the store: ${errorMessage(error)}`, { cause: error })
+      ? new StoreUnavailable(`cannot access the store database: ${errorMessage(error)}`, { cause: error })
       : error;
   }
 }

@@ -1,4 +1,4 @@
-/** The tables, as numbered steps. A step that a release has carried out is never changed: the next one mends it. */
+/** The schema migrations, in order. Never change a released migration; add a new one instead. */
 export const MIGRATIONS: readonly string[] = [
   `
   CREATE TABLE workspaces (uid text COLLATE "C" PRIMARY KEY);
@@ -26,5 +26,5 @@ export const MIGRATIONS: readonly string[] = [
   `,
 ];
 
-/** Every server brings the tables up to date when it starts; of several one does it. */
+/** The advisory lock for migrations. Every server migrates at startup, and the lock lets only one do the work. */
 export const MIGRATION_LOCK = 7_264_115_201;
