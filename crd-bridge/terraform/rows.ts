@@ -1,4 +1,4 @@
-/** The rows of Terraform runs in the bridge's table. */
+/** Creates the bridge's controllers for the Terraform kinds. */
 import { activityInfo } from '@temporalio/activity';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import type { NotificationTarget } from '../../api/terraform/schema/notification-target.js';
@@ -36,19 +36,18 @@ import { trimRun } from './status/trim-run.js';
 import { createRunVouching } from './status/vouching.js';
 import type { CachedRun, IacDeps } from './types.js';
 
-/** What Terraform runs are to the bridge. */
+/** The Terraform subsystem of the bridge. */
 export interface TerraformSystem {
-  /** Rows of workspaces, runs, tasks, triggers and targets. */
+  /** The controllers for workspaces, runs, tasks, triggers and targets. */
   rows: Row[];
-  /** For actions of plans. */
+  /** The interface that plan actions use. */
   actionRuns: ActionRuns;
 }
 
-/** Makes the rows. */
 export function terraformSystem(services: Services): TerraformSystem {
   const deps = dependencies(services);
   const authority = createIacAuthority(deps);
-  // One set of rules, whichever of the kinds is asked about first.
+  // All kinds share one set of admission rules, created on first use.
   let rules: KindReview | undefined;
   const review = (): KindReview => (rules ??= createIacReview(deps, authority));
   const vouching = createRunVouching({ ...deps, caller: () => activityInfo().workflowExecution });
@@ -62,7 +61,7 @@ export function terraformSystem(services: Services): TerraformSystem {
     }),
     quietMs: () => 0,
     rank: rankOf,
-    // An apply is waited for, however long it takes (T15.4).
+    // Deletion waits for an apply, however long it takes (T15.4).
     deleteWaitMs: Infinity,
     activities: createRunActivities(deps, { vouching, authority }),
     wakes: [startable(deps), tellingMakers(deps), acknowledging(deps)],
@@ -100,7 +99,7 @@ function dependencies(services: Services): IacDeps {
   };
 }
 
-/** Workspaces: before its workflow is looked after, the server is told of it, and asked what it has. */
+/** Creates the workspace controller. Each reconcile syncs with the server before it reconciles the workflow. */
 function workspaceRow(services: Services, deps: IacDeps, review: () => KindReview): Row {
   const cache: Informer<Workspace> = deps.caches.workspaces;
   const looks = createWorkspaceLooks(deps);
@@ -114,7 +113,7 @@ function workspaceRow(services: Services, deps: IacDeps, review: () => KindRevie
     kind: createWorkspaceKind(deps, (workspace) => looks.isBlocked(workspace)),
     projection: workspaceProjection(deps),
     activities: createWorkspaceActivities(deps, vouch),
-    // What a run has come to may have changed who has the slot, and the state.
+    // A change to a run's phase or stage may have changed the slot holder and the state.
     wakes: [
       wakeOn(deps.caches.runs, (change) => {
         const { metadata, spec, status } = change.object;
@@ -145,7 +144,7 @@ function workspaceRow(services: Services, deps: IacDeps, review: () => KindRevie
   return looking;
 }
 
-/** A workspace that is new brings up the runs that wait for it. */
+/** Enqueues the runs that are waiting for a newly created workspace. */
 const startable = ({ caches, runIndex }: IacDeps) =>
   wakeOn(caches.workspaces, (change) => {
     if (change.kind === 'gone' || change.previous !== undefined) return [];
@@ -156,12 +155,12 @@ const startable = ({ caches, runIndex }: IacDeps) =>
       .map(keyOf);
   });
 
-/** A process that starts up reports only runs that ended less than this ago. */
+/** On startup, the bridge reports only runs that finished within this period. */
 const RECENT_MS = 3_600_000;
 
 /**
- * A run that an action of a plan has made tells the workflow of that action of its changes. Only a hint: whoever misses it
- * looks by itself a while later.
+ * Sends a refresh signal to a plan action's workflow when the run that it created changes. This is only a hint: a
+ * workflow that misses the signal polls later.
  */
 function tellingMakers({ caches, runs, now, log }: IacDeps): Wake {
   const stateOf = ({ status }: CachedRun): string =>
@@ -184,7 +183,7 @@ function tellingMakers({ caches, runs, now, log }: IacDeps): Wake {
         tell(origin.tells).catch((error: unknown) => {
           log.debug(
             { run: keyOf(change.object), err: error },
-            'could not tell who has made a run of its change',
+            'could not notify the workflow that created a run of its change',
           );
         });
       });

@@ -1,4 +1,4 @@
-/** What the bridge asks of `drover-server`. */
+/** The bridge's client for `drover-server`. */
 import { OPERATIONS_PATH, DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type {
   ControlRequest,
@@ -15,40 +15,43 @@ import { openServerRequests, ServerRefused } from '../../components/terraform/sh
 import type { ServerRequests } from '../../components/terraform/shared/server-requests.js';
 import type { BridgeConfig } from '../config.js';
 
-/** Each method throws `ServerUnavailable` while nobody answers, and `ServerRefused`. */
+/**
+ * Every method throws `ServerUnavailable` if the server does not respond, and `ServerRefused` if it rejects the
+ * request.
+ */
 export interface IacServer {
-  /** Pins a run. @returns the pin that counts: the first */
+  /** Pins a run. @returns the effective pin; the first one wins */
   pin(pin: RunPin): Promise<RunPin>;
-  /** Undefined where the run is not pinned. */
+  /** Returns undefined if the run is not pinned. */
   pinOf(run: string): Promise<RunPin | undefined>;
-  /** Undefined where it has none. */
+  /** Returns undefined if the run has no plan. */
   planOf(run: string): Promise<StoredPlan | undefined>;
-  /** Permits a plan. @returns the permit that counts: the first */
+  /** Permits a plan. @returns the effective permit; the first one wins */
   permit(run: string, permit: RunPermit): Promise<RunPermit>;
-  /** Undefined where it has none. */
+  /** Returns undefined if the run has no permit. */
   permitOf(run: string): Promise<RunPermit | undefined>;
-  /** The run is over; what was never pinned is nothing to it. */
+  /** Marks the run as finished. Does nothing for a run that was never pinned. */
   finish(run: string): Promise<void>;
-  /** Says where a workspace is, and whether it is locked. */
+  /** Reports a workspace's namespace, name and lock setting. */
   describe(workspace: string, facts: WorkspaceFacts): Promise<SlotView>;
   slot(workspace: string): Promise<SlotView>;
-  /** Frees the slot from whoever has it in this turn. */
+  /** Releases the slot from its holder in the given turn. */
   free(workspace: string, turn: number): Promise<SlotView>;
-  /** The workspace does without the state of a former one of its name. */
+  /** Declines the state of a former workspace with the same name. */
   startEmpty(workspace: string): Promise<SlotView>;
-  /** How the apply of a run stands; undefined where there is none. */
+  /** Returns the record of a run's apply, or undefined if there is none. */
   applyOf(run: string): Promise<OperationRecord | undefined>;
-  /** Undefined where the server knows no such operation. */
+  /** Returns undefined if the server does not know the operation. */
   control(operation: string, order: ControlRequest): Promise<'ordered' | undefined>;
-  /** Somebody answers for the result of a task. */
+  /** Records that a user has overridden the result of a task. */
   override(run: string, stage: TaskStageName, task: string, override: TaskOverride): Promise<void>;
-  /** What the server says of itself. */
+  /** Returns the server's own settings for run tasks. */
   facts(): Promise<TaskFacts>;
-  /** Undefined where the server knows no such operation. */
+  /** Returns undefined if the server does not know the operation. */
   revoke(operation: string, order: RevokeRequest): Promise<'recorded' | undefined>;
 }
 
-/** Reasons of a refusal that say that there is nothing. */
+/** Rejection reasons that mean "not found". */
 const NOTHING: ReadonlySet<string> = new Set(['NotStored', 'UnknownOperation']);
 
 const orNone = async <T>(work: Promise<T>): Promise<T | undefined> => {
@@ -60,7 +63,7 @@ const orNone = async <T>(work: Promise<T>): Promise<T | undefined> => {
   }
 };
 
-/** The server that the settings name; undefined where they name none. Opened when it is first asked. */
+/** Returns a client for the configured server, or undefined if none is configured. Connects on first use. */
 export function iacServer(config: BridgeConfig): IacServer | undefined {
   const { 'iac-server-url': url, 'iac-server-token': token, 'iac-server-ca': caFile } = config;
   if (url === undefined || token === undefined) return undefined;
@@ -75,7 +78,7 @@ export function iacServer(config: BridgeConfig): IacServer | undefined {
   const ask = async <T>(method: string, path: string, body?: unknown): Promise<T> => {
     opened ??= open();
     const requests = await opened.catch((error: unknown) => {
-      // The file of certificates may come later.
+      // The CA file may appear later, so retry on the next call.
       opened = undefined;
       throw error;
     });
@@ -84,7 +87,7 @@ export function iacServer(config: BridgeConfig): IacServer | undefined {
   return serverOver(ask);
 }
 
-/** @param ask sends one request of JSON */
+/** @param send sends one JSON request */
 export function serverOver(ask: <T>(method: string, path: string, body?: unknown) => Promise<T>): IacServer {
   const run = (uid: string, what: string): string => `${RUNS_PATH}/${uid}/${what}`;
   const state = (uid: string, what: string): string => `${STATES_PATH}/${uid}/${what}`;

@@ -1,7 +1,7 @@
 import type { BridgeConfig } from '../config.js';
 import type { IacSettings } from './types.js';
 
-/** What the flags of the bridge say about Terraform runs. */
+/** Reads the Terraform settings from the bridge's flags. */
 export function iacSettings(config: BridgeConfig): IacSettings {
   const account = config['default-service-account'];
   const globalNamespace = config['iac-global-namespace'];

@@ -1,4 +1,4 @@
-/** What the bridge does with runs of workspaces. */
+/** The TerraformRun-specific part of the run controller. */
 import { IAC_ANNOTATIONS, IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
 import type { RunDescription } from '../../../client/runs/runs.js';
 import {
@@ -22,18 +22,17 @@ import { readRunRequests } from '../activities/run-requests.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
-/** A task that no worker has taken for so long is shown. */
+/** How long a task may wait for a worker before the wait is reported in status. */
 const WORKER_WAIT_MS = 30_000;
-/** After the workspace was told that a run has closed, it is looked at again. */
+/** How soon to reconcile again after notifying the workspace that a run's workflow has closed. */
 const CLOSED_LOOK_MS = 5_000;
 
-/** What the bridge does with runs. */
 export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
   const { cluster } = deps;
   const workflowId = ({ metadata: { namespace = '', name, uid = '' } }: CachedRun): string =>
     runWorkflowId(cluster, { namespace, name, uid });
 
-  /** The workspace ends what the run has left, and writes its end (T16.3). */
+  /** The workspace cleans up after the run and writes its final status (T16.3). */
   async function closed(run: CachedRun, how: ClosedRun['how']): Promise<number | undefined> {
     const { uid = '', name } = run.metadata;
     const gone: ClosedRun = { run: uid, name, workflowId: workflowId(run), how };
@@ -50,14 +49,14 @@ export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
     state: stateOf,
     view: (run) => viewOf(deps, run, workflowId(run)),
     prepareStart: (run) => prepareStart(deps, run),
-    // A start takes nothing first: one that races with an end finds that when it records.
+    // Nothing is acquired before a start. A start that races with the run's end detects this when it is recorded.
     isStarting: () => Promise.resolve(false),
     async isCancelVouched({ metadata }) {
       const { requests } = await readRunRequests(deps, metadata);
       return requests.some(({ verb }) => verb === 'cancel');
     },
     async cancelBeforeStart(run) {
-      const why = { reason: 'Cancelled', message: 'cancelled before it was started: nothing was done' };
+      const why = { reason: 'Cancelled', message: 'cancelled before it started; nothing was changed' };
       await endRun(deps, refOf(run), { phase: 'cancelled', ...why }, { unstarted: true });
     },
     async alive(run, { waiting }) {
@@ -65,7 +64,7 @@ export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
       if (waits < WORKER_WAIT_MS) return undefined;
       await holdRun(deps, run, {
         reason: 'NoWorker',
-        message: `no worker takes what the run has to do; look at the workers`,
+        message: 'no worker is picking up the run\'s tasks; check the workers',
       });
       return undefined;
     },
@@ -76,13 +75,13 @@ export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
     mismatch: (run, connected) =>
       holdRun(deps, run, {
         reason: 'TemporalMismatch',
-        message: `the run "${run.status?.temporal?.workflowId ?? ''}" is in Temporal namespace ${run.status?.temporal?.namespaceId ?? ''}, and the bridge is connected to ${connected.namespaceId ?? ''}; connect it to the recorded one`,
+        message: `workflow "${run.status?.temporal?.workflowId ?? ''}" is in Temporal namespace ${run.status?.temporal?.namespaceId ?? ''}, but the bridge is connected to ${connected.namespaceId ?? ''}; connect it to the recorded namespace`,
       }),
     held: (run, reason, message) => holdRun(deps, run, { reason, message }),
     blocked: (run, reason, message) =>
       holdRun(deps, run, {
         reason,
-        message: `${message}; to delete the record nevertheless, set annotation ${IAC_ANNOTATIONS.forceDelete}: "true", which frees no slot`,
+        message: `${message}; to delete the object anyway, set annotation ${IAC_ANNOTATIONS.forceDelete}: "true" (this does not release the slot)`,
       }),
     beforeRelease: () => Promise.resolve(),
     disown: (run) => release(deps, run),
@@ -104,7 +103,7 @@ const howOf = ({ state }: RunDescription): ClosedRun['how'] => {
   }
 };
 
-/** One that has ended is held no longer: it may go at once. */
+/** A finished run no longer needs its finalizer, so it can be deleted immediately. */
 const stateOf = ({ metadata, status }: CachedRun): RunState => ({
   ended: isEnd(status?.phase),
   deleting: metadata.deletionTimestamp !== undefined,
@@ -124,7 +123,7 @@ function viewOf(deps: IacDeps, run: CachedRun, workflowId: string): RunView {
     ...(recorded?.workflowId === workflowId && { run: recorded }),
     goesOn: false,
     spoken: status?.mirrored !== undefined,
-    // A run that goes on is asked, and judges by how far it is.
+    // A started run receives the request instead, and its workflow decides based on its progress.
     ...(recorded === undefined &&
       cancel !== undefined && { cancel: { via: 'Annotation' as const, requestedBy: cancel.user } }),
     deliveries: requestDeliveries(deps.workflows, REQUEST_UPDATE, asked).map((delivery) => ({
@@ -149,7 +148,7 @@ async function release({ caches, writer }: IacDeps, run: CachedRun): Promise<voi
   });
 }
 
-/** Deleted runs come first, as somebody waits for their end; then those that go on, then new ones. */
+/** Terminating runs come first because a user is waiting for them, then started runs, then new ones. */
 export function rankOf({ metadata, status }: CachedRun): QueueRank {
   if (metadata.deletionTimestamp !== undefined) return 0;
   return status?.temporal === undefined ? 2 : 1;

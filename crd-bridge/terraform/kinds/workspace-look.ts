@@ -1,4 +1,4 @@
-/** A look at a workspace before its workflow is looked after: what the server knows of it, and whether it can be used. */
+/** Syncs a workspace with `drover-server` and computes its readiness, before its workflow is reconciled. */
 import { errorMessage } from '../../../api/core/errors.js';
 import { describeProblems } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -15,15 +15,15 @@ import { checkAccount } from './account.js';
 import { withReady } from './ready.js';
 import { lockReason } from './workspace.js';
 
-/** What is known of workspaces between two looks. Losing it costs a request. */
+/** Keeps per-workspace state between reconciles. Losing that state only costs an extra request. */
 export interface WorkspaceLooks {
   /**
-   * Tells the server where the workspace is and whether it is locked, and shows what the server says.
+   * Sends the workspace's name and lock setting to the server, and copies the server's view into status.
    *
-   * @returns after how many milliseconds to look again, where that is sooner than usual
+   * @returns the requeue delay in milliseconds, if the next reconcile is needed sooner than usual
    */
   look(workspace: Workspace): Promise<number | undefined>;
-  /** Whether a workspace that is being deleted has to stay for now. */
+  /** Whether the deletion of a terminating workspace is still blocked. */
   isBlocked(workspace: Workspace): boolean;
   forget(uid: string): void;
 }
@@ -31,22 +31,20 @@ export interface WorkspaceLooks {
 const RETRY_MS = 5_000;
 
 interface Memory {
-  /** Facts that the server has been told. */
+  /** The facts most recently sent to the server, as JSON. */
   told?: string;
   blocked?: Refusal;
-  /** The late version that people have been told of. */
+  /** The late state version that has already been reported in an Event. */
   late?: number;
-  /** Whether it was found that it may go. */
+  /** Set once deletion has been found to be safe. */
   mayGo?: true;
 }
 
-/** What a look found. */
 interface Found {
   slot?: SlotView;
   unready?: Refusal;
 }
 
-/** Looks at workspaces. */
 export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
   const memories = new Map<string, Memory>();
   const memoryOf = ({ metadata: { uid = '' } }: Workspace): Memory => {
@@ -55,7 +53,7 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
     return memory;
   };
 
-  /** Says what is new first: the server has the last word on a lock. */
+  /** Sends any changed facts first, because the server is authoritative for locks. */
   async function ask(workspace: Workspace): Promise<Found> {
     const { server } = deps;
     if (server === undefined) return { unready: NO_SERVER };
@@ -70,7 +68,7 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
     } catch (error) {
       const message = errorMessage(error);
       return {
-        unready: { reason: 'StateUnavailable', message: `drover-server does not answer: ${message}` },
+        unready: { reason: 'StateUnavailable', message: `drover-server is not responding: ${message}` },
       };
     }
   }
@@ -89,7 +87,7 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
       if (found.slot?.late !== memory.late) tellOfLateState(deps, workspace, found.slot?.late);
       memory.late = found.slot?.late;
       if (found.slot === undefined) return deps.server === undefined ? undefined : RETRY_MS;
-      // What a person does about it happens at the server, which wakes nobody.
+      // Users fix this on the server, which triggers no reconcile, so poll.
       return checkState(workspace, found.slot) === undefined ? undefined : RETRY_MS;
     },
     isBlocked: (workspace) => memories.get(workspace.metadata.uid ?? '')?.mayGo !== true,
@@ -101,7 +99,7 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
 
 function tellOfLateState({ events }: IacDeps, workspace: Workspace, version: number | undefined): void {
   if (version === undefined) return;
-  const message = `a runner that was given up has brought a state after all. It is kept aside for 30 days, and may have resources that the newest state lacks: drover tf state pull ${workspace.metadata.name} --at ${version}`;
+  const message = `a runner that was considered lost has uploaded a state. It is kept separately for 30 days and may contain resources that the latest state lacks: drover tf state pull ${workspace.metadata.name} --at ${version}`;
   events.record(workspace, { type: 'Warning', reason: 'LateState', action: 'Look', message, key: message });
 }
 
@@ -110,7 +108,7 @@ function factsOf({ metadata, spec }: Workspace): WorkspaceFacts {
   return { namespace, name, ...(spec.locked === true && { locked: { reason: lockReason(spec) } }) };
 }
 
-/** Why a workspace that is being deleted stays (T3.7); undefined where it may go. */
+/** Returns the reason that a terminating workspace cannot be deleted yet, if any (T3.7). */
 export function mayNotGo(
   { runIndex }: Pick<IacDeps, 'runIndex'>,
   workspace: Workspace,
@@ -120,25 +118,24 @@ export function mayNotGo(
   if (run !== undefined) {
     return {
       reason: 'DeletionBlocked',
-      message: `run "${run.metadata.name}" has not ended; wait for it, or cancel it`,
+      message: `run "${run.metadata.name}" has not finished; wait for it or cancel it`,
     };
   }
   if (workspace.spec.deletionPolicy === 'Orphan') return undefined;
   if (slot === undefined)
     return {
       reason: 'DeletionBlocked',
-      message: `it is not known whether its state has resources: ${unready?.message ?? ''}`,
+      message: `cannot determine whether its state has resources: ${unready?.message ?? ''}`,
     };
   const resources = slot.state?.resourceCount ?? 0;
   return resources === 0
     ? undefined
     : {
         reason: 'DeletionBlocked',
-        message: `its state has ${resources} resources; take them down by a run with isDestroy: true, or set spec.deletionPolicy: Orphan, which leaves them and keeps the state`,
+        message: `its state has ${resources} resources; destroy them with a run that sets isDestroy: true, or set spec.deletionPolicy: Orphan to keep the resources and the state`,
       };
 }
 
-/** Runs of a workspace that have not ended. */
 export const liveRuns = (runs: RunIndex, { metadata }: Pick<Workspace, 'metadata'>): CachedRun[] =>
   runs.of(metadata.namespace, metadata.name).filter(({ status }) => !isEnd(status?.phase));
 
@@ -163,7 +160,7 @@ async function show(
       slot === undefined ? before : { ...withSlot(before, slot, { isBack: back !== undefined }), state };
     const status = withReady({ ...current, ...(seen !== undefined && { status: seen }) }, why, now);
     const observed = before?.observedGeneration;
-    // The generation that the workflow has observed is the workflow's word.
+    // Only the workspace's workflow sets observedGeneration.
     const next = status ?? seen;
     if (next === undefined) return undefined;
     const { observedGeneration: _, ...rest } = next;
@@ -185,7 +182,7 @@ function checkSpec({ settings }: IacDeps, { spec }: Workspace): Refusal | undefi
     : checkAccount(spec, settings);
 }
 
-/** A store that was restored knows less than the status (T9.5). */
+/** Detects a store that was restored from a backup and is now behind the workspace's status (T9.5). */
 export function wentBack(status: WorkspaceStatus | undefined, slot: SlotView): Refusal | undefined {
   const seen = status?.stateVersion;
   if (seen === undefined) return undefined;
@@ -197,35 +194,40 @@ export function wentBack(status: WorkspaceStatus | undefined, slot: SlotView): R
   return isLower
     ? {
         reason: 'StateWentBack',
-        message: `the store has serial ${serial} in turn ${turn}, and had serial ${seen.serial} in turn ${seen.turn}: it was restored from an older copy; compare the state with what exists, mend it, then annotate the workspace iac.drover.dev/resolve with what was found`,
+        message: `the store has serial ${serial} in turn ${turn} but previously had serial ${seen.serial} in turn ${seen.turn}, so it was restored from an older backup; compare the state with the real resources, fix it, then annotate the workspace with iac.drover.dev/resolve and your findings`,
       }
     : undefined;
 }
 
-/** A workspace that was created anew would create all that its predecessor has left a second time (T9.6). */
+/** A recreated workspace would duplicate every resource that its predecessor left behind (T9.6). */
 function formerState({ metadata: { name } }: Workspace, slot: SlotView): Refusal | undefined {
   if (slot.former === undefined) return undefined;
   const { uid, resourceCount } = slot.former;
-  const left = resourceCount === 0 ? 'an apply whose outcome is not known' : `${resourceCount} resources`;
+  const left = resourceCount === 0 ? 'an apply with an unknown outcome' : `${resourceCount} resources`;
   return {
     reason: 'FormerState',
-    message: `it has no state, but a former workspace of this name (uid ${uid}) has left ${left}; take that state over with "drover tf adopt ${name}", or start without it with "drover tf resolve ${name} --reason ..."`,
+    message: `it has no state, but a former workspace with this name (uid ${uid}) left ${left}; adopt that state with "drover tf adopt ${name}", or start without it with "drover tf resolve ${name} --reason ..."`,
   };
 }
 
-/** Why no run may work from the state that the store has; undefined where runs may. */
+/** Returns the reason that runs must not use the stored state, if any. */
 export const checkState = (workspace: Workspace, slot: SlotView): Refusal | undefined =>
-  // A workspace that was restored with its status has both, and adopting mends both.
+  // A workspace restored with its status has both problems, and adopting the state fixes both.
   formerState(workspace, slot) ?? wentBack(workspace.status, slot);
 
-/** The slot of a workspace. A server that has not heard of it is told its name, by which a former one is found. */
+/**
+ * Reads a workspace's slot. If the server does not know the workspace, sends its name so that a former workspace can be
+ * found.
+ */
 export async function slotOf(server: IacServer, workspace: Workspace): Promise<SlotView> {
   const { uid = '' } = workspace.metadata;
   const slot = await server.slot(uid);
   return slot.isUnnamed === true ? server.describe(uid, factsOf(workspace)) : slot;
 }
 
-/** What a store says; a version that went back stays as it was seen. */
+/**
+ * Copies the store's lock and state version into status. After a regression, keeps the version that was last observed.
+ */
 export function withSlot(
   status: WorkspaceStatus | undefined,
   slot: SlotView,
@@ -245,7 +247,7 @@ export function withSlot(
   };
 }
 
-/** The newest run has found that no run of the workspace can be carried out. */
+/** Reports a failure of the latest run that would also prevent every other run of the workspace. */
 function lastFound({ runIndex }: IacDeps, { metadata }: Workspace): Refusal | undefined {
   const own = runIndex
     .of(metadata.namespace, metadata.name)
@@ -256,6 +258,6 @@ function lastFound({ runIndex }: IacDeps, { metadata }: Workspace): Refusal | un
   );
   const { reason = '' } = newest?.status ?? {};
   return reason === 'EngineNotFound'
-    ? { reason, message: `run "${newest?.metadata.name ?? ''}" has found so: see its message` }
+    ? { reason, message: `reported by run "${newest?.metadata.name ?? ''}"; see its status message` }
     : undefined;
 }

@@ -1,4 +1,4 @@
-/** What the bridge does with workspaces. */
+/** The Workspace-specific part of the entity controller. */
 import { parseDuration } from '../../../api/core/duration.js';
 import {
   IAC_ANNOTATIONS,
@@ -26,16 +26,16 @@ import { requestDeliveries, requestIds } from '../../core/requests.js';
 import type { RequestRules } from '../../core/requests.js';
 import type { IacDeps, IacSettings } from '../types.js';
 
-/** What people may ask for at a workspace. */
+/** The manual requests that a workspace accepts. */
 export const WORKSPACE_REQUESTS: RequestRules = { group: TERRAFORM_GROUP, verbs: WORKSPACE_REQUEST_VERBS };
 
 const MINUTE_MS = 60_000;
 const NO_SERVER_LOOK_MS = 30_000;
-/** What holds where a workspace does not say when it is checked for drift. */
+/** The default drift check schedule. */
 const DRIFT = { intervalMinutes: 1440, start: '07:00:00', end: '22:00:00', zone: 'UTC' } as const;
 const MAX_PLANS = 5;
 
-/** What the workflow of a workspace is told of it. */
+/** Builds the desired state that is sent to a workspace's workflow. */
 export function desiredOf(
   { spec }: Pick<Workspace, 'spec'>,
   { killAfterMs }: Pick<IacSettings, 'killAfterMs'>,
@@ -57,17 +57,14 @@ export function desiredOf(
   };
 }
 
-/** Why a workspace is locked. */
 export const lockReason = ({ lockReason: reason }: Workspace['spec']): string =>
-  reason ?? 'no reason is given';
+  reason ?? 'no reason given';
 
-/** A duration of a spec, in milliseconds. */
+/** Parses a duration from a spec into milliseconds. */
 export const msOf = (text: string | undefined, byDefault: string): number =>
   parseDuration(text ?? byDefault) ?? parseDuration(byDefault) ?? 0;
 
-/**
- * @param isBlocked whether a workspace that is being deleted has to stay for now (T3.7)
- */
+/** @param isBlocked whether the deletion of a terminating workspace is still blocked (T3.7) */
 export function createWorkspaceKind(
   deps: IacDeps,
   isBlocked: (workspace: Workspace) => boolean,
@@ -90,7 +87,7 @@ export function createWorkspaceKind(
       return {
         ...(status?.temporal !== undefined && { recorded: status.temporal }),
         over: false,
-        // One that has to stay is looked after like any other.
+        // While its deletion is blocked, a workspace is reconciled like any other.
         deleting: isGoing && (isForced || !isBlocked(workspace)),
         held: metadata.finalizers?.includes(IAC_FINALIZERS.workspace) ?? false,
         ...(status?.observedGeneration !== undefined && { observed: status.observedGeneration }),
@@ -119,7 +116,7 @@ export function createWorkspaceKind(
   };
 }
 
-/** How the workflow of a workspace gets into its status. */
+/** Defines how updates from a workspace's workflow are mirrored into status. */
 export function workspaceProjection(deps: Pick<IacDeps, 'now'>): EntityProjection<Workspace> {
   return {
     merge: ({ status, metadata }, update) =>
@@ -133,7 +130,7 @@ export function workspaceProjection(deps: Pick<IacDeps, 'now'>): EntityProjectio
   };
 }
 
-/** The status with what the workflow says; lock and version of the state are the server's word. Pure. */
+/** Merges a workflow update into status. The lock and state version come from the server instead. Pure. */
 export function mergeWorkspace(
   status: WorkspaceStatus | undefined,
   update: TfWorkspaceUpdate,
@@ -157,7 +154,7 @@ export function mergeWorkspace(
   return withProgressing(next, { ...at, reason: waiting.reason, message }) ?? next;
 }
 
-/** Undefined where the status shows that already. */
+/** Returns undefined if the condition is already up to date. */
 function withProgressing(
   status: WorkspaceStatus | undefined,
   of: { reason: string; message: string; generation: number | undefined; now: Date; isGoing?: true },

@@ -1,4 +1,4 @@
-/** Who may do what with workspaces (T1.5): asked of the API server each time. */
+/** Authorizes access to workspaces (T1.5). Every check queries the API server. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
@@ -8,30 +8,28 @@ import { refusedBy } from '../../core/review.js';
 import type { ReviewResponse } from '../../core/review.js';
 import type { IacDeps } from '../types.js';
 
-/** A workspace by name. */
 export interface WorkspaceName {
   namespace: string;
   name: string;
 }
 
-/** Decides who may do what. */
+/** Each method returns a refusal, or undefined if the subject is authorized. */
 export interface IacAuthority {
   readonly mode: 'Enforce' | 'Warn' | 'Off';
-  /** Why the subject may not do all of these with the workspace; undefined when they may. */
+  /** Checks that the subject has all of these verbs on the workspace. */
   onWorkspace(
     subject: Subject,
     verbs: readonly (WorkspaceVerb | 'update')[],
     workspace: WorkspaceName,
   ): Promise<Refusal | undefined>;
-  /** Why the subject may not have a workspace act as the account; undefined when they may. */
+  /** Checks that the subject may have a workspace run as the ServiceAccount. */
   useAccount(subject: Subject, account: WorkspaceName): Promise<Refusal | undefined>;
-  /** Why the subject may not have runs carried out by the pool; undefined when they may. */
+  /** Checks that the subject may execute runs on the agent pool. */
   usePool(subject: Subject, pool: WorkspaceName): Promise<Refusal | undefined>;
-  /** Why the subject may not write something that sees all workspaces of the namespace; undefined when they may. */
+  /** Checks that the subject may write an object that observes every workspace in the namespace. */
   updateAll(subject: Subject, namespace: string): Promise<Refusal | undefined>;
 }
 
-/** An authority that asks the API server each time. */
 export function createIacAuthority({ kube, settings }: Pick<IacDeps, 'kube' | 'settings'>): IacAuthority {
   const mode = settings.authorization;
   const may = createAccess(kube);
@@ -62,7 +60,7 @@ export function createIacAuthority({ kube, settings }: Pick<IacDeps, 'kube' | 's
     },
     async useAccount(subject, { namespace, name }) {
       const attributes = { group: '', resource: 'serviceaccounts', namespace, name };
-      // Whoever may become the account may do all that it may.
+      // A subject that can impersonate the ServiceAccount already has all of its permissions.
       if (mode !== 'Off' && (await may(subject, { ...attributes, verb: 'impersonate' }))) return undefined;
       return need(subject, { ...attributes, verb: 'use' }, `use service account "${namespace}/${name}"`);
     },
@@ -76,7 +74,7 @@ export function createIacAuthority({ kube, settings }: Pick<IacDeps, 'kube' | 's
       need(
         subject,
         { group: TERRAFORM_GROUP, resource: 'workspaces', verb: 'update', namespace },
-        `update all workspaces of namespace "${namespace}", whose runs are told to who is global`,
+        `update all workspaces in namespace "${namespace}", which is required for a global task or target`,
       ),
   };
 }

@@ -1,4 +1,4 @@
-/** Requests at runs and workspaces: whether they mean something, and whether this person may make them (T1.5, T1.8). */
+/** Validates and authorizes manual requests on runs and workspaces (T1.5, T1.8). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
@@ -14,7 +14,7 @@ import { isEnd } from '../../../api/terraform/run-ends.js';
 import type { IacDeps } from '../types.js';
 import type { IacAuthority } from './authority.js';
 
-/** The right that a request needs. */
+/** The RBAC verb that each request requires. */
 const VERBS = {
   approve: 'approve',
   reject: 'approve',
@@ -25,15 +25,15 @@ const VERBS = {
   resolve: 'unlock',
 } as const satisfies Record<Exclude<IacRequest['verb'], 'cancel'>, WorkspaceVerb>;
 
-/** @param isOwn whether the person has asked for the run */
+/** @param isRequester whether the user requested the run */
 function verbOf(request: IacRequest, isOwn: boolean): WorkspaceVerb | undefined {
   if (request.verb !== 'cancel') return VERBS[request.verb];
   if (request.interrupt) return 'interrupt';
-  // Whoever asked for a run may also stop it.
+  // The requester of a run may always cancel it.
   return isOwn ? undefined : 'cancel';
 }
 
-/** Why a request at a run may not be made, or cannot be meant. */
+/** Returns a refusal if a request on a run is invalid or unauthorized. */
 export async function checkRunRequest(
   deps: IacDeps,
   authority: IacAuthority,
@@ -50,12 +50,12 @@ export async function checkRunRequest(
     verb === undefined ? undefined : await authority.onWorkspace(subject, [verb], workspace);
   if (unauthorized !== undefined && authority.mode === 'Enforce') return unauthorized;
   if (isEnd(status?.phase)) {
-    const message = `the run is ${status.phase}: nothing can be asked of it any more`;
+    const message = `the run is ${status.phase} and no longer accepts requests`;
     return { reason: 'RunOver', message };
   }
   const { request } = read;
   if (request.verb !== 'approve' && request.verb !== 'reject') return undefined;
-  // Told at once what would be refused; the bridge judges again, by what the server has.
+  // Reject early for immediate feedback. The bridge validates the request again against the server's data.
   const found = await findWorkspace(deps, workspace.namespace, workspace.name);
   const { user, groups = [] } = subject;
   return judgeAnswer(
@@ -71,7 +71,7 @@ export async function checkRunRequest(
   );
 }
 
-/** The same at a workspace. */
+/** Returns a refusal if a request on a workspace is invalid or unauthorized. */
 export async function checkWorkspaceRequest(
   authority: IacAuthority,
   of: { name: string; namespace: string; asked: AskedFor; subject: Subject },

@@ -1,4 +1,4 @@
-/** What admission asks about objects of Terraform runs (T1.5 to T1.8, T3.7, T12). */
+/** Admission rules for the Terraform kinds (T1.5 to T1.8, T3.7, T12). */
 import { errorMessage } from '../../../api/core/errors.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
@@ -23,7 +23,7 @@ import type { IacAuthority } from './authority.js';
 import { checkFits, checkRights, checkUse } from './run-rights.js';
 import { stampObject } from './stamps.js';
 
-/** Over the bridge's own caches and checks. */
+/** Builds the admission rules on the bridge's own caches and checks. */
 export function createIacReview(deps: IacDeps, authority: IacAuthority): KindReview {
   return {
     stamp: (request) => stampObject(deps, authority, request),
@@ -88,7 +88,7 @@ async function reviewRun(
   if (!response.allowed) return response;
   const { namespace } = request;
   const { name } = run.spec.workspaceRef;
-  // This comes before anything that reveals something about the workspace.
+  // Authorize first, before any check that reveals information about the workspace.
   const by = { subject: subjectOf(request), namespace };
   const refusal = await checkRights(authority, by, run);
   if (refusal !== undefined && authority.mode === 'Enforce') return refusedBy(refusal);
@@ -105,12 +105,12 @@ const IMMUTABLE: Problem = {
   severity: 'error',
   path: 'spec',
   reason: 'Immutable',
-  message: 'spec of a run cannot be changed; create a new run',
+  message: 'the spec of a run is immutable; create a new run',
 };
 
 /**
- * Who is called about all workspaces of a namespace is written by somebody who may change them all; and nobody has keys read as
- * an account that they may not use (T1.5, T1.7).
+ * A global task or target receives data about every workspace in the namespace, so its author must be allowed to update
+ * all of them. The author must also be allowed to use the ServiceAccount that reads its keys (T1.5, T1.7).
  */
 async function reviewCalled(
   authority: IacAuthority,
@@ -148,10 +148,10 @@ async function reviewTrigger(
   return withAuthority(authority, refusal, allowed());
 }
 
-/** What somebody still needs is not deleted (T3.7). */
+/** Rejects the deletion of a workspace that is still needed (T3.7). */
 async function reviewDeletion(deps: IacDeps, workspace: Workspace): Promise<ReviewResponse> {
   const { uid = '' } = workspace.metadata;
-  // One that was never looked after has nothing.
+  // A workspace that never had a workflow has no state or runs to protect.
   if (deps.server === undefined || workspace.status?.temporal === undefined) return allowed();
   const found = await deps.server.slot(uid).then(
     (slot) => ({ slot }),

@@ -1,4 +1,7 @@
-/** Who may create a run, and where one fits: asked at admission, and before the bridge makes one for somebody (T1.5, T1.7, T14.2). */
+/**
+ * Checks that a user may create a run and that the workspace can accept it. Used by admission, and by the bridge before
+ * it creates a run on a user's behalf (T1.5, T1.7, T14.2).
+ */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { verbsForRun } from '../../../api/terraform/authority.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
@@ -11,16 +14,16 @@ import { isWaiting } from '../status/terms.js';
 import type { IacDeps, RunIndex } from '../types.js';
 import type { IacAuthority } from './authority.js';
 
-/** Runs of a workspace that may wait at once (T1.6). */
+/** The maximum number of waiting runs per workspace (T1.6). */
 const MAX_WAITING = 100;
 
-/** Whoever wants to create a run, and where. */
+/** The user who wants to create a run, and the run's namespace. */
 export interface RunCreator {
   subject: Subject;
   namespace: string;
 }
 
-/** Verbs for the run; what widens what it may see needs more (T1.7). */
+/** Checks the verbs that the run needs. A run that could read the workspace's secrets also needs `update` (T1.7). */
 export async function checkRights(
   authority: IacAuthority,
   { subject, namespace }: RunCreator,
@@ -45,7 +48,7 @@ export async function checkRights(
       };
 }
 
-/** Whoever creates a run acts as the account of the workspace. */
+/** The creator of a run acts as the workspace's ServiceAccount. */
 export async function checkUse(
   { settings }: Pick<IacDeps, 'settings'>,
   authority: IacAuthority,
@@ -61,7 +64,7 @@ export async function checkUse(
   );
 }
 
-/** Why a workspace cannot have such a run now. */
+/** Returns a refusal if the workspace cannot accept this run now. */
 export const checkFits = (
   runIndex: RunIndex,
   workspace: Workspace,
@@ -75,7 +78,7 @@ function checkDeleted({ metadata }: Workspace, { spec }: Pick<TerraformRun, 'spe
   if (metadata.deletionTimestamp === undefined || spec.isDestroy === true) return undefined;
   return {
     reason: 'WorkspaceDeleted',
-    message: `workspace "${metadata.name}" is being deleted; only a run with isDestroy: true may begin there`,
+    message: `workspace "${metadata.name}" is being deleted; only runs with isDestroy: true are allowed`,
   };
 }
 
@@ -85,6 +88,6 @@ function checkQueue(runIndex: RunIndex, workspace: Workspace): Refusal | undefin
     ? undefined
     : {
         reason: 'QueueFull',
-        message: `${waiting} runs of workspace "${workspace.metadata.name}" wait for their turn; allowed are ${MAX_WAITING}: cancel some, or wait`,
+        message: `workspace "${workspace.metadata.name}" has ${waiting} queued runs and the limit is ${MAX_WAITING}; cancel some or wait`,
       };
 }

@@ -1,4 +1,4 @@
-/** What admission writes on objects of Terraform runs: who asked for them, and what people ask for at them. */
+/** The annotations that admission writes on the Terraform kinds: the requester and the manual requests. */
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { subjectOf } from '../../core/access.js';
 import { writeRequester } from '../../core/requester.js';
@@ -14,7 +14,9 @@ import { checkRunRequest, checkWorkspaceRequest } from './requests.js';
 
 type Annotations = Record<string, string | undefined>;
 
-/** Records who asked, and what for. Whatever an object claims about this itself is replaced. */
+/**
+ * Records the requester and any manual requests. Values that the object supplies for these annotations are overwritten.
+ */
 export async function stampObject(
   deps: IacDeps,
   authority: IacAuthority,
@@ -24,7 +26,7 @@ export async function stampObject(
   if (object === undefined) return allowed();
   switch (kind) {
     case 'TerraformRun': {
-      // Judged by what is stored: what comes with a request may claim to be the requester's.
+      // Use the stored object, because the incoming one could falsely name the user as the requester.
       const run = request.oldObject ?? object;
       const asked = await stampRequests(request, object, {
         rules: RUN_REQUESTS,
@@ -55,7 +57,7 @@ export async function stampObject(
   }
 }
 
-/** On a create by the user of the request, on an update as it was recorded before. */
+/** On create, records the requesting user. On update, preserves the recorded values. */
 function runStampsOf(deps: IacDeps, request: ReviewRequest, object: ReviewedObject): Annotations {
   const before = request.oldObject?.metadata.annotations;
   const keys = [
@@ -74,7 +76,7 @@ function runStampsOf(deps: IacDeps, request: ReviewRequest, object: ReviewedObje
   return { ...requester, [IAC_ANNOTATIONS.admission]: stamp, [IAC_ANNOTATIONS.origin]: undefined };
 }
 
-/** Who wrote a trigger last: it fires with their rights too (T12.1). */
+/** Records who last changed a trigger, because their permissions are also checked when it fires (T12.1). */
 function authorOf(request: ReviewRequest): Annotations {
   const { object, oldObject, user } = request;
   const before = oldObject?.metadata.annotations;

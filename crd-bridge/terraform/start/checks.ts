@@ -1,4 +1,4 @@
-/** What keeps a run from starting by accident, late or twice: decided from the object alone (T1.3). */
+/** Prevents a run from starting by accident, too late or twice. The checks use only the object itself (T1.3). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { isGitOps, restoreKey, trackingKey } from '../../core/foreign-marks.js';
@@ -7,29 +7,32 @@ import { checkRequestTime, requestTooOld } from '../../core/request-time.js';
 const START_DEADLINE_SECONDS = 900;
 type Asked = Pick<TerraformRun, 'metadata' | 'spec'>;
 
-/** Why a run never starts; undefined where it may. */
+/** Returns a refusal if the run must never start. */
 export function checkStart(run: Asked, now: Date): Refusal | undefined {
   return checkCopy(run) ?? checkRequestedAt(run, now) ?? checkDeadline(run, now);
 }
 
-/** A run that a restore tool has brought back has run already. */
+/** A run that a backup tool has restored has already been executed. */
 function checkCopy({ metadata }: Asked): Refusal | undefined {
   const key = restoreKey(metadata);
   return key === undefined
     ? undefined
     : {
         reason: 'RestoredCopy',
-        message: `not started: this is a copy of a run, it carries "${key}", which a restore tool has set; create a new run without it`,
+        message: `not started: this run is a restored copy (a restore tool set "${key}"); create a new run without that key`,
       };
 }
 
-/** A run that was asked for at another time than it was created: a tool that applies it again must not begin it again. */
+/**
+ * Compares `spec.requestedAt` with the current time, so that a tool that reapplies the manifest does not start the run
+ * again.
+ */
 export function checkRequestedAt({ metadata, spec }: Asked, now: Date): Refusal | undefined {
   const { requestedAt, startDeadlineSeconds = START_DEADLINE_SECONDS } = spec;
   if (requestedAt === undefined) {
     return isGitOps(metadata)
       ? requestTooOld(
-          `"${trackingKey(metadata) ?? ''}" says that a GitOps tool keeps this run, and it does not say when it was asked for`,
+          `"${trackingKey(metadata) ?? ''}" shows that a GitOps tool manages this run, but the run has no request time`,
           AGAIN,
         )
       : undefined;
@@ -43,7 +46,7 @@ export function checkRequestedAt({ metadata, spec }: Asked, now: Date): Refusal 
   return checkRequestTime({ requestedAt, seconds: startDeadlineSeconds }, { now, again: AGAIN });
 }
 
-/** What to do with a request that came too late. */
+/** The suggested fix for a request that is too old. */
 const AGAIN = 'create a run';
 
 function checkDeadline({ metadata, spec }: Asked, now: Date): Refusal | undefined {
@@ -52,6 +55,6 @@ function checkDeadline({ metadata, spec }: Asked, now: Date): Refusal | undefine
   if (Number.isNaN(deadline) || now.getTime() <= deadline) return undefined;
   return {
     reason: 'StartDeadlineExceeded',
-    message: `not started: it was created at ${metadata.creationTimestamp} and had to start within ${seconds}s (spec.startDeadlineSeconds); create a new run`,
+    message: `not started: the run was created at ${metadata.creationTimestamp} and did not start within ${seconds}s (spec.startDeadlineSeconds); create a new run`,
   };
 }

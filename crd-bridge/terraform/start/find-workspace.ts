@@ -2,7 +2,7 @@ import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
-/** A workspace from the cache, or from the API server where the cache lacks it: it may be behind. */
+/** Gets a workspace from the cache. On a miss, reads it from the API server, because the cache may be stale. */
 export async function findWorkspace(
   { caches, kube }: Pick<IacDeps, 'caches' | 'kube'>,
   namespace: string,
@@ -15,7 +15,7 @@ export async function findWorkspace(
   return live;
 }
 
-/** A workspace as it is stored now. */
+/** Reads a workspace from the API server. */
 export const liveWorkspace = (
   { kube }: Pick<IacDeps, 'kube'>,
   namespace: string,
@@ -23,7 +23,9 @@ export const liveWorkspace = (
 ): Promise<Workspace | undefined> =>
   kube.get<Workspace>({ apiVersion: TERRAFORM_API, kind: 'Workspace', namespace, name });
 
-/** A run as it is stored now; undefined where it is gone, or another one has its name. */
+/**
+ * Reads a run from the API server. Returns undefined if it was deleted or replaced by another run with the same name.
+ */
 export async function liveRun(
   { kube }: Pick<IacDeps, 'kube'>,
   { metadata: { namespace = '', name, uid } }: Pick<CachedRun, 'metadata'>,

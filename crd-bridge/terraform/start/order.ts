@@ -1,4 +1,4 @@
-/** Runs of a workspace get their turns in the order of their creation, however their workflows race (T3.2). */
+/** Runs of a workspace get their turns in creation order, regardless of how their workflows race (T3.2). */
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { runWorkflowId, type QueuedRun } from '../../../workflows/terraform/contract.js';
@@ -6,8 +6,8 @@ import { isWaiting, typeOf } from '../status/terms.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
 /**
- * When a run was created, in milliseconds. Kubernetes keeps whole seconds, so the time of admission orders runs within their
- * second, such as those of one file. It never moves a run out of that second, whoever wrote it.
+ * Returns a run's creation time in milliseconds. Kubernetes stores whole seconds, so the admission time orders runs
+ * within a second, such as those from one file. Even a forged admission time cannot move a run out of that second.
  */
 function createdMs({ metadata: { creationTimestamp = '', annotations = {} } }: CachedRun): number {
   const second = Date.parse(creationTimestamp);
@@ -19,7 +19,10 @@ function createdMs({ metadata: { creationTimestamp = '', annotations = {} } }: C
 const byCreation = (one: CachedRun, other: CachedRun): number =>
   createdMs(one) - createdMs(other) || (one.metadata.uid ?? '').localeCompare(other.metadata.uid ?? '');
 
-/** The runs that wait for the slot ahead of this one, the oldest first. Plans and reconcile runs wait for nobody. */
+/**
+ * Returns the runs that wait for the slot ahead of this one, oldest first. Plan-only and reconcile runs do not queue
+ * behind others.
+ */
 export function runsAhead({ runIndex }: Pick<IacDeps, 'runIndex'>, run: CachedRun): CachedRun[] {
   const needsSlot = ({ spec }: CachedRun): boolean => typeOf(spec) === 'plan_and_apply';
   if (!needsSlot(run) || run.spec.reconcile === true) return [];
@@ -33,7 +36,7 @@ export function runsAhead({ runIndex }: Pick<IacDeps, 'runIndex'>, run: CachedRu
     .toSorted(byCreation);
 }
 
-/** A run as the queue of its workspace has it. */
+/** Converts a run to an entry in its workspace's queue. */
 export function queuedRun({ cluster }: Pick<IacDeps, 'cluster'>, run: CachedRun): QueuedRun {
   const { uid = '', namespace = '', name } = run.metadata;
   return {

@@ -1,4 +1,4 @@
-/** Everything between a new run and the start of its workflow. */
+/** The steps between the creation of a run and the start of its workflow. */
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
@@ -20,12 +20,12 @@ import { runsAhead } from './order.js';
 import { requesterOf } from './requester.js';
 import { runStamps } from './run-stamps.js';
 
-/** Time between two looks at what a start waits for. */
+/** The requeue delay while a start is blocked. */
 const LOOK_MS = 5_000;
 const ADMISSION_LOOK_MS = 1_000;
 const ORDER_LOOK_MS = 250;
 
-/** Does everything that comes before the start. May be repeated. */
+/** Runs all checks and preparation for the start. Idempotent. */
 export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
   if (deps.server === undefined) return wait(deps, run, NO_SERVER, LOOK_MS);
   const admission = await awaitAdmission(deps, run);
@@ -39,7 +39,7 @@ export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<Start
   if (workspace.metadata.deletionTimestamp !== undefined && run.spec.isDestroy !== true) {
     return refuse(deps, run, {
       reason: 'WorkspaceDeleted',
-      message: `not started: workspace "${namespace}/${name}" is being deleted; only a run with isDestroy may begin there`,
+      message: `not started: workspace "${namespace}/${name}" is being deleted; only runs with isDestroy are allowed`,
     });
   }
   if (runsAhead(deps, run).some((other) => isAboutToStart(deps, other)))
@@ -48,16 +48,15 @@ export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<Start
   return { kind: 'start', prepared: prepared(deps, run, workspace) };
 }
 
-/** Whether a run has no workflow yet, and no reason of its own to stay without one. */
+/** Whether a run has no workflow yet and nothing of its own prevents it from starting. */
 const isAboutToStart = ({ kube }: IacDeps, run: CachedRun): boolean =>
   run.status?.temporal === undefined &&
   findCondition(run.status?.conditions, 'Progressing')?.reason !== 'NotSealed' &&
   checkStart(run, new Date(kube.now())) === undefined;
 
-/** There is no such workspace. */
 export const noWorkspace = (namespace: string, name: string): Refusal => ({
   reason: 'WorkspaceNotFound',
-  message: `spec.workspaceRef.name: there is no workspace "${namespace}/${name}"`,
+  message: `spec.workspaceRef.name: workspace "${namespace}/${name}" not found`,
 });
 
 async function wait(deps: IacDeps, run: CachedRun, why: Refusal, ms: number): Promise<StartDecision> {
@@ -70,7 +69,10 @@ async function refuse(deps: IacDeps, run: CachedRun, refusal: Refusal): Promise<
   return { kind: 'refused' };
 }
 
-/** Where webhooks review runs, what they have not let in does not start, and nothing starts before they are ready. */
+/**
+ * If admission webhooks are enabled, no run starts until they are ready, and a run that they did not admit never
+ * starts.
+ */
 async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecision | undefined> {
   const isAsked = deps.settings.isVerified && deps.isAdmitted(run.metadata.namespace ?? '');
   if (!isAsked) return undefined;
@@ -78,7 +80,7 @@ async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecis
   if (missing !== undefined) {
     const why = {
       reason: 'AdmissionNotReady',
-      message: `nothing starts before admission is there: ${missing}`,
+      message: `runs cannot start until the admission webhook is ready: ${missing}`,
     };
     return wait(deps, run, why, ADMISSION_LOOK_MS);
   }
@@ -89,7 +91,7 @@ async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecis
     case 'unknownKey': {
       const why = {
         reason: 'NotSealed',
-        message: `its stamp of admission was made under key "${found.keyId}", which the ring of seals lacks; check Secret drover-seal`,
+        message: `its admission stamp was signed with key "${found.keyId}", which is not in the seal keyring; check Secret drover-seal`,
       };
       return wait(deps, run, why, ADMISSION_LOOK_MS);
     }
@@ -99,7 +101,7 @@ async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecis
   }
 }
 
-/** Puts the finalizer on. @returns false where the run is gone or going */
+/** @returns false if the run is deleted or terminating */
 async function hold({ caches, writer }: IacDeps, run: CachedRun): Promise<boolean> {
   const written = await writer.metadata(caches.runs, refOf(run), ({ metadata }) => {
     const finalizers = metadata.finalizers ?? [];
@@ -139,8 +141,8 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     async adopt({ firstRunId }) {
       const found = await workflows.describe(workflowId, firstRunId);
       const given = (await workflows.input(workflowId, firstRunId)) as Partial<TfRunInput> | undefined;
-      // Whoever has started it: with this input it does what the bridge wants. How often it tells, and how long it waits
-      // before it has a plan killed, may have been another bridge's settings.
+      // With this input the workflow does what the bridge wants, regardless of who started it. The mirror settings and
+      // the kill delay may differ, because another bridge may have used other settings.
       const isOwn =
         found?.type === TF_WORKFLOWS.run &&
         found.taskQueue === taskQueue &&
@@ -154,7 +156,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
         {
           phase: 'failed',
           reason: 'WorkflowIdTaken',
-          message: `workflow "${workflowId}" is there already, and no bridge has started it; look who may start workflows in this namespace of Temporal, then create a new run`,
+          message: `workflow "${workflowId}" already exists and was not started by a bridge; check who can start workflows in this Temporal namespace, then create a new run`,
         },
         { unstarted: true },
       );
@@ -177,13 +179,13 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
               },
             },
       );
-      // It was cancelled meanwhile, or is gone: what was started has nothing to do.
+      // If the run was canceled or deleted in the meantime, the new workflow has nothing to do.
       const isWanted = written.kind !== 'gone' && !isEnd(written.object.status?.phase);
-      if (!isWanted) await runs.signalCancel(workflowId, { reason: 'its run is over' });
+      if (!isWanted) await runs.signalCancel(workflowId, { reason: 'the run has already ended' });
     },
   };
 }
 
-/** Whether nothing but the wait before a kill is set; a bridge of an earlier build set none. */
+/** Whether `times` sets nothing but the kill delay. Older bridge builds set no times at all. */
 const isOnlyKill = (times: TfRunInput['times']): boolean =>
   Object.keys(times ?? {}).every((name) => name === 'kill');

@@ -7,7 +7,10 @@ interface Annotated {
   metadata: { namespace?: string; annotations?: Record<string, string> };
 }
 
-/** Who asked for an object; undefined where no admission has looked, as then it may be anybody's claim. */
+/**
+ * Returns the user who requested an object. Returns undefined without admission, because any user could have set the
+ * annotations.
+ */
 export function requesterOf(
   deps: Pick<IacDeps, 'isAdmitted' | 'settings'>,
   { metadata }: Annotated,

@@ -1,4 +1,7 @@
-/** Shows with a plan that waits what an approval of it has to acknowledge (T6.5): a hint; the answer is judged anew. */
+/**
+ * Shows in a pending run's status what an approval must acknowledge (T6.5). This is only a hint; the approval is
+ * validated separately.
+ */
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { refOf } from '../../core/object-ref.js';
@@ -11,16 +14,16 @@ const MAX_WHY = 1000;
 
 type Deps = Pick<IacDeps, 'caches' | 'kube' | 'log' | 'runIndex' | 'server' | 'writer'>;
 
-/** Looks when a plan begins to wait, and when its workspace changes meanwhile. */
+/** Refreshes the hint when a plan starts waiting for approval, and when its workspace changes during the wait. */
 export function acknowledging(deps: Deps): Wake {
   const { caches, log, runIndex } = deps;
   const look = (run: CachedRun): void => {
     if (run.status?.phase !== 'apply_pending') return;
     show(deps, run).catch((error: unknown) => {
-      log.debug({ run: keyOf(run), err: error }, 'could not see what an approval has to acknowledge');
+      log.debug({ run: keyOf(run), err: error }, 'could not determine what an approval must acknowledge');
     });
   };
-  /** What of a workspace decides about it. */
+  /** The workspace fields that affect the required acknowledgments. */
   const decides = ({ metadata, status }: Workspace): string =>
     JSON.stringify([metadata.uid, metadata.generation, status?.inDoubt?.map(({ address }) => address)]);
   return {

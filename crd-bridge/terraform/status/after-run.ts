@@ -1,4 +1,7 @@
-/** What follows the end of a run, beside its own status: the server, drift and doubt of its workspace. May be repeated. */
+/**
+ * Follow-up after a run finishes: notifies the server and updates the workspace's drift and in-doubt status.
+ * Idempotent.
+ */
 import { canonicalJson } from '../../../api/core/json.js';
 import { sha256 } from '../../../api/core/sha256.js';
 import type { StoredPlan } from '../../../api/terraform/run-pin.js';
@@ -11,13 +14,12 @@ import type { CachedRun, IacDeps } from '../types.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
 import { typeOf } from './terms.js';
 
-/** Most addresses of what differs. */
+/** The maximum number of drifted addresses in status. */
 const MAX_DRIFTED = 50;
 const MAX_MESSAGE = 4096;
-/** Most of what is in doubt. */
+/** The maximum number of in-doubt resources in status. */
 const MAX_DOUBTS = 200;
 
-/** Does what follows the end of a run. */
 export async function afterRun(deps: IacDeps, run: CachedRun): Promise<void> {
   const { uid = '', namespace = '' } = run.metadata;
   if (!isEnd(run.status?.phase) || deps.server === undefined) return;
@@ -27,13 +29,13 @@ export async function afterRun(deps: IacDeps, run: CachedRun): Promise<void> {
   await deps.server.finish(uid);
 }
 
-/** The same of a run whose object is gone: what the server has of it goes in time (T5.1). */
+/** Finalizes a run whose object was deleted, so that the server eventually removes its data (T5.1). */
 export async function afterGone(
   { server }: Pick<IacDeps, 'server'>,
   { namespace, name, uid }: ObjectRef,
 ): Promise<void> {
   const pin = await server?.pinOf(uid);
-  // Whoever speaks of a run by another name than its own speaks of one that may go on.
+  // If the name does not match the pin, the uid may belong to a run that is still active.
   if (pin !== undefined && pin.namespace === namespace && pin.runName === name) await server?.finish(uid);
 }
 
@@ -49,15 +51,14 @@ async function tellStatus(
   );
 }
 
-/** A run that has ended. */
 type Ended = Pick<CachedRun, 'metadata' | 'spec' | 'status'>;
-/** When, and what a check for drift has planned. */
+/** The current time and, for a drift check, its plan. */
 interface EndFacts {
   at: string;
   plan?: StoredPlan;
 }
 
-/** The status of a workspace after the end of one of its runs; undefined where nothing changes. Pure. */
+/** Returns a workspace's status after one of its runs has finished, or undefined if nothing changes. Pure. */
 export function afterEnd(
   status: WorkspaceStatus | undefined,
   run: Ended,
@@ -73,19 +74,19 @@ export function afterEnd(
   const keepsDoubt = doubted !== undefined && run.spec.reconcile !== true;
   const next: WorkspaceStatus = { ...rest, ...(keepsDoubt && { inDoubt: doubted }) };
   if (drift === undefined) return next;
-  // What was found before this run began is no more.
+  // This run has eliminated any drift that was detected before it started.
   const { checkStatus, lastCheckAt } = drift;
   const cleared = { checkStatus, hasDrift: false, ...(lastCheckAt !== undefined && { lastCheckAt }) };
   return drifted({ ...next, drift: cleared }, 'False', {
     reason: 'NoDrift',
-    message: 'a run without targets has ended since',
+    message: 'a run without targets has completed since the last check',
     at: facts.at,
   });
 }
 
 type Doubt = NonNullable<WorkspaceStatus['inDoubt']>[number];
 
-/** What is in doubt stays so, whatever the run that was to find out has left in doubt besides. */
+/** Resources stay in doubt even if the reconcile run adds more of its own. */
 function allDoubts(known: readonly Doubt[], more: readonly Doubt[]): Doubt[] {
   const all = new Map([...more, ...known].map((doubt) => [`${doubt.action} ${doubt.address}`, doubt]));
   return [...all.values()].slice(0, MAX_DOUBTS);
@@ -97,11 +98,11 @@ function withDrift(
   { at, plan }: EndFacts,
 ): WorkspaceStatus | undefined {
   const lastCheckAt = ended?.completionTime ?? at;
-  // A check that ends after a later one says nothing new.
+  // Ignore the result if a more recent check has already been recorded.
   if ((status?.drift?.lastCheckAt ?? '') > lastCheckAt) return undefined;
   const found = ended?.phase === 'success' ? plan?.plan : undefined;
   if (found === undefined) {
-    const message = (ended?.message ?? 'the check has not ended well').slice(0, MAX_MESSAGE);
+    const message = (ended?.message ?? 'the drift check did not succeed').slice(0, MAX_MESSAGE);
     const { hasDrift = false } = status?.drift ?? {};
     const drift = {
       ...status?.drift,
@@ -113,7 +114,7 @@ function withDrift(
     return drifted({ ...status, drift }, 'Unknown', { reason: 'CheckFailed', message, at });
   }
   const { driftedCount, drifted: addresses, hasChanges, outputs } = found;
-  // As the workflow tells one drift from another.
+  // The same digest that the workflow uses to distinguish one drift from another.
   const digest = sha256(
     canonicalJson({ drifted: addresses.toSorted(), driftedCount, outputs: outputs.toSorted() }),
   );
@@ -131,7 +132,7 @@ function withDrift(
       })
     : drifted({ ...status, drift }, 'False', {
         reason: 'NoDrift',
-        message: 'what exists is what the state says',
+        message: 'the real resources match the state',
         at,
       });
 }
