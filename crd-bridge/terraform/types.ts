@@ -1,4 +1,4 @@
-/** What the kinds of Terraform runs are built from. */
+/** Types shared by the controllers for the Terraform kinds. */
 import type { NotificationTarget } from '../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../api/terraform/schema/run-task.js';
 import type { RunTrigger } from '../../api/terraform/schema/run-trigger.js';
@@ -9,36 +9,36 @@ import type { MirrorOptions } from '../../workflows/core/contract.js';
 import type { Services } from '../core/services.js';
 import type { IacServer } from './server.js';
 
-/** A run as the cache keeps it: of one that has ended only a stub. */
+/** A run in the cache. Finished runs are only stubs. */
 export type CachedRun = TerraformRun & { stub?: object };
 
-/** Runs by their workspace. */
+/** An index of runs by workspace. */
 export interface RunIndex {
   of(namespace: string | undefined, workspace: string): CachedRun[];
   /** `namespace/name` of all workspaces that have runs. */
   workspaces(): string[];
 }
 
-/** What the bridge was told about Terraform runs. */
+/** The bridge's settings for Terraform runs. */
 export interface IacSettings {
-  /** Namespace whose global tasks and targets are for all workspaces. */
+  /** The namespace whose global tasks and targets apply to all workspaces. */
   globalNamespace?: string;
-  /** Account of workspaces that name none. */
+  /** The ServiceAccount for workspaces that do not specify one. */
   defaultServiceAccount?: string;
-  /** Workspaces without an account act as the worker itself. */
+  /** Whether workspaces without a ServiceAccount use the worker's own identity. */
   controllerIdentity: boolean;
   authorization: 'Enforce' | 'Warn' | 'Off';
-  /** Whether there are webhooks. */
+  /** Whether the admission webhooks are enabled. */
   isVerified: boolean;
   allowUnverified: boolean;
-  /** From the interrupt of an engine to its kill (T15.2, T15.3). */
+  /** The delay between interrupting an engine and killing it (T15.2, T15.3). */
   killAfterMs: number;
-  /** Until a run says that its host is silent (T7.5). */
+  /** How long a host may be unresponsive before its run reports `HostSilent` (T7.5). */
   hostSilenceMs: number;
   mirror: MirrorOptions;
 }
 
-/** Copies of all objects of the kinds. */
+/** Informer caches for the Terraform kinds. */
 export interface IacCaches {
   workspaces: Informer<Workspace>;
   runs: Informer<CachedRun>;
@@ -47,7 +47,7 @@ export interface IacCaches {
   targets: Informer<NotificationTarget>;
 }
 
-/** What the kinds of Terraform runs are built from. */
+/** The dependencies of the controllers for the Terraform kinds. */
 export interface IacDeps extends Pick<
   Services,
   | 'kube'
@@ -64,17 +64,16 @@ export interface IacDeps extends Pick<
   | 'admissionMissing'
 > {
   caches: IacCaches;
-  /** Runs by their workspace. */
   runIndex: RunIndex;
   settings: IacSettings;
-  /** Absent: the installation has none, and every run waits. */
+  /** Undefined if the installation has no server, in which case every run waits. */
   server: IacServer | undefined;
   now: () => Date;
 }
 
-/** What keeps everything waiting where there is no server. */
+/** The reason that runs wait if no server is configured. */
 export const NO_SERVER = {
   reason: 'NoServer',
   message:
-    'this installation has no drover-server, which keeps states and plans: set --iac-server-url and --iac-server-token of the bridge (DROVER_IAC_SERVER_URL, DROVER_IAC_SERVER_TOKEN)',
+    'this installation has no drover-server to store states and plans; set the bridge\'s --iac-server-url and --iac-server-token (DROVER_IAC_SERVER_URL, DROVER_IAC_SERVER_TOKEN)',
 } as const;

@@ -1,4 +1,4 @@
-/** Updates of a run, laid into its status (T4.1, T4.2). Pure. */
+/** Merges workflow updates into a run's status (T4.1, T4.2). Pure. */
 import type { Condition } from '../../../api/core/schema.js';
 import type { RunPhase, RunStage, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import { MAX_OUTPUT_BYTES, RUN_PHASES, RUN_STAGES } from '../../../api/terraform/schema/run.js';
@@ -6,7 +6,7 @@ import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.
 import { setCondition } from '../../core/conditions.js';
 import { isEnd, isGoodEnd } from '../../../api/terraform/run-ends.js';
 
-/** What a run's status shows at most. */
+/** The maximum length of each list in a run's status. */
 const MAX = {
   resources: 200,
   tasks: 50,
@@ -18,13 +18,13 @@ const MAX = {
 const MAX_MESSAGE = 4096;
 const MAX_TEXT = 1000;
 
-/** A moment and the generation that a status speaks of. */
+/** The time and the generation that a status update refers to. */
 export interface At {
   now: string;
   generation?: number;
 }
 
-/** The status with an update laid into it: each section replaces what was there. */
+/** Returns the status with the update applied. Each section of the update replaces the previous one. */
 export function mergeRun(
   status: TerraformRunStatus | undefined,
   update: TfRunUpdate,
@@ -101,7 +101,7 @@ function listsOf(update: TfRunUpdate): Partial<TerraformRunStatus> {
   };
 }
 
-/** Outputs in their order, as many as fit. */
+/** Keeps as many outputs as fit the size limit, in order. */
 function fitting(outputs: Record<string, string>): Record<string, string> {
   let left = MAX_OUTPUT_BYTES;
   return Object.fromEntries(
@@ -112,9 +112,9 @@ function fitting(outputs: Record<string, string>): Record<string, string> {
   );
 }
 
-/** Reasons of a plan that nobody let go on. */
+/** The reasons for a plan that was not approved. */
 const NOT_APPROVED = new Set(['Rejected', 'ApprovalTimeout']);
-/** Stages that a plan goes through only with its permit. */
+/** The stages that a run can reach only with an apply permit. */
 const PERMITTED_STAGES: ReadonlySet<RunStage> = new Set([
   'pre_apply_run_tasks',
   'restoring_plan',
@@ -146,13 +146,13 @@ function conditionsOf(status: TerraformRunStatus, update: TfRunUpdate, { now, ge
   }
   if (update.stateSaved !== undefined) {
     if (update.stateSaved)
-      set('StateSaved', 'True', 'Saved', 'the state of the apply is the newest of the workspace');
+      set('StateSaved', 'True', 'Saved', 'the state from the apply is now the workspace\'s latest state');
     else
       set(
         'StateSaved',
         'False',
         'Saving',
-        'the state of the apply is being made the newest of the workspace',
+        'saving the state from the apply as the workspace\'s latest state',
       );
   }
   return conditions;
@@ -170,21 +170,21 @@ function approval(of: {
   const digest = planDigest.slice(0, 12);
   if (phase === 'apply_pending') {
     const until = approveBy === undefined ? '' : `, until ${approveBy}`;
-    set('Approved', 'False', 'ApprovalPending', `plan ${digest} waits for an approval${until}`);
+    set('Approved', 'False', 'ApprovalPending', `plan ${digest} is waiting for approval${until}`);
   } else if (NOT_APPROVED.has(reason)) {
     set('Approved', 'False', reason, `plan ${digest} was not approved`);
   } else if (PERMITTED_STAGES.has(stage) && !isEnd(phase)) {
     const users = (status.answers ?? []).filter(({ answer }) => answer === 'approve').map(({ user }) => user);
-    const by = users.length === 0 ? 'the workspace applies by itself' : `approved by ${users.join(', ')}`;
+    const by = users.length === 0 ? 'the workspace has autoApply enabled' : `approved by ${users.join(', ')}`;
     set('Approved', 'True', users.length === 0 ? 'AutoApply' : 'Approved', `plan ${digest}: ${by}`);
   }
 }
 
-/** A word of a phase or stage as conditions write reasons: `apply_pending` is `ApplyPending`. */
+/** Converts a phase or stage to a condition reason: `apply_pending` becomes `ApplyPending`. */
 const wordOf = (text: string): string =>
   text.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
 
-/** A status that is sure to be stored: without what is long. */
+/** Drops the long fields, so that the status is small enough to store. */
 export function smallerRun(status: TerraformRunStatus): TerraformRunStatus {
   const { resources = [], resourcesLeftOut = 0, outputs: _, taskResults, triggers, ...rest } = status;
   const bare = <T extends { message?: string; errorMessage?: string; url?: string }>(row: T): T => ({

@@ -1,4 +1,6 @@
-/** Removes ended runs beyond `historyLimit` of their workspace, oldest first; those of a workspace that is gone stay. */
+/**
+ * Deletes finished runs beyond their workspace's `historyLimit`, oldest first. Runs of a deleted workspace are kept.
+ */
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import { deleteJudged } from '../../core/delete-judged.js';
 import { keyOf } from '../../core/object-ref.js';
@@ -9,18 +11,18 @@ import { originOf } from '../activities/create-run.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
 
 const HISTORY_LIMIT = 50;
-/** At most ten are removed per second. */
+/** Limits deletions to ten per second. */
 const PACE_MS = 100;
 
-/** Runs of one workspace that are to go. Pure. */
+/** Selects the runs of one workspace to delete. Pure. */
 export function beyond(runs: readonly CachedRun[], limit: number): CachedRun[] {
   const ended = runs.filter(
     ({ status, metadata }) =>
       isEnd(status?.phase) &&
       metadata.deletionTimestamp === undefined &&
-      // What it has left is not known: a person looks at it first.
+      // Its effects are unknown, so a user must review it first.
       status.phase !== 'apply_unknown' &&
-      // It goes with the execution that it was made for, whose undo asks for it (T14.3).
+      // It is deleted with the execution that created it, whose undo needs it (T14.3).
       originOf({ metadata })?.kind !== 'action',
   );
   const timeOf = ({ status, metadata }: CachedRun): string =>
@@ -28,7 +30,7 @@ export function beyond(runs: readonly CachedRun[], limit: number): CachedRun[] {
   return ended.toSorted((one, other) => timeOf(other).localeCompare(timeOf(one))).slice(limit);
 }
 
-/** Looks for them from time to time. */
+/** Creates the periodic sweep that enforces `historyLimit`. */
 export function createRunRetention(
   deps: Pick<IacDeps, 'caches' | 'kube' | 'log' | 'runIndex'>,
   { intervalMs, mayAct }: { intervalMs: number; mayAct: () => boolean },
@@ -49,7 +51,7 @@ export function createRunRetention(
           run.metadata,
         );
         if (isGone)
-          log.info({ run: keyOf(run), workspace: key }, 'removed a run that has ended, by historyLimit');
+          log.info({ run: keyOf(run), workspace: key }, 'deleted a finished run beyond historyLimit');
         await pause(PACE_MS, signal);
       }
     }
@@ -59,7 +61,7 @@ export function createRunRetention(
     async run(signal) {
       while (!signal.aborted) {
         await sweep(signal).catch((error: unknown) => {
-          log.warn({ err: error }, 'could not remove runs that have ended; trying again');
+          log.warn({ err: error }, 'could not delete finished runs; retrying');
         });
         await pause(spread(intervalMs), signal);
       }

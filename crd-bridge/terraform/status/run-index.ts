@@ -1,7 +1,7 @@
 import type { Informer } from '../../../kube/informer.js';
 import type { CachedRun, RunIndex } from '../types.js';
 
-/** Keeps up with the cache. */
+/** Creates an index of runs by workspace that stays in sync with the cache. */
 export function createRunIndex(cache: Pick<Informer<CachedRun>, 'onChange'>): RunIndex {
   const byWorkspace = new Map<string, Map<string, CachedRun>>();
   const keyOf = ({ metadata, spec }: CachedRun): string =>

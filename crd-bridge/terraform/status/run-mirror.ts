@@ -1,4 +1,7 @@
-/** How runs get into status: merged by their section, each update once, the end for good. */
+/**
+ * Mirrors workflow updates into a run's status. Updates are merged by section and applied once, and the final status is
+ * permanent.
+ */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { isObject } from '../../../api/core/json.js';
@@ -11,7 +14,7 @@ import { mergeRun, smallerRun } from './merge-run.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
 import type { RunVouching } from './vouching.js';
 
-/** An update, and which run of the workflow has sent it. */
+/** An update and the Temporal run that sent it. */
 interface Said extends MirrorEnvelope<TfRunUpdate> {
   runId: string;
 }
@@ -19,8 +22,8 @@ interface Said extends MirrorEnvelope<TfRunUpdate> {
 const KIND = 'TerraformRun';
 
 /**
- * @param options.ended what follows the end of a run; may be asked again
- * @param options.gone the same of one whose object is gone
+ * @param options.ended called after a run finishes; must be idempotent
+ * @param options.gone called instead if the run's object has been deleted
  */
 export function createRunMirror(
   deps: Pick<IacDeps, 'caches' | 'events' | 'mutex' | 'now' | 'writer'>,
@@ -32,7 +35,9 @@ export function createRunMirror(
 ): Omit<MirrorRow, 'heard'> {
   const { caches, events, mutex, writer } = deps;
 
-  /** A run that was reset counts anew, and is believed: its chain is the recorded one. */
+  /**
+   * A workflow that was reset restarts its sequence. Its updates are accepted because it belongs to the recorded chain.
+   */
   const isOutdated = ({ status }: CachedRun, { sequence, runId, update }: Said): boolean =>
     (isEnd(status?.phase) && !isAfterEnd(update)) ||
     (status?.mirrored?.runId === runId && status.mirrored.sequence >= sequence);
@@ -58,7 +63,7 @@ export function createRunMirror(
     const written = await writer.status(caches.runs, first.object, (run) => project(run, updates), {
       smaller: (status) => smallerRun(status),
       confirm,
-      // Of a run that has ended the cache keeps a part only.
+      // The cache keeps only a stub of a finished run.
       live: updates.some(({ update }) => isAfterEnd(update)),
     });
     if (written.kind === 'gone') return undefined;
@@ -87,27 +92,27 @@ export function createRunMirror(
     mirror: (said) => {
       const read = contentOf(said);
       if (isEnd(read.update.progress?.phase))
-        throw ApplicationFailure.nonRetryable(`an end of ${said.object.name} that is none`, 'NotSealed');
+        throw ApplicationFailure.nonRetryable(`a non-final update of ${said.object.name} has a final phase`, 'NotSealed');
       return batch(keyOf(said), read);
     },
     async finish(said) {
       const read = contentOf(said);
       if (!isEnd(read.update.progress?.phase))
-        throw ApplicationFailure.nonRetryable(`no end of ${said.object.name}`, 'NotSealed');
+        throw ApplicationFailure.nonRetryable(`the final update of ${said.object.name} has no final phase`, 'NotSealed');
       const run = await mutex.run(keyOf(said), () => write([read], true));
       await (run === undefined ? options.gone(said.object) : options.ended(run));
     },
   };
 }
 
-/** What a run says once more after its end: who was told of that. */
+/** Whether this is the update that a run may still send after it finishes: its notification deliveries. */
 const isAfterEnd = ({ notifications, ...rest }: TfRunUpdate): boolean =>
   notifications !== undefined && Object.keys(rest).length === 0;
 
-/** @throws ApplicationFailure for what no run says */
+/** @throws ApplicationFailure if the update is malformed */
 function contentOf(said: MirrorEnvelope): Said {
   if (!isObject(said.update))
-    throw ApplicationFailure.nonRetryable(`an update of ${said.object.name} that is none`, 'NotSealed');
+    throw ApplicationFailure.nonRetryable(`malformed update of ${said.object.name}`, 'NotSealed');
   const { runId = '' } = activityInfo().workflowExecution ?? {};
   return { ...said, update: said.update, runId };
 }

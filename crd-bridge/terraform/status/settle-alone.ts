@@ -1,4 +1,4 @@
-/** Settles a run that has lost both its workflow and its workspace, so that no workflow is left to do it (T16.3). */
+/** Settles a run that has lost both its workflow and its workspace, since no workflow is left to do so (T16.3). */
 import type { OperationRecord } from '../../../api/terraform/operation.js';
 import { operationId } from '../../../api/terraform/operation-terms.js';
 import { judgeApplyRecord } from '../../../api/terraform/verdict.js';
@@ -9,13 +9,13 @@ import type { IacServer } from '../server.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { endRun, holdRun, type RunEnd } from './write-run.js';
 
-const WHY = 'the workflow of the run has ended, and its workspace is gone';
+const WHY = 'the run\'s workflow has closed and its workspace no longer exists';
 
 /**
- * Stops plans, waits for an apply that has begun, gives the slot back, and ends the run. The end is written last, so after a
- * crash the next look repeats all of it.
+ * Stops the run's plans, waits for an apply in progress, releases the slot and ends the run. The final status is
+ * written last, so after a crash the next reconcile repeats every step.
  *
- * @returns false while an apply goes on
+ * @returns false while an apply is in progress
  */
 export async function settleAlone(deps: IacDeps, run: CachedRun, closed: ClosedRun): Promise<boolean> {
   const { server } = deps;
@@ -30,7 +30,7 @@ export async function settleAlone(deps: IacDeps, run: CachedRun, closed: ClosedR
   if (apply?.state === 'started') {
     await holdRun(deps, run, {
       reason: 'WorkspaceGone',
-      message: `${WHY}; its apply goes on and is waited for; if its host is gone for good: drover tf release ${closed.name} --reason ...`,
+      message: `${WHY}; waiting for its apply to finish; if its host is permanently gone, run: drover tf release ${closed.name} --reason ...`,
     });
     return false;
   }
@@ -58,7 +58,7 @@ function endOf(
 ): RunEnd {
   const verdict = apply && judgeApplyRecord(apply);
   if (verdict === undefined) return { phase: 'failed', reason, message: `${WHY}; nothing was applied` };
-  const message = `${WHY}; its apply has ended ${verdict.phase}; for its state, create the workspace again and run "drover tf adopt ${workspace}"`;
+  const message = `${WHY}; its apply ended as ${verdict.phase}; to recover its state, recreate the workspace and run "drover tf adopt ${workspace}"`;
   if (verdict.phase !== 'apply_unknown') return { phase: 'failed', reason, message };
   const result = apply?.state === 'ended' ? apply.result : apply?.state === 'lost' ? apply.found : undefined;
   const inDoubt = (result?.inDoubt ?? []).map(({ why: _, ...doubt }) => doubt);

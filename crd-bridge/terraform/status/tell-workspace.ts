@@ -2,10 +2,13 @@ import { TF_SIGNALS } from '../../../workflows/terraform/contract.js';
 import { liveWorkspace } from '../start/find-workspace.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
-/** Whether somebody was there to be told: `away`, there will be; `gone`, the workspace is no more. */
+/**
+ * `told`: the signal was delivered. `away`: the workspace has no running workflow yet. `gone`: the workspace was
+ * deleted.
+ */
 export type Told = 'told' | 'away' | 'gone';
 
-/** Signals the workflow that looks after the workspace of a run now. */
+/** Signals the current workflow of a run's workspace. */
 export async function tellWorkspace(
   deps: Pick<IacDeps, 'caches' | 'kube' | 'workflows'>,
   run: Pick<CachedRun, 'metadata' | 'spec'>,

@@ -2,8 +2,8 @@ import type { CachedRun } from '../types.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
 
 /**
- * Reduces what the cache keeps of a run. Of one that has ended it keeps a stub, so that memory hardly grows with those: read
- * the live object where more of it matters.
+ * Trims a run for the cache. A finished run is reduced to a stub, so that run history uses little memory. Read the live
+ * object if you need its other fields.
  */
 export function trimRun(run: CachedRun): CachedRun {
   const { managedFields: _, ...metadata } = run.metadata;

@@ -1,4 +1,4 @@
-/** Whether the workflow that asks is the one that the bridge has started for a run (T2.6). */
+/** Verifies that the calling workflow is the one that the bridge started for a run (T2.6). */
 import { ApplicationFailure } from '@temporalio/common';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
@@ -7,18 +7,16 @@ import type { CachedRun, IacDeps } from '../types.js';
 import { isEnd } from '../../../api/terraform/run-ends.js';
 import { createFirstRuns } from '../../../runtime/first-runs.js';
 
-/** Vouches for workflows of runs. */
 export interface RunVouching {
   /**
-   * @returns the run, as it is stored now; undefined where it is gone
-   * @throws ApplicationFailure `NotSealed` for a stranger; one that is tried again while the run is not recorded yet
+   * @returns the current run, or undefined if it was deleted
+   * @throws ApplicationFailure `NotSealed` for any other caller, or a retryable one while the run's start is not
+   *   recorded yet
    */
   vouch(object: ObjectRef): Promise<CachedRun | undefined>;
 }
 
-/**
- * @param options.caller the workflow that asks, as Temporal states it; undefined where none does
- */
+/** @param deps.caller returns the calling workflow as reported by Temporal, or undefined if there is none */
 export function createRunVouching(
   deps: Pick<IacDeps, 'caches' | 'cluster' | 'kube' | 'workflows'> & {
     caller: () => { workflowId: string; runId: string } | undefined;
@@ -43,19 +41,19 @@ export function createRunVouching(
       };
       const asking = deps.caller();
       if (asking?.workflowId !== runWorkflowId(cluster, object))
-        return refuse(`"${asking?.workflowId ?? ''}" is another workflow`);
+        return refuse(`the caller "${asking?.workflowId ?? ''}" is not this run's workflow`);
       const run = await find(object);
       if (run === undefined) return undefined;
       const recorded = run.status?.temporal;
       if (recorded === undefined) {
-        if (isEnd(run.status?.phase)) return refuse('it has ended without a workflow');
+        if (isEnd(run.status?.phase)) return refuse('it ended without starting a workflow');
         throw ApplicationFailure.retryable(
           `the start of run ${object.namespace}/${object.name} is not recorded yet`,
           'NotRecorded',
         );
       }
       if ((await firstRunOf(asking)) !== recorded.runId)
-        return refuse(`${asking.runId} does not descend from the run that the bridge has started`);
+        return refuse(`${asking.runId} does not descend from the workflow run that the bridge started`);
       return run;
     },
   };

@@ -3,10 +3,9 @@ import type { WORKSPACE_STATES } from '../../../api/terraform/schema/workspace.j
 import type { CachedRun } from '../types.js';
 import { typeOf } from './terms.js';
 
-/** State of a workspace. */
 export type WorkspaceState = (typeof WORKSPACE_STATES)[number];
 
-/** Stages of a run in which its plan is carried out. */
+/** The stages in which a run applies its plan. */
 const APPLYING: ReadonlySet<string> = new Set([
   'pre_apply_run_tasks',
   'restoring_plan',
@@ -16,10 +15,10 @@ const APPLYING: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The state of a workspace: what its newest run that has begun has come to (T3.6). A check for drift changes none; what an
- * apply of unknown outcome has left counts until it is resolved.
+ * Derives a workspace's state from its most recently started run (T3.6). Drift checks are ignored. An apply with an
+ * unknown outcome determines the state until it is resolved.
  *
- * @param held who has the slot, as the store says
+ * @param held the slot holder according to the store
  */
 export function workspaceState(
   runs: readonly Pick<CachedRun, 'metadata' | 'spec' | 'status'>[],
@@ -52,7 +51,7 @@ function stateOf(phase: RunPhase | undefined, stage: string | undefined): Worksp
     case 'failed':
     case 'cancelled':
       return 'failed';
-    // Its slot is kept for a recovery; without that it was resolved.
+    // The slot is no longer reserved for recovery (handled above), so the run has been resolved.
     case 'apply_unknown':
       return 'failed';
   }

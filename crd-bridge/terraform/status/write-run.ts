@@ -1,4 +1,6 @@
-/** What the bridge itself writes about a run: why it waits, and the end of one that cannot write it. */
+/**
+ * Run status that the bridge writes itself: wait reasons, and the final status of a run whose workflow cannot write it.
+ */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
@@ -12,14 +14,14 @@ import type { EndPhase } from '../../../api/terraform/run-ends.js';
 
 type WriteDeps = Pick<IacDeps, 'caches' | 'events' | 'now' | 'writer'>;
 
-/** How a run ends. */
+/** The final outcome of a run. */
 export interface RunEnd extends Refusal {
   phase: EndPhase;
-  /** Of `apply_unknown`: what may or may not exist. */
+  /** For `apply_unknown`: the resources that may or may not exist. */
   inDoubt?: TfRunUpdate['inDoubt'];
 }
 
-/** Shows what a run waits for: `Progressing=False`. Written only where it is news. */
+/** Sets `Progressing=False` with the reason that a run is waiting. Writes only if the condition changed. */
 export async function holdRun(deps: WriteDeps, run: CachedRun, { reason, message }: Refusal): Promise<void> {
   await deps.writer.status(deps.caches.runs, refOf(run), ({ status, metadata }) => {
     if (isEnd(status?.phase)) return undefined;
@@ -39,10 +41,10 @@ export async function holdRun(deps: WriteDeps, run: CachedRun, { reason, message
 }
 
 /**
- * Ends a run that cannot end itself. The first end counts.
+ * Ends a run that cannot end itself. The first final status wins.
  *
- * @param options.unstarted only where no start is recorded
- * @returns the run as it is stored now; undefined where it is gone
+ * @param options.unstarted end the run only if no start is recorded
+ * @returns the stored run, or undefined if it was deleted
  */
 export async function endRun(
   deps: WriteDeps,

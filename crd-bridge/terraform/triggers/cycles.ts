@@ -1,10 +1,10 @@
-/** Which triggers close a circle (T12.2). Pure. */
+/** Detects triggers that create a cycle (T12.2). Pure. */
 import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
 
-/** What decides about a trigger. */
+/** The parts of a trigger that cycle detection needs. */
 export type TriggerEdge = Pick<RunTrigger, 'metadata' | 'spec'>;
 
-/** Runs that may follow each other by triggers. */
+/** The maximum length of a chain of triggered runs. */
 export const MAX_DEPTH = 10;
 
 const sourceOf = ({ metadata, spec }: TriggerEdge): string =>
@@ -12,9 +12,9 @@ const sourceOf = ({ metadata, spec }: TriggerEdge): string =>
 const targetOf = ({ metadata, spec }: TriggerEdge): string =>
   `${metadata.namespace ?? ''}/${spec.target.name}`;
 
-/** Older ones first. */
+/** Sorts oldest first. */
 function byAge(one: TriggerEdge, other: TriggerEdge): number {
-  // What is not stored yet has no time, and is the youngest.
+  // A trigger that is not stored yet has no timestamp and sorts last.
   const ageOf = ({ metadata }: TriggerEdge): string => metadata.creationTimestamp ?? '~';
   return (
     ageOf(one).localeCompare(ageOf(other)) ||
@@ -23,8 +23,8 @@ function byAge(one: TriggerEdge, other: TriggerEdge): number {
 }
 
 /**
- * The circles that triggers would close with older ones that close none, by the uid of the trigger: workspaces in the order in
- * which runs would follow each other, the first one again at the end. Disabled ones count, as they may be switched on.
+ * Returns, by trigger uid, the cycle that a trigger would form with older, acyclic triggers. A cycle lists the
+ * workspaces in run order and repeats the first one at the end. Disabled triggers count, because they can be enabled.
  */
 export function circlesOf(triggers: readonly TriggerEdge[]): Map<string, string[]> {
   const next = new Map<string, string[]>();
@@ -38,7 +38,7 @@ export function circlesOf(triggers: readonly TriggerEdge[]): Map<string, string[
   return circles;
 }
 
-/** A way from one workspace to another along triggers. */
+/** Finds a path of triggers from one workspace to another. */
 function pathOf(next: ReadonlyMap<string, string[]>, from: string, to: string): string[] | undefined {
   const cameFrom = new Map<string, string | undefined>([[from, undefined]]);
   const queue = [from];
@@ -58,6 +58,6 @@ function pathOf(next: ReadonlyMap<string, string[]>, from: string, to: string): 
   return undefined;
 }
 
-/** Why a trigger is not used: the circle, for a person. */
+/** Explains that a trigger is not used because of a cycle. */
 export const circleMessage = (circle: readonly string[]): string =>
-  `it would close a circle of triggers: ${circle.join(' -> ')}; runs would follow each other without end`;
+  `it would create a trigger cycle: ${circle.join(' -> ')}; runs would trigger each other forever`;
