@@ -29,7 +29,7 @@ export interface BackupOptions {
 
 const STDOUT = '-';
 
-/** Writes an archive; a file of that name is never replaced, and one that is cut short never left. */
+/** Writes a backup archive. It never overwrites an existing file, and never leaves a partial one. */
 export async function backup(context: CommandContext, file: string, options: BackupOptions): Promise<number> {
   const withSecrets = secretsOf(options);
   const cluster = await context.openCluster();
@@ -43,9 +43,9 @@ export async function backup(context: CommandContext, file: string, options: Bac
 function secretsOf({ withSecrets = false, withoutSecrets = false }: BackupOptions): boolean {
   if (withSecrets || withoutSecrets) return withSecrets;
   throw usageError(
-    'say whether Secrets belong into the archive',
-    '--with-secrets: the state that reverts restore, and the keys of seals; keep the archive as you keep those',
-    '--without-secrets: after a restore, live runs stand still (NotSealed) and some reverts fail (PriorStateMissing)',
+    'specify whether to include Secrets in the archive',
+    '--with-secrets: include the prior state that reverts restore, and the seal keys; protect the archive like a Secret',
+    '--without-secrets: after a restore, active runs stall (NotSealed) and some reverts fail (PriorStateMissing)',
   );
 }
 
@@ -55,11 +55,11 @@ interface Written {
   sha256: string;
 }
 
-/** The name appears only when everything is in it. */
+/** Writes to a temporary file and renames it, so the file appears only when it is complete. */
 async function intoFile(file: string, write: (to: Writable) => Promise<Written>): Promise<Written> {
   if (existsSync(file)) {
-    throw new CliError(`${file} exists already; nothing was written over it`, {
-      hints: ['give another name, or move it away'],
+    throw new CliError(`${file} already exists and was not overwritten`, {
+      hints: ['choose another name, or move the existing file'],
     });
   }
   const partial = `${file}.partial-${process.pid}`;
@@ -102,7 +102,7 @@ async function writeAll(
       noteRuns(seen, chunk);
       await archive.add(chunk.sort, chunk.objects);
       objects += chunk.objects.length;
-      progress(() => `${objects} objects read, ${chunk.sort} at present`);
+      progress(() => `${objects} objects read, now reading ${chunk.sort}`);
     }
   } catch (error) {
     if (to !== process.stdout) to.destroy();
@@ -135,32 +135,32 @@ async function addRing(
   if (keys !== undefined) return archive.add(ENTRIES.ring, [keys]);
   terminal.note(
     terminal.noteStyle.warn(
-      `warning: there is no ${describeRing(place)}, so the archive has no keys of seals; is the installation in another namespace? --system-namespace NAME`,
+      `warning: ${describeRing(place)} not found, so the archive has no seal keys; if Drover is installed in another namespace, pass --system-namespace NAME`,
     ),
   );
 }
 
 const notInstalled = ({ context, kube }: Cluster): CliError =>
   new CliError(
-    `context ${context} (${kube.server}) has none of Drover's definitions: there is nothing to back up`,
+    `context ${context} (${kube.server}) has no Drover CRDs: there is nothing to back up`,
     {
-      hints: ['is it the right cluster?'],
+      hints: ['check that this is the right cluster'],
     },
   );
 
 function told(error: unknown): unknown {
   if (!(error instanceof KubeError)) return error;
   if (error.code === 403) {
-    return new CliError(`not everything may be read: ${error.message}; no archive was written`, {
+    return new CliError(`missing read permissions: ${error.message}; no archive was written`, {
       hints: [
-        'take the backup as somebody who may list the kinds of Drover, ControllerRevisions and Secrets in all namespaces',
+        'run the backup as a user who can list Drover\'s custom resources, ControllerRevisions and Secrets in all namespaces',
       ],
       cause: error,
     });
   }
   if (error.code === 410) {
-    return new CliError('the list took longer than the API server remembers; no archive was written', {
-      hints: ['try again when the API server has less to do'],
+    return new CliError('the list took so long that its continue token expired; no archive was written', {
+      hints: ['try again when the API server is less busy'],
       cause: error,
     });
   }
@@ -182,23 +182,23 @@ function report({ terminal }: CommandContext, file: string, { manifest, bytes, s
   const { address, namespace } = manifest.temporal;
   const where =
     namespace === null
-      ? 'a Temporal'
+      ? 'Temporal'
       : `Temporal namespace "${namespace}"${address === null ? '' : ` at ${address}`}`;
-  note(`  not in it: the database of ${where}, which holds the runs themselves; back it up at the same time`);
+  note(`  not included: the database of ${where}, which holds the runs themselves; back it up at the same time`);
   if (manifest.live.length > 0)
     note(
       style.warn(
-        `  ${manifest.live.length} executions had not ended: their copies never go on after a restore`,
+        `  ${manifest.live.length} executions had not finished: their copies will not resume after a restore`,
       ),
     );
   if (manifest.secrets === 'included') return;
   note(style.warn('  WARNING: WITHOUT SECRETS. After a restore from this archive alone:'));
   note(
-    style.warn('    live runs stand still, NotSealed: the keys of seals are not in it (Secret drover-seal)'),
+    style.warn('    active runs stall (NotSealed): the archive has no seal keys (Secret drover-seal)'),
   );
   note(
     style.warn(
-      '    reverts that put objects back fail, PriorStateMissing: what these were before is not in it',
+      '    reverts that restore objects fail (PriorStateMissing): the archive has no prior state',
     ),
   );
 }

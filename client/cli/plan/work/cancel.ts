@@ -41,10 +41,10 @@ export async function cancel(context: CommandContext, text: string, options: Can
   const { spec, status } = execution;
   if (isTerminalExecution(status?.phase)) {
     throw new CliError(
-      `execution "${name}" has ended already (${status?.phase}); there is nothing to cancel`,
+      `execution "${name}" has already finished (${status?.phase}); there is nothing to cancel`,
       {
         hints:
-          spec.operationType === 'Execute' ? [`to undo what it did: ${context.say(`revert ${name}`)}`] : [],
+          spec.operationType === 'Execute' ? [`to revert it: ${context.say(`revert ${name}`)}`] : [],
       },
     );
   }
@@ -66,12 +66,12 @@ export async function cancel(context: CommandContext, text: string, options: Can
     options.yes === true,
   );
 
-  // The signal goes first: the annotation alone carries no reason, and the first request is the one recorded.
+  // Send the signal first: the annotation carries no reason, and only the first request is recorded.
   if (options.reason !== undefined || options.force === true)
     await signal(context, cluster, execution, options);
   const annotated = await requestCancel(kube, { namespace, name }, askedBy(options));
   if (isTermination) return awaitTermination(context, kube, annotated, options.output);
-  context.terminal.note(`asked for the cancel of ${namespace}/${name}`);
+  context.terminal.note(`requested cancellation of ${namespace}/${name}`);
   context.terminal.note(`next: ${context.say(`watch ${name}`)}`);
   if (options.output !== undefined)
     await printValue(context.terminal, withoutManagedFields(annotated), options.output);
@@ -81,23 +81,23 @@ export async function cancel(context: CommandContext, text: string, options: Can
 const askedBy = ({ terminate = false, temporalLost = false }: CancelOptions): CancelAsked =>
   terminate ? 'terminate' : temporalLost ? 'temporalLost' : 'cancel';
 
-/** Nothing of a run is settled that nobody can reach. */
+/** Nothing can be settled for a run that cannot be reached. */
 const WARNINGS_OF_LOSS = [
-  'if the recorded Temporal is there after all, its run goes on by itself: make sure that it is gone for good',
-  'what its actions had begun is not stopped: look at it before the plan runs again',
+  'if the recorded Temporal still exists, the run continues there: make sure that it is permanently lost',
+  'actions that the run had started are not stopped: check their effects before the plan runs again',
 ];
 
-/** As the bridge does it, in order. */
+/** The bridge's termination steps, in order. */
 const WHAT_TERMINATION_DOES = [
-  ['ends', 'the run in Temporal, without asking it; stages that can still act cancel themselves'],
+  ['ends', 'the run in Temporal, without graceful cancellation; stages that still respond cancel themselves'],
   [
     'settles',
-    'what actions had begun: each is looked for and stopped; what cannot be found out is Interrupted',
+    'the actions in progress: each is located and stopped; one whose outcome is unknown becomes Interrupted',
   ],
-  ['then', 'the execution is Failed, RunTerminated, and the plan is free'],
+  ['then', 'the execution fails with RunTerminated, and the plan is unlocked'],
 ] as const;
 
-/** Reasons of condition Progressing of runs that a cancel does not reach. */
+/** Reasons of the Progressing condition that mean a normal cancel cannot reach the run. */
 const OUT_OF_REACH: ReadonlySet<string> = new Set(['WorkflowTaskFailing', 'NoWorker', 'Settling']);
 
 function warningsOfTermination({ metadata, spec, status }: DRPlanExecution): string[] {
@@ -106,15 +106,15 @@ function warningsOfTermination({ metadata, spec, status }: DRPlanExecution): str
     ...(OUT_OF_REACH.has(reason)
       ? []
       : [
-          `workers carry this run on, as far as its status shows: "cancel ${metadata.name}" stops it in order`,
+          `the status shows that workers are still executing this run: "cancel ${metadata.name}" stops it gracefully`,
         ]),
     ...(spec.operationType === 'Revert' || spec.mode === 'Rollback'
-      ? ['what it has not undone yet stays as it is; it can be reverted again']
+      ? ['changes that are not undone yet remain; you can run the revert again']
       : []),
   ];
 }
 
-/** Shows how the run is ended, until it is. */
+/** Watches the run until its termination is complete. */
 async function awaitTermination(
   context: CommandContext,
   kube: KubeClient,
@@ -122,10 +122,10 @@ async function awaitTermination(
   output: OutputFormat | undefined,
 ): Promise<number> {
   const { name, namespace = '', uid } = metadata;
-  context.terminal.note(`asked for the end of ${namespace}/${name}; what it had begun is being settled`);
+  context.terminal.note(`requested termination of ${namespace}/${name}; settling its interrupted actions`);
   const key = { namespace, name, ...(uid !== undefined && { uid }) };
   const code = await watchExecution(context, kube, key, output, { isEnding: true });
-  // A terminated run is meant to end Failed.
+  // A terminated run is expected to end as Failed.
   return code === EXIT.interrupted ? code : EXIT.ok;
 }
 
@@ -149,9 +149,9 @@ async function signal(
       await temporal.close();
     }
   } catch (error) {
-    // An annotation cannot force; without a reason, cancelling still does what was asked for.
+    // --force needs the signal. Otherwise the annotation still cancels the run, only without the reason.
     if (options.force === true) throw error;
     const why = errorMessage(error);
-    context.terminal.note(context.terminal.noteStyle.warn(`the reason is not recorded: ${why}`));
+    context.terminal.note(context.terminal.noteStyle.warn(`the reason was not recorded: ${why}`));
   }
 }

@@ -19,7 +19,7 @@ export interface ClusternetOptions {
 
 const QUIET_MS = 4000;
 
-/** Tries out a Clusternet installation; ends with 1 where something did not hold. */
+/** Tests a Clusternet installation. Exits with code 1 if a check fails. */
 export async function checkClusternet(context: CommandContext, options: ClusternetOptions): Promise<number> {
   const { terminal } = context;
   const { kube, context: name } = await context.openCluster();
@@ -36,7 +36,7 @@ export async function checkClusternet(context: CommandContext, options: Clustern
           ['parent', `context ${name} (${kube.server})`],
           ['clusters', [first, second].flatMap((one) => one?.binding ?? []).join(', ')],
           ['namespace', scratch.namespace],
-          ['everything is named', `${scratch.name}…`],
+          ['object names', `${scratch.name}…`],
         ],
       },
       options.yes === true,
@@ -64,14 +64,14 @@ async function cleanUp(
 ): Promise<void> {
   if (scratch.made.length === 0) return;
   if (keep === true) {
-    terminal.note('left there, as --keep asks:');
+    terminal.note('objects kept because of --keep:');
     for (const { kind, namespace, name } of scratch.made) {
       terminal.note(`  ${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`);
     }
     return;
   }
   const left = await scratch.remove(timeout * 1000);
-  if (left.length > 0) terminal.note(`still there after ${timeout} s: ${left.join(', ')}; remove it by hand`);
+  if (left.length > 0) terminal.note(`still present after ${timeout} s: ${left.join(', ')}; delete them manually`);
 }
 
 async function report(

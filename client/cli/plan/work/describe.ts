@@ -20,10 +20,10 @@ import { openTemporal, workflowIdOf } from '../temporal.js';
 import { temporalTarget } from '../../core/temporal.js';
 import { nameOf } from '../name-argument.js';
 
-/** Kinds that a bare name may mean. Policies are not among them: not everybody may read those. */
+/** The kinds that a bare name can refer to. Policies are excluded, because not every user can read them. */
 const NAMED: readonly Kind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
 
-/** Shows the objects that a name means. */
+/** Describes the objects that match a name. */
 export async function describe(
   context: CommandContext,
   text: string,
@@ -122,7 +122,7 @@ async function workflowLookup(
   return (reference) => found.get(placeOf(reference));
 }
 
-/** For a run that goes on: whether Temporal agrees, and whether somebody works on it. */
+/** For an active run, describes its state in Temporal and whether a worker is processing it. */
 async function stateInTemporal(
   context: CommandContext,
   cluster: Cluster,
@@ -135,10 +135,10 @@ async function stateInTemporal(
     const temporal = await openTemporal(context, cluster, execution);
     try {
       const run = await temporal.runs.describe(workflowIdOf(execution));
-      if (run === undefined) return `${temporal.address} does not know this run`;
+      if (run === undefined) return `${temporal.address} has no record of this run`;
       const waiting =
-        run.waiting === undefined ? '' : `, waits for a worker since ${run.waiting.since.toISOString()}`;
-      const failing = run.failing === undefined ? '' : `, its code fails: ${run.failing.message}`;
+        run.waiting === undefined ? '' : `, waiting for a worker since ${run.waiting.since.toISOString()}`;
+      const failing = run.failing === undefined ? '' : `, its workflow task is failing: ${run.failing.message}`;
       return `${run.state}${waiting}${failing}`;
     } finally {
       await temporal.close();

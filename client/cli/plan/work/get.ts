@@ -20,7 +20,7 @@ export interface GetOptions {
   output?: OutputFormat;
 }
 
-/** Lists objects of one kind, or of those that are listed without a kind. */
+/** Lists the objects of one kind, or of the default kinds. */
 export async function get(
   context: CommandContext,
   word: string | undefined,
@@ -66,7 +66,6 @@ export async function get(
   return EXIT.ok;
 }
 
-/** @param none.isPlaced whether what is looked for is in namespaces */
 function noteNone(
   { terminal }: CommandContext,
   none: { words: string; isPlaced: boolean; namespace: string | undefined },
@@ -75,7 +74,7 @@ function noteNone(
   terminal.note(none.isPlaced ? `no ${none.words} in ${where}` : `no ${none.words}`);
 }
 
-/** A kind for which there are no words here: by its printer columns. */
+/** Lists a kind that has no dedicated table, using its printer columns. */
 async function getOther(context: CommandContext, kind: KindDescriptor, options: GetOptions): Promise<number> {
   const cluster = await context.openCluster();
   const namespace = options.allNamespaces === true ? undefined : cluster.namespace;
@@ -101,17 +100,20 @@ async function kindsOf(word: string | undefined, options: GetOptions): Promise<K
   if (kind === undefined) {
     const others = await anyKinds();
     throw usageError(
-      `"${word}" is none of ${[...KINDS.map(wordsOf), ...others.map(({ words }) => words)].join(', ')}`,
-      'to look at one object: describe NAME',
+      `unknown kind "${word}"; expected one of ${[...KINDS.map(wordsOf), ...others.map(({ words }) => words)].join(', ')}`,
+      'to show a single object: describe NAME',
     );
   }
   if (options.plan !== undefined && kind !== 'DRPlanExecution') {
-    throw usageError('--plan goes with executions only', 'drop it, or say "get executions"');
+    throw usageError('--plan applies only to executions', 'remove it, or use "get executions"');
   }
   return [kind];
 }
 
-/** What is shown of each object: executions newest first, others by name. The objects are not held: there may be 100,000. */
+/**
+ * Lists and formats objects: executions newest first, other kinds by name. Only the formatted results are kept in
+ * memory, because there can be 100,000 objects.
+ */
 async function inOrder<Shown>(
   kube: KubeClient,
   kind: Kind,
@@ -133,7 +135,7 @@ const placeOf = ({ metadata }: ObjectOf[Kind]): string => `${metadata.namespace 
 
 const created = ({ metadata }: ObjectOf[Kind]): number => Date.parse(metadata.creationTimestamp ?? '') || 0;
 
-/** Cuts the messages, which stand last, so that a row stays one line on a terminal. */
+/** Truncates the last column, MESSAGE, so that each row fits on one terminal line. */
 function fitted(header: string[], rows: string[][], width: number | undefined): [string[], string[][]] {
   const last = header.length - 1;
   if (rows.every((row) => row[last] === '')) {

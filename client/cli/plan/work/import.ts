@@ -31,7 +31,7 @@ export interface ImportOptions {
   output?: OutputFormat;
 }
 
-/** Reads objects of the original controller and converts them; ends with 1 where one is refused. */
+/** Reads and converts bcs-drplan-controller objects. Exits with code 1 if one would be rejected. */
 export async function importAll(
   context: CommandContext,
   paths: readonly string[],
@@ -52,7 +52,7 @@ export async function importAll(
     files.flatMap((file) => file.objects),
     namespace,
   );
-  // The original had no other kinds.
+  // bcs-drplan-controller has no other kinds.
   const objects = picked.objects.filter(isDrObject);
   const unreadable = [...faults, ...files.flatMap((file) => file.faults)];
   const around: Surroundings =
@@ -60,7 +60,7 @@ export async function importAll(
   const imported = importObjects(objects, options, around);
   const written = options.to === undefined ? [] : await writeConverted(options.to, imported);
   if (options.write === true) {
-    // A part of a file that could not be read would be lost.
+    // Rewriting a file would drop the parts that could not be parsed.
     const whole = files.filter((file) => file.faults.length === 0);
     written.push(...(await rewriteFiles(whole, imported)));
   }
@@ -101,23 +101,23 @@ export async function importAll(
 function refuseNonsense(paths: readonly string[], options: ImportOptions): void {
   if ((options.cluster === true) === paths.length > 0) {
     throw usageError(
-      'say what to read: either files or --cluster',
+      'specify either files or --cluster',
       'import plans/',
       'import --cluster -n NAMESPACE',
     );
   }
   if (options.write === true && (options.cluster === true || paths.includes('-'))) {
-    throw usageError('--write changes files, and there are none', 'write into a folder with --to DIR');
+    throw usageError('--write edits files in place, so it cannot be used with --cluster or standard input', 'write to a directory with --to DIR');
   }
   const { jobTimeout, serviceAccount } = options;
   if (jobTimeout !== undefined && parseDuration(jobTimeout) === undefined) {
-    throw usageError(`--job-timeout ${jobTimeout} is no duration`, 'write it as 90s, 30m or 2h');
+    throw usageError(`--job-timeout ${jobTimeout} is not a valid duration`, 'use a value such as 90s, 30m or 2h');
   }
   const [problem] = checkName(serviceAccount, '--service-account', 'subdomain');
   if (problem !== undefined) throw usageError(`${problem.path} ${problem.message}`);
 }
 
-/** The objects of a cluster as a file, so that they are read like any other. */
+/** Serializes the cluster's objects as source texts, so they are parsed like files. */
 async function readCluster(
   { kube, namespace, context: name }: Cluster,
   everywhere: boolean,

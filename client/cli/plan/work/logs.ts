@@ -25,7 +25,7 @@ export interface LogsOptions {
 
 const FOLLOW_PAUSE_MS = 1000;
 
-/** Tells what happened in a run; with `--follow` until it ends. */
+/** Prints a run's timeline. With `--follow`, continues until the run finishes. */
 export async function logs(context: CommandContext, text: string, options: LogsOptions): Promise<number> {
   const name = executionArgument(text);
   const cluster = await context.openCluster();
@@ -54,7 +54,7 @@ export async function logs(context: CommandContext, text: string, options: LogsO
             : logLine(entry, terminal.outStyle),
         );
       }
-      // The last Events and log lines come a moment after the status: one more look.
+      // The last Events and log lines arrive shortly after the final status, so poll once more.
       if (options.follow !== true || sawEnd) return EXIT.ok;
       sawEnd = ended;
       await sleep(FOLLOW_PAUSE_MS, undefined, { signal: interrupt.signal }).catch(() => undefined);
@@ -71,7 +71,7 @@ interface Sources {
   close(): Promise<void>;
 }
 
-/** All sources there are. One that fails is reported once and left out: the others still say something. */
+/** Combines all log sources. A source that fails is reported once and skipped, because the others are still useful. */
 function createSources(context: CommandContext, cluster: Cluster): Sources {
   const complaints = new Set<string>();
   let temporal: Promise<TemporalAccess> | undefined;
@@ -81,7 +81,7 @@ function createSources(context: CommandContext, cluster: Cluster): Sources {
     try {
       return await work();
     } catch (error) {
-      const text = `without ${what}: ${errorMessage(error)}`;
+      const text = `skipping ${what}: ${errorMessage(error)}`;
       if (!complaints.has(what)) context.terminal.note(context.terminal.noteStyle.warn(text));
       complaints.add(what);
       return [];
@@ -92,7 +92,7 @@ function createSources(context: CommandContext, cluster: Cluster): Sources {
     const workflowId = execution.status?.temporal?.workflowId;
     if (workflowId === undefined || complaints.has('Temporal')) return [];
     if (temporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined) {
-      throw new Error('its address is not known; pass --temporal HOST:PORT or set TEMPORAL_ADDRESS');
+      throw new Error('its address is unknown; pass --temporal HOST:PORT or set TEMPORAL_ADDRESS');
     }
     temporal ??= openTemporal(context, cluster, execution);
     const { client } = await temporal;
@@ -102,7 +102,7 @@ function createSources(context: CommandContext, cluster: Cluster): Sources {
     }
     const stages = (execution.status?.stageStatuses ?? []).map((stage) => stage.name);
     const entries = await reader.read(workflowId, stages);
-    if (entries === undefined) throw new Error('it does not know this run (any more)');
+    if (entries === undefined) throw new Error('it has no record of this run; the history may have expired');
     return entries;
   }
 

@@ -27,7 +27,7 @@ export interface PreflightOptions {
   output?: OutputFormat;
 }
 
-/** Tries a plan by server-side dry run; ends with 1 where there are problems. */
+/** Tests a plan with a server-side dry run. Exits with code 1 if there are problems. */
 export async function check(
   context: CommandContext,
   text: string,
@@ -95,7 +95,7 @@ const WORDS: Record<Finding['level'], string> = {
   untried: 'not tried',
 };
 
-/** A line for each finding. */
+/** Formats one line per finding. */
 export function linesOf({ actions }: PreflightReport, style: Style): string[] {
   const tones = { ok: style.good, warning: style.warn, problem: style.bad, untried: style.dim };
   return actions.flatMap(({ stage, workflow, action, type, findings }) =>
@@ -116,7 +116,6 @@ function renderedOf({ actions }: PreflightReport): string[] {
   );
 }
 
-/** The whole in one line. */
 export function summaryOf({ identity, actions, problems, warnings, untried }: PreflightReport): string {
   const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`;
   return `${count(actions.length, 'action')} as ${identity}: ${count(problems, 'problem')}, ${count(warnings, 'warning')}, ${untried} not tried; nothing was changed`;

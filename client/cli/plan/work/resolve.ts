@@ -17,7 +17,7 @@ export interface ResolveOptions {
   yes?: boolean;
 }
 
-/** Answers a run that waits for a person. */
+/** Sends retry, skip or abort to a paused run. */
 export async function resolve(
   context: CommandContext,
   answer: PauseAnswer,
@@ -30,7 +30,7 @@ export async function resolve(
   const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.say);
   const { spec, status } = execution;
   if (isTerminalExecution(status?.phase)) {
-    throw new CliError(`execution "${name}" has ended already (${status?.phase}); it waits for nobody`);
+    throw new CliError(`execution "${name}" has already finished (${status?.phase}), so it is not paused`);
   }
   const stages = (status?.stageStatuses ?? []).map((stage) => stage.name);
   if (options.stage !== undefined && !stages.includes(options.stage)) {
@@ -49,7 +49,7 @@ export async function resolve(
         ['namespace', namespace],
         ['plan', spec.planRef],
         ['execution', `${name}, ${status?.phase ?? 'Pending'}`],
-        ['stage', options.stage ?? 'every stage that waits'],
+        ['stage', options.stage ?? 'all paused stages'],
         ['effect', PAUSE_ANSWERS[answer].effect],
       ],
     },
@@ -62,7 +62,7 @@ export async function resolve(
       ...(options.reason !== undefined && { reason: options.reason }),
       requestedBy: userInfo().username,
     });
-    if (result === 'notRunning') throw new CliError(`the run of execution "${name}" is not running any more`);
+    if (result === 'notRunning') throw new CliError(`the run of execution "${name}" is no longer running`);
   } finally {
     await temporal.close();
   }

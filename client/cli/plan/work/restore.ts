@@ -35,20 +35,20 @@ export interface RestoreOptions {
   yes?: boolean;
 }
 
-/** What a restore goes on with once nothing speaks against it. */
+/** State shared by the steps of a restore. */
 interface Restore {
   context: CommandContext;
   cluster: Cluster;
   archive: Archive;
   found: Comparison;
-  /** Namespaces that have to be made first: those of objects, and the installation's for the keys of seals. */
+  /** Namespaces to create first: those of the objects, and the installation namespace for the seal keys. */
   missing: readonly string[];
-  /** Of the installation. */
+  /** The installation namespace. */
   namespace: string;
   progress: ReturnType<typeof createProgress>;
 }
 
-/** Restores an archive; nothing is written before all of it was checked. */
+/** Restores an archive. Nothing is written until the whole archive is verified. */
 export async function restore(
   context: CommandContext,
   file: string,
@@ -98,7 +98,7 @@ async function open(file: string, onProgress: (bytes: number) => void): Promise<
   } catch (error) {
     if (error instanceof BrokenArchive) {
       throw new CliError(`${file} is not a usable backup: ${error.message}; nothing was restored`, {
-        hints: ['take another copy of it, or an older backup'],
+        hints: ['use another copy of the archive, or an older backup'],
         cause: error,
       });
     }
@@ -108,7 +108,7 @@ async function open(file: string, onProgress: (bytes: number) => void): Promise<
   }
 }
 
-/** Those without a namespace first: policies decide whether plans are admitted. */
+/** Cluster-scoped kinds come first, because policies decide whether plans are admitted. */
 const restorableKinds = () => [
   ...KINDS.filter(({ scope }) => scope === 'Cluster'),
   ...KINDS.filter(({ scope }) => scope === 'Namespaced'),
@@ -117,11 +117,11 @@ const restorableKinds = () => [
 function refuseMissingKinds({ missingKinds }: Comparison): void {
   if (missingKinds.length === 0) return;
   throw new CliError(
-    `this cluster does not serve what is in the archive: ${missingKinds.join(', ')}; nothing was restored`,
+    `this cluster does not serve these kinds in the archive: ${missingKinds.join(', ')}; nothing was restored`,
     {
       hints: [
-        `install the Helm chart first, or the CRDs alone: kubectl apply --server-side -f ${shippedArgument('deploy/crds')}`,
-        'start bridge and worker after the restore: they then find their keys and plans',
+        `install the Helm chart first, or only the CRDs: kubectl apply --server-side -f ${shippedArgument('deploy/crds')}`,
+        'start the bridge and worker after the restore, so that they find their keys and plans',
       ],
     },
   );
@@ -156,7 +156,7 @@ async function missingNamespaces({
   return [...new Set([...found.missingNamespaces, place.namespace])];
 }
 
-/** Objects of a live system and of a backup must not get mixed up by accident. */
+/** Prevents accidentally mixing a backup with the objects of a live system. */
 function refuseWhatIsThere({ found: { rows }, cluster }: Restore, { merge = false }: RestoreOptions): void {
   const there = rows.filter(({ inCluster }) => inCluster > 0);
   if (merge || there.length === 0) return;
@@ -164,11 +164,11 @@ function refuseWhatIsThere({ found: { rows }, cluster }: Restore, { merge = fals
     .map(({ kind, inCluster }) => `${inCluster} ${inCluster === 1 ? kind.word : kind.words}`)
     .join(', ');
   throw new CliError(
-    `context ${cluster.context} (${cluster.kube.server}) has ${what} already; nothing was restored`,
+    `context ${cluster.context} (${cluster.kube.server}) already has ${what}; nothing was restored`,
     {
       hints: [
-        'restore into a control plane without any',
-        'to add only what is missing, and change nothing that is there: --merge',
+        'restore into an empty control plane',
+        'or pass --merge to add only the missing objects and leave existing ones unchanged',
       ],
     },
   );
@@ -177,41 +177,41 @@ function refuseWhatIsThere({ found: { rows }, cluster }: Restore, { merge = fals
 function refuseMissingNamespaces({ missing }: Restore, { createNamespaces = false }: RestoreOptions): void {
   if (createNamespaces || missing.length === 0) return;
   throw new CliError(
-    `the cluster lacks ${missing.length === 1 ? 'namespace' : 'namespaces'} ${missing.join(', ')}; nothing was restored`,
+    `the cluster is missing ${missing.length === 1 ? 'namespace' : 'namespaces'} ${missing.join(', ')}; nothing was restored`,
     {
       hints: [
-        'apply them as you have made them before, with the accounts and rights of plans',
-        'or have them made without any: --create-namespaces',
+        'recreate them from your manifests, with the ServiceAccounts and RBAC that the plans need',
+        'or pass --create-namespaces to create them empty',
       ],
     },
   );
 }
 
-/** What somebody should know before: what the archive lacks, and what will not go on. */
+/** Lists warnings to show before the restore: what the archive lacks, and which runs will not resume. */
 async function warningsOf({ archive, found, cluster, namespace }: Restore): Promise<string[]> {
   const { manifest } = archive;
   const warnings: string[] = [];
   const ring = ringPlaceOf(cluster, namespace);
   if (manifest.secrets === 'left out') {
     warnings.push(
-      `the archive has no Secrets: reverts that put objects back fail, PriorStateMissing, unless Secrets of type prior-state come from another backup`,
+      'the archive has no Secrets: reverts that restore objects fail (PriorStateMissing), unless the prior-state Secrets are restored from another backup',
     );
   }
   if (archive.count(ENTRIES.ring) === 0 && (await readRing(cluster.kube, ring)) === undefined) {
     warnings.push(
-      `the archive has no keys of seals, and there is no ${describeRing(ring)}: runs that are live in Temporal stand still, NotSealed; put the Secret back before the first bridge starts`,
+      `the archive has no seal keys, and ${describeRing(ring)} does not exist: runs that are active in Temporal stall (NotSealed); restore the Secret before the first bridge starts`,
     );
   }
   if (manifest.live.length > 0) {
     const named = manifest.live.slice(0, MAX_NAMED).map(({ execution }) => execution);
     const more = manifest.live.length > MAX_NAMED ? ', …' : '';
     warnings.push(
-      `${manifest.live.length} executions had not ended at the backup: their copies end as Failed, RestoredCopy, and never go on: ${named.join(', ')}${more}`,
+      `${manifest.live.length} executions had not finished at backup time: their copies fail with RestoredCopy and do not resume: ${named.join(', ')}${more}`,
     );
   }
   if (found.cluster.uid === manifest.cluster.uid) {
     warnings.push(
-      `this is the cluster that the backup was taken of: the bridge cancels runs in Temporal whose execution is gone, and a copy does not keep them`,
+      'the backup was taken from this cluster: the bridge cancels Temporal runs whose execution is gone, even if a restored copy exists',
     );
   }
   return warnings;
@@ -228,7 +228,7 @@ function confirm(
   return confirmIntent(
     context.terminal,
     {
-      question: 'Restore this?',
+      question: 'Restore this backup?',
       facts: [
         ['context', `${cluster.context} (${cluster.kube.server})`],
         ['archive', `${file}, SHA-256 ${sha256}`],
@@ -247,7 +247,8 @@ async function carryOut(all: Restore, options: RestoreOptions): Promise<void> {
   const { terminal } = context;
   const { kube } = cluster;
   if (options.createNamespaces === true) for (const name of missing) await makeNamespace(kube, name);
-  // First: a bridge that starts meanwhile uses these keys, and makes none of its own.
+  // Restore the keyring first, so that a bridge that starts in the meantime uses these keys instead of generating its
+  // own.
   const ring = await restoreRing(all);
   if (ring !== undefined) terminal.note(ring);
   const kinds = restorableKinds();
@@ -271,7 +272,7 @@ async function makeNamespace(kube: KubeClient, name: string): Promise<void> {
   }
 }
 
-/** @returns what was done, for a person */
+/** @returns a message that describes the result */
 async function restoreRing({ cluster, archive, namespace }: Restore): Promise<string | undefined> {
   if (archive.count(ENTRIES.ring) === 0) return undefined;
   const { kube } = cluster;
@@ -279,10 +280,10 @@ async function restoreRing({ cluster, archive, namespace }: Restore): Promise<st
   const added: string[] = [];
   for await (const keys of archive.objects<RingKeys>(ENTRIES.ring))
     added.push(...(await addToRing(kube, place, keys)));
-  return `keys of seals: ${added.length === 0 ? 'all there already' : `${added.join(', ')} added to ${describeRing(place)}`}`;
+  return `seal keys: ${added.length === 0 ? 'already present' : `${added.join(', ')} added to ${describeRing(place)}`}`;
 }
 
-/** The claim to a cluster's id is worth something for that cluster alone. */
+/** The cluster ID claim is valid only for the cluster that the backup was taken from. */
 async function restoreClaim(
   { cluster, archive, found }: Restore,
   namespace: string,
@@ -291,7 +292,7 @@ async function restoreClaim(
   for await (const claim of archive.objects<KubeObject>(ENTRIES.claim)) {
     try {
       await cluster.kube.create(recreatable({ ...claim, metadata: { ...claim.metadata, namespace } }));
-      return `claim of the cluster's id: ConfigMap ${namespace}/${CLAIM_CONFIG_MAP} is back`;
+      return `cluster ID claim: restored ConfigMap ${namespace}/${CLAIM_CONFIG_MAP}`;
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
     }
@@ -302,24 +303,27 @@ async function restoreClaim(
 function describeRestored({ sort, made, kept, left }: Restored): string {
   const parts = [
     `${made} restored`,
-    ...(kept > 0 ? [`${kept} there already`] : []),
-    ...(left > 0 ? [`${left} left out: what they belong to is not in the archive`] : []),
+    ...(kept > 0 ? [`${kept} already present`] : []),
+    ...(left > 0 ? [`${left} skipped: their owners are not in the archive`] : []),
   ];
   return `${sort}: ${parts.join(', ')}`;
 }
 
-/** What goes on elsewhere, or stands still, and is nobody's here. */
+/**
+ * Reports the runs that this cluster will not manage: those that were active at backup time, and open runs of other
+ * clusters.
+ */
 async function tellRuns({ context, cluster, archive, found }: Restore): Promise<void> {
   const { terminal } = context;
   const { live, temporal } = archive.manifest;
   for (const { execution, phase, workflowId } of live)
     terminal.out(
-      `was ${phase} at the backup: ${execution}${workflowId === null ? '' : `, run ${workflowId}`}`,
+      `was ${phase} at backup time: ${execution}${workflowId === null ? '' : `, run ${workflowId}`}`,
     );
   const target = temporalTarget(context, cluster, temporal.namespace ?? undefined);
   if (target === undefined) {
     terminal.note(
-      'Temporal was not asked which runs of other clusters are open: pass --temporal HOST:PORT, or look by "drover doctor"',
+      'did not check Temporal for open runs of other clusters: pass --temporal HOST:PORT, or run "drover doctor"',
     );
     return;
   }
@@ -330,8 +334,8 @@ async function tellRuns({ context, cluster, archive, found }: Restore): Promise<
     });
     try {
       for (const { cluster: id, workflowIds } of await findOtherRuns(access.runs, found.cluster.uid)) {
-        terminal.out(`open in Temporal, of cluster ${id}: ${workflowIds.join(', ')}`);
-        terminal.note('  nobody here sweeps them or carries them on; when that cluster is gone for good:');
+        terminal.out(`open Temporal runs of cluster ${id}: ${workflowIds.join(', ')}`);
+        terminal.note('  this cluster will not resume or clean up these runs; if that cluster is permanently lost:');
         terminal.note(`  ${endOtherRuns(id, target.namespace)}`);
       }
     } finally {
@@ -339,6 +343,6 @@ async function tellRuns({ context, cluster, archive, found }: Restore): Promise<
     }
   } catch (error) {
     const why = errorMessage(error);
-    terminal.note(`runs of other clusters are not known: ${why}`);
+    terminal.note(`cannot list the runs of other clusters: ${why}`);
   }
 }

@@ -20,7 +20,7 @@ export interface RevertOptions {
   output?: OutputFormat;
 }
 
-/** Creates the execution that undoes another. */
+/** Creates the execution that reverts another execution. */
 export async function revert(context: CommandContext, text: string, options: RevertOptions): Promise<number> {
   const targetName = executionArgument(text);
   const cluster = await context.openCluster();
@@ -67,13 +67,13 @@ function listHints(
 ): string[] {
   switch (obstacle.kind) {
     case 'isRevert':
-      return [`to go forward again run the plan: ${say(`run ${spec.planRef}`)}`];
+      return [`to apply the changes again, run the plan: ${say(`run ${spec.planRef}`)}`];
     case 'notEnded':
       return [
         `wait for it: ${say(`watch ${metadata.name}`)}`,
         `or cancel it first: ${say(`cancel ${metadata.name}`)}`,
       ];
     case 'reverted':
-      return [`see how: ${say(`describe ${obstacle.by}`)}`];
+      return [`details: ${say(`describe ${obstacle.by}`)}`];
   }
 }

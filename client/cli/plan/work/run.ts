@@ -78,7 +78,7 @@ export async function run(context: CommandContext, text: string, options: RunOpt
   return afterCreate(context, cluster, execution, options);
 }
 
-/** Stops before anything is created when the plan would not go through as things are. */
+/** Runs the preflight check, and stops before anything is created if the plan would fail. */
 async function tryFirst(
   context: CommandContext,
   cluster: Cluster,
@@ -96,31 +96,31 @@ async function tryFirst(
   for (const line of linesOf(report, noteStyle)) note(line);
   note(summaryOf(report));
   if (report.problems === 0) return;
-  throw new CliError(`plan "${plan.metadata.name}" would fail as things are; nothing was started`, {
-    hints: [`mend what is told above, or run it without --preflight`],
+  throw new CliError(`plan "${plan.metadata.name}" failed the preflight check; nothing was started`, {
+    hints: ['fix the problems above, or run it without --preflight'],
     exitCode: EXIT.invalid,
   });
 }
 
-/** Says at once what the bridge would say in the status of a failed execution. */
+/** Fails early with the error that the bridge would otherwise report in the execution's status. */
 function refuseWhatCannotStart(plan: DRPlan, options: RunOptions, context: CommandContext): void {
   const { metadata, status } = plan;
   const holder = status?.currentExecution;
   if (holder !== undefined) {
     throw new CliError(`plan "${metadata.name}" is busy with execution "${holder.name}"`, {
       hints: [
-        `look at it: ${context.say(`watch ${holder.name}`)}`,
+        `watch it: ${context.say(`watch ${holder.name}`)}`,
         `or cancel it: ${context.say(`cancel ${holder.name}`)}`,
       ],
     });
   }
-  // A status that is behind the spec says nothing about it.
+  // A status from an older generation does not describe the current spec.
   if (status?.observedGeneration !== metadata.generation) return;
   if (status?.phase === 'Invalid') {
     const ready = status.conditions?.find(({ type }) => type === 'Ready');
     throw new CliError(
       `plan "${metadata.name}" is Invalid${ready === undefined ? '' : `: ${ready.reason}: ${ready.message}`}`,
-      { hints: [`mend it, then try again; details: ${context.say(`describe plan/${metadata.name}`)}`] },
+      { hints: [`fix the plan, then try again; details: ${context.say(`describe plan/${metadata.name}`)}`] },
     );
   }
   const forExecuted = options.mode !== undefined && options.mode !== 'Install';
@@ -133,11 +133,11 @@ function refuseWhatCannotStart(plan: DRPlan, options: RunOptions, context: Comma
       ...(options.param ?? []).map((param) => `-p ${quoted(param)}`),
     ];
     throw new CliError(
-      `plan "${metadata.name}" has been executed already${last === undefined ? '' : ` ("${last}")`}`,
+      `plan "${metadata.name}" has already been executed${last === undefined ? '' : ` ("${last}")`}`,
       {
         hints: [
-          ...(last === undefined ? [] : [`undo that first: ${context.say(`revert ${last}`)}`]),
-          `or run it again on top: ${context.say(again.join(' '))}, or with --mode Upgrade or Delete`,
+          ...(last === undefined ? [] : [`revert that run first: ${context.say(`revert ${last}`)}`]),
+          `or run it again without reverting: ${context.say(again.join(' '))}, or with --mode Upgrade or Delete`,
         ],
       },
     );
@@ -150,10 +150,10 @@ function describeSize({ spec, status }: DRPlan): string {
   return `${count(spec.stages.length, 'stage')}, ${count(workflows, 'workflow')} (${status?.phase ?? 'not checked yet'})`;
 }
 
-/** What a person should see before saying yes: most of all parameters that nothing reads. */
+/** Lists the warnings to show in the confirmation prompt, such as unused parameters. */
 async function doubts(kube: KubeClient, plan: DRPlan, params: readonly Parameter[]): Promise<string[]> {
   const warnings: string[] = [];
-  if (plan.status?.phase === undefined) warnings.push('no bridge has checked this plan yet');
+  if (plan.status?.phase === undefined) warnings.push('the bridge has not validated this plan yet');
   const { namespace = 'default' } = plan.metadata;
   const name = plan.spec.serviceAccountName ?? '';
   const missing = isAccountName(name) ? await missingAccount(kube, { namespace, name }) : undefined;

@@ -27,13 +27,13 @@ export interface UpgradeOptions {
   output?: OutputFormat;
 }
 
-/** Says whether an upgrade to this command line's release, or the way back to an older one, is safe now. */
+/** Reports whether it is safe to upgrade to this CLI's release now, or to downgrade to an older one. */
 export async function upgrade(context: CommandContext, options: UpgradeOptions): Promise<number> {
   if (options.check !== true)
     throw usageError(
-      'this command only looks, and changes nothing',
-      'to look whether an upgrade is safe now, pass --check',
-      'what upgrades: helm upgrade, or kubectl apply of the new release',
+      'this command only checks; it does not perform the upgrade',
+      'to check whether it is safe to upgrade now, pass --check',
+      'to upgrade, use helm upgrade, or kubectl apply with the new release',
     );
   const { terminal } = context;
   const target = targetOf(options.to);
@@ -76,22 +76,25 @@ export async function upgrade(context: CommandContext, options: UpgradeOptions):
   }
 }
 
-/** The release that is gone to: this command line's, or an older one whose steps it knows. */
+/** Resolves the target release: this CLI's version, or an older one, whose breaking changes it knows. */
 function targetOf(to: string | undefined): string {
   const own = packageVersion();
   if (to === undefined) return own;
   const [wanted, known] = [parseVersion(to), parseVersion(own)];
   if (wanted === undefined || !/^v?\d+\.\d+\.\d+$/.test(to))
-    throw usageError(`"${to}" is no version`, 'write it as MAJOR.MINOR.PATCH, such as --to 0.1.0');
+    throw usageError(`"${to}" is not a valid version`, 'use MAJOR.MINOR.PATCH, such as --to 0.1.0');
   if (known !== undefined && compareVersions(wanted, known) > 0)
     throw usageError(
-      `this command line is ${own}, and does not know what ${to} changes`,
-      `check with the command line of ${to}`,
+      `this CLI is version ${own} and does not know the changes in ${to}`,
+      `run the check with the ${to} CLI`,
     );
   return to.replace(/^v/, '');
 }
 
-/** What a worker of this release calls its build; undefined where its code is not here, as in a package of the command line alone. */
+/**
+ * Returns the worker build ID of this release, or undefined if the workflow bundle is missing, as in a CLI-only
+ * package.
+ */
 async function ownBuild({ options, environment }: CommandContext): Promise<string | undefined> {
   const encrypted = Boolean(options.encryptionKeys ?? environment.env['DROVER_ENCRYPTION_KEYS']);
   try {

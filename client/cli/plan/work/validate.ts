@@ -24,13 +24,13 @@ export interface ValidateOptions {
   output?: OutputFormat;
 }
 
-/** Longer messages and paths can only come from hostile names. */
+/** Only maliciously long names produce longer messages or paths. */
 const MAX_LINE = 600;
 
-/** Kinds that the summary counts even where there are none: it is what most files are written for. */
+/** The most common kinds, which the summary lists even when their count is zero. */
 const COUNTED_AT_ZERO: ReadonlySet<string> = new Set(['DRWorkflow', 'DRPlan', 'DRPlanExecution']);
 
-/** Checks files; ends with 1 where there are errors. */
+/** Validates files. Exits with code 1 if there are errors. */
 export async function validate(
   context: CommandContext,
   paths: readonly string[],
@@ -39,7 +39,7 @@ export async function validate(
   const { terminal } = context;
   const named = [...paths, ...(options.file ?? [])];
   if (named.length === 0) {
-    throw usageError('no file was named', 'drover validate plans/   files, folders, or - for standard input');
+    throw usageError('no files specified', 'drover validate plans/   files, directories, or - for standard input');
   }
   const { texts, faults } = await readSources(named, () => readStdin(process.stdin));
   const parsed = texts.map(parseManifests);
@@ -74,7 +74,7 @@ export async function validate(
       })),
     ];
     for (const one of found.sort(order)) terminal.out(lineOf(one, terminal.outStyle));
-    if (others.size > 0) terminal.note(`left out: ${describeOthers(others)}`);
+    if (others.size > 0) terminal.note(`ignored: ${describeOthers(others)}`);
     terminal.note(summaryOf(checked, errors, warnings));
   } else {
     await printValue(
@@ -87,7 +87,7 @@ export async function validate(
   return errors > 0 || nothing || (options.strict === true && warnings > 0) ? EXIT.invalid : EXIT.ok;
 }
 
-/** Service accounts among what is checked, as `namespace/name`. */
+/** Returns the ServiceAccounts in the manifests, as `namespace/name`. */
 const accountsIn = (manifests: readonly ManifestObject[], namespace: string): Set<string> =>
   new Set(
     manifests.flatMap(({ value: { kind, metadata } }) =>
@@ -99,7 +99,7 @@ const accountsIn = (manifests: readonly ManifestObject[], namespace: string): Se
     ),
   );
 
-/** Something that is wrong or doubtful, with its place. */
+/** An error or warning with its file location. */
 interface Found extends Place {
   severity: 'error' | 'warning';
   text: string;
@@ -110,7 +110,7 @@ function lineOf({ file, line, column, severity, text }: Found, style: Style): st
   return `${style.bold(`${oneLine(file)}:${line}:${column}:`)} ${tone(severity)} ${cut(oneLine(text), MAX_LINE)}`;
 }
 
-/** How many of each, most first. */
+/** Formats the count of each ignored kind, largest first. */
 function describeOthers(others: ReadonlyMap<string, number>): string {
   const MAX_SHOWN = 5;
   const sorted = [...others].sort(([, a], [, b]) => b - a);
@@ -129,6 +129,6 @@ function summaryOf(checked: readonly CheckedObject[], errors: number, warnings: 
     .map(({ text }) => text)
     .join(', ');
   if (checked.length === 0 && errors === 0)
-    return 'there is no workflow, plan or execution in what was given';
+    return 'no workflows, plans or executions found in the input';
   return `${what}: ${count(errors, 'error')}, ${count(warnings, 'warning')}`;
 }

@@ -4,7 +4,7 @@ import { getObject } from '../resources.js';
 import { watchExecution } from '../watch-execution.js';
 import { executionArgument } from '../name-argument.js';
 
-/** Watches a run until it ends; gives the exit code of its end. */
+/** Watches a run until it finishes, and returns the exit code for its result. */
 export async function watch(
   context: CommandContext,
   text: string,
