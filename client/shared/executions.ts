@@ -1,4 +1,4 @@
-/** The requests about executions that the CLI and `drover/client` both make. */
+/** Execution requests that the CLI and `drover/client` share. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CANCEL_VALUES, type CancelAsked } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
@@ -8,10 +8,8 @@ import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
 
-/** The kind of executions. */
 export const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 
-/** Identifies an execution. */
 export interface ExecutionKey {
   namespace: string;
   name: string;
@@ -36,7 +34,7 @@ export async function submitExecution(
       return await kube.create<DRPlanExecution>(object, { ...call, fieldManager: FIELD_MANAGER });
     } catch (error) {
       if (isAlreadyExists(error) && attempt > 1) {
-        // The attempt whose response was lost has created it.
+        // An earlier attempt created it, but its response was lost.
         const present = await kube.get<DRPlanExecution>({ ...EXECUTION, namespace, name }, call);
         if (present !== undefined) return present;
       }
@@ -55,7 +53,7 @@ export const requestCancel = (
   call: CallOptions = {},
 ): Promise<DRPlanExecution> => annotate(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[asked] }, call);
 
-/** The pending approvals in a stage, or of an action given by name or position. */
+/** Returns the pending approvals, optionally filtered by stage and by action name or position. */
 export const selectApprovals = (
   { status }: DRPlanExecution,
   { stage, action }: { stage?: string; action?: string },
@@ -69,7 +67,7 @@ export const selectApprovals = (
 /**
  * Approves or rejects the approval at a position.
  *
- * @returns whether the admission webhook has verified the user; it then removes the annotation
+ * @returns whether the admission webhook verified the user, which it signals by removing the annotation
  */
 export async function sendAnswer(
   kube: KubeClient,
@@ -88,16 +86,16 @@ export type RevertObstacle = { message: string } & (
   | { kind: 'reverted'; by: string }
 );
 
-/** What the execution itself shows against a revert; undefined if nothing. */
+/** Returns the reason why an execution cannot be reverted, based only on the execution itself. */
 export function findRevertObstacle({ metadata, spec, status }: DRPlanExecution): RevertObstacle | undefined {
   const subject = `execution "${metadata.name}"`;
   if (spec.operationType === 'Revert')
     return { kind: 'isRevert', message: `${subject} is itself a revert and cannot be undone` };
   if (!isTerminalExecution(status?.phase))
-    return { kind: 'notEnded', message: `${subject} has not ended (${status?.phase ?? 'Pending'})` };
+    return { kind: 'notEnded', message: `${subject} has not finished (${status?.phase ?? 'Pending'})` };
   const by = status?.revertedBy?.name;
   if (by === undefined) return undefined;
-  return { kind: 'reverted', by, message: `${subject} was reverted by "${by}" already` };
+  return { kind: 'reverted', by, message: `${subject} was already reverted by "${by}"` };
 }
 
 /** The spec of the execution that reverts `target`. */

@@ -5,26 +5,24 @@ import type { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { listAndWatch } from '../../kube/list-and-watch.js';
 
-/** What following an object reports. */
+/** An event from watching one object. */
 export type Followed<T> =
   | { kind: 'state'; object: T }
-  /** It was deleted, or another one has its name now. */
+  /** The object was deleted, or replaced by another with the same name. */
   | { kind: 'deleted' }
-  /** The API server does not answer; tried again until it does. */
+  /** The API server is not responding. The watch retries until it does. */
   | { kind: 'unreachable'; message: string };
 
-/** Kind of an object. */
 type TypeOf = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
-/** First and longest wait before the API server is asked again after it failed. */
+/** Initial and maximum delay before retrying after an API server failure. */
 const BACKOFF = { minMs: 250, maxMs: 5000 };
 
-/** What following an execution reports. */
 export type FollowEvent =
   | { kind: 'state'; execution: DRPlanExecution }
   | Exclude<Followed<DRPlanExecution>, { kind: 'state' }>;
 
-/** The states of one execution: {@link followObject}. */
+/** {@link followObject} for one execution. */
 export async function* follow(
   kube: KubeClient,
   key: { namespace: string; name: string; uid?: string },
@@ -36,10 +34,10 @@ export async function* follow(
 }
 
 /**
- * The states of one object, from the present one on, until it is deleted or the signal aborts. Broken and expired
- * watches are opened again; an unreachable API server is reported once for each outage.
+ * Yields the current state of one object and every later state, until it is deleted or the signal aborts. Broken and
+ * expired watches are reopened. An unreachable API server is reported once per outage.
  *
- * @throws KubeError for what waiting does not mend, such as 403.
+ * @throws KubeError for errors that a retry cannot fix, such as 403
  */
 export async function* followObject<T extends { metadata: { uid?: string; resourceVersion?: string } }>(
   kube: KubeClient,
@@ -61,7 +59,7 @@ export async function* followObject<T extends { metadata: { uid?: string; resour
   });
   for await (const step of steps) {
     if (step.kind === 'failed') {
-      // A watch that breaks off is usual; only when the list fails too is the server out.
+      // Watches break routinely. The server counts as unreachable only if the list also fails.
       if (step.during === 'watch' || isOut) continue;
       isOut = true;
       yield { kind: 'unreachable', message: (step.error as KubeError).message };

@@ -1,12 +1,12 @@
 import { randomInt } from 'node:crypto';
 
-/** Without vowels and look-alikes, as Kubernetes' own generated names. */
+/** No vowels or easily confused characters, as in the names that Kubernetes generates. */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 const SUFFIX_LENGTH = 5;
 
 /**
- * What makes a name new, such as `x7k2p`. Made here and not by the API server, so that a create whose answer was lost can
- * be sent again without making a second object.
+ * Generates a random name suffix such as `x7k2p`. It is generated on the client, not by the API server, so that a
+ * create whose response was lost can be retried without creating a second object.
  */
 export const nameSuffix = (): string =>
   Array.from({ length: SUFFIX_LENGTH }, () => ALPHABET[randomInt(ALPHABET.length)]).join('');
