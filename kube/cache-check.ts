@@ -5,38 +5,37 @@ import type { Cacheable, Listed, ObjectStore } from './object-store.js';
 import { listPages } from './pages.js';
 
 /**
- * A watch can lose an event without breaking off: a faulty proxy or server does that. So names and versions of all
- * objects are listed from time to time, and what the cache has missed is read anew and reported.
+ * A faulty proxy or server can drop a watch event without closing the watch. The cache check therefore periodically
+ * lists the names and resource versions of all objects, then reads and reports the objects that the cache missed.
  */
 export interface CacheCheck {
-  /** Time between two checks, in milliseconds; each is up to a tenth shorter or longer, so that replicas spread. */
+  /** Interval between checks, in milliseconds. Jittered by up to 10% to spread out the replicas. */
   everyMs: number;
-  /** How far a watch may be behind the list before it counts as having lost something, in milliseconds (default 5,000). */
+  /** How long the watch may lag behind the list before an event counts as lost, in milliseconds (default 5,000). */
   graceMs?: number;
-  /** Called with the objects whose changes the watch has missed, as `namespace/name`. */
+  /** Called with the `namespace/name` of the objects whose changes the watch missed. */
   onRepair?: (objects: readonly string[]) => void;
 }
 
-/** The cache that is checked. */
 export interface CheckedCache<T extends Cacheable> {
   kube: KubeClient;
   type: { apiVersion: string; kind: string };
-  /** Which objects of that kind the cache has. */
+  /** Selects the objects that the cache holds. */
   selected: Pick<ListOptions, 'labelSelector'>;
   store: ObjectStore<T>;
-  /** The newest version that a list or the watch has reported. */
+  /** The latest resource version reported by a list or the watch. */
   latest: () => string | undefined;
-  /** Reads everything anew. */
+  /** Relists all objects. */
   list: (signal: AbortSignal) => Promise<unknown>;
-  /** The server's storage was set back. */
+  /** Called when the API server's storage has been rolled back. */
   setBack: () => void;
 }
 
-/** If more objects than this have to be read anew, a whole list is cheaper. */
+/** Above this number of missed objects, a full relist is cheaper than individual reads. */
 const MAX_READ = 200;
 const GRACE_MS = 5000;
 
-/** Compares a cache with the API server from time to time, until the signal aborts. Never rejects. */
+/** Periodically compares a cache with the API server until the signal aborts. Never rejects. */
 export async function keepChecking<T extends Cacheable>(
   cache: CheckedCache<T>,
   how: CacheCheck,
@@ -56,7 +55,6 @@ export async function keepChecking<T extends Cacheable>(
   }
 }
 
-/** One comparison with the API server. */
 async function check<T extends Cacheable>(
   cache: CheckedCache<T>,
   { graceMs = GRACE_MS, onRepair }: CacheCheck,
@@ -64,7 +62,7 @@ async function check<T extends Cacheable>(
 ): Promise<void> {
   const { kube, type, store } = cache;
   const { items, version } = await listVersions(cache, signal);
-  // Changes that are under way still arrive by themselves.
+  // Give in-flight watch events time to arrive.
   await sleep(graceMs, undefined, { signal });
   const { missed, left, isSetBack } = store.compare(items, version);
   for (const object of left) store.remove(object, version);
@@ -74,7 +72,7 @@ async function check<T extends Cacheable>(
     for (const { namespace, name, uid } of missed) {
       const key = { ...type, name, ...(namespace !== undefined && { namespace }) };
       const live = await kube.get<T>(key, { signal });
-      // If it is gone since the list, or another one by now, the watch reports that.
+      // If the object was deleted or replaced after the list, the watch reports that.
       if (live !== undefined && live.metadata.uid === uid) store.set(live);
     }
   }
@@ -82,7 +80,10 @@ async function check<T extends Cacheable>(
   if (repaired.length > 0) onRepair?.(repaired.map(({ namespace, name }) => keyOf(namespace, name)));
 }
 
-/** Names and versions of all objects, from the server's own cache, which may not be older than ours. */
+/**
+ * Lists the names and versions of all objects from the API server's watch cache, which must be at least as recent as
+ * this cache.
+ */
 async function listVersions<T extends Cacheable>(
   { kube, type, selected, latest }: CheckedCache<T>,
   signal: AbortSignal,

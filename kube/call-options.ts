@@ -1,26 +1,23 @@
-/** What calls of the API are asked for, and how that is written in a request. */
+/** Options of Kubernetes API calls, and their encoding in a request. */
 import type { RawRequest } from './transport.js';
 
-/** Options that every call takes. */
 export interface CallOptions {
   signal?: AbortSignal;
   timeoutMs?: number;
 }
 
-/** What the server does about fields that a kind does not have: refuse them, or drop them with a warning. */
+/** How the API server handles unknown fields: reject them, or drop them with a warning. */
 export type FieldValidation = 'Strict' | 'Warn';
 
-/** Options of calls that write. */
 export interface WriteOptions extends CallOptions {
   subresource?: 'status' | 'scale';
   fieldManager?: string;
-  /** Absent: the server's own default, which is Warn. Servers before 1.25 ignore it. */
+  /** If unset, the server's default (Warn) applies. Servers before 1.25 ignore it. */
   fieldValidation?: FieldValidation | undefined;
-  /** Ask the server to do everything but store. */
+  /** Requests a server-side dry run. */
   dryRun?: boolean;
 }
 
-/** Options of a delete. */
 export interface DeleteOptions extends CallOptions {
   /** Deletes only the object with this uid. */
   uid?: string;
@@ -30,7 +27,6 @@ export interface DeleteOptions extends CallOptions {
   dryRun?: boolean;
 }
 
-/** What a list is asked for. */
 export interface ListOptions extends CallOptions {
   namespace?: string;
   labelSelector?: string;
@@ -39,26 +35,25 @@ export interface ListOptions extends CallOptions {
   continue?: string;
   resourceVersion?: string;
   resourceVersionMatch?: 'NotOlderThan' | 'Exact';
-  /** Asks for `metadata` alone: the items have neither spec nor status. */
+  /** Requests only `metadata`, so the items have no spec or status. */
   metadataOnly?: boolean;
-  /** Longest answer that is read, in bytes; a longer one throws `AnswerTooLarge` (default: any). */
+  /** Maximum response size in bytes. A larger response throws `ResponseTooLargeError`. Default: unlimited. */
   maxBytes?: number;
 }
 
-/** How long a call may take, and what ends it early. */
+/** Extracts the timeout and the abort signal. */
 export const callOf = (options: CallOptions | undefined): Pick<RawRequest, 'signal' | 'timeoutMs'> => ({
   ...(options?.signal !== undefined && { signal: options.signal }),
   ...(options?.timeoutMs !== undefined && { timeoutMs: options.timeoutMs }),
 });
 
-/** The query of a write. */
 export const writeQuery = (options: WriteOptions | undefined): Record<string, string | undefined> => ({
   fieldManager: options?.fieldManager ?? 'drover',
   fieldValidation: options?.fieldValidation,
   dryRun: options?.dryRun === true ? 'All' : undefined,
 });
 
-/** The query of a list or a watch. */
+/** Builds the query parameters of a list or watch. */
 export const selectionQuery = (
   options: ListOptions | undefined,
 ): Record<string, string | number | undefined> => ({
@@ -70,7 +65,6 @@ export const selectionQuery = (
   resourceVersionMatch: options?.resourceVersionMatch,
 });
 
-/** The body of a delete. */
 export function deleteBody(options: DeleteOptions | undefined): object {
   const preconditions = {
     ...(options?.uid !== undefined && { uid: options.uid }),
@@ -87,7 +81,8 @@ export function deleteBody(options: DeleteOptions | undefined): object {
 }
 
 /**
- * Where the objects of a kind are. Built field by field: a whole object given as the type must not turn a list into a get.
+ * Identifies the collection of a kind. Copies fields one by one, so that passing a whole object as the type cannot turn
+ * a list into a get.
  */
 export const collectionOf = (
   { apiVersion, kind }: { apiVersion: string; kind: string },

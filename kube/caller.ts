@@ -1,9 +1,12 @@
-/** Who calls a port of ours, and whether they may: asked of the API server, as components of Kubernetes do. */
+/**
+ * Authenticates and authorizes callers of Drover's endpoints by delegating to the API server, as Kubernetes components
+ * do.
+ */
 import type { KubeClient } from './client.js';
 
 /**
- * What a caller must be allowed: a verb on a kind in all namespaces, or on one object or a part of it; or on a path that is
- * no object.
+ * The permission that a caller needs: a verb on a resource in all namespaces, on one object or its subresource, or on a
+ * non-resource URL.
  */
 export type Access =
   | {
@@ -18,7 +21,7 @@ export type Access =
     }
   | { nonResourceAttributes: { path: string; verb: string } };
 
-/** Whether a caller is let in. */
+/** The result of authenticating and authorizing a caller. */
 export type CallerReview =
   | { kind: 'allowed'; user: string }
   | { kind: 'refused'; status: 401 | 403; message: string };
@@ -35,7 +38,7 @@ interface SubjectAccessReview {
   status?: { allowed?: boolean };
 }
 
-/** The pod that a projected token of a service account is bound to. */
+/** The pod that a projected service account token is bound to. */
 export interface TokenPod {
   /** `system:serviceaccount:NAMESPACE:NAME`. */
   user: string;
@@ -43,10 +46,10 @@ export interface TokenPod {
 }
 
 /**
- * Asks the API server which pod a token was given to (TokenReview).
+ * Finds the pod that a token is bound to, using a TokenReview.
  *
- * @returns undefined for a token that is not for this audience, or is no pod's
- * @throws KubeError when the API server cannot be asked
+ * @returns undefined if the token has another audience or is not bound to a pod
+ * @throws KubeError if the request to the API server fails
  */
 export async function reviewPod(
   kube: Pick<KubeClient, 'create'>,
@@ -61,25 +64,25 @@ export async function reviewPod(
   });
   const user = status?.user?.username;
   const pod = status?.user?.extra?.['authentication.kubernetes.io/pod-name']?.[0];
-  // An API server that knows no audiences would let every token pass.
+  // An API server without audience support would accept any token.
   const isForUs = status?.authenticated === true && status.audiences?.includes(audience) === true;
   return isForUs && user !== undefined && pod !== undefined ? { user, pod } : undefined;
 }
 
 /**
- * Asks the API server whose token it is (TokenReview), and whether that person may (SubjectAccessReview).
+ * Authenticates a token (TokenReview) and authorizes its user (SubjectAccessReview).
  *
- * @param token that of `Authorization: Bearer`
- * @param audience whom the token must be for; default: the API server itself
- * @param words what the access is, for messages: `may not WORDS`
- * @throws KubeError when the API server cannot be asked
+ * @param token the token from `Authorization: Bearer`
+ * @param audience the required audience; defaults to the API server itself
+ * @param action describes the access in messages: `is not allowed to ACTION`
+ * @throws KubeError if the request to the API server fails
  */
 export async function reviewCaller(
   kube: Pick<KubeClient, 'create'>,
   token: string | undefined,
   { access, words, audience }: { access: Access; words: string; audience?: string },
 ): Promise<CallerReview> {
-  if (token === undefined) return unknown('send a token of the cluster: Authorization: Bearer TOKEN');
+  if (token === undefined) return unknown('a Kubernetes token is required; send Authorization: Bearer TOKEN');
   const { status } = await kube.create<TokenReview>({
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
@@ -88,11 +91,11 @@ export async function reviewCaller(
   });
   const user = status?.user;
   const name = user?.username ?? '';
-  // A blank user with groups would be judged by its groups alone.
-  // An API server that knows no audiences would let every token pass.
+  // A blank user name would be authorized by its groups alone. An API server without audience support would accept any
+  // token.
   const isForUs = audience === undefined || status?.audiences?.includes(audience) === true;
   if (status?.authenticated !== true || user === undefined || name.trim() === '' || !isForUs)
-    return unknown('the cluster does not know this token');
+    return unknown('the cluster did not accept this token');
   const review = await kube.create<SubjectAccessReview>({
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SubjectAccessReview',
@@ -107,12 +110,15 @@ export async function reviewCaller(
   });
   return review.status?.allowed === true
     ? { kind: 'allowed', user: name }
-    : { kind: 'refused', status: 403, message: `"${name}" may not ${words}` };
+    : { kind: 'refused', status: 403, message: `"${name}" is not allowed to ${words}` };
 }
 
 const unknown = (message: string): CallerReview => ({ kind: 'refused', status: 401, message });
 
-/** Lets those read a path who may get it, as the API server answers for its own: RBAC calls it a non-resource URL. */
+/**
+ * Authorizes callers that have `get` permission on the path as an RBAC non-resource URL, as the API server does for its
+ * own paths.
+ */
 export const authorizePaths =
   (kube: Pick<KubeClient, 'create'>) =>
   ({ token, path }: { token: string | undefined; path: string }): Promise<CallerReview> =>

@@ -3,15 +3,17 @@ import { Agent } from 'undici';
 import type { Endpoint } from './transport.js';
 
 /**
- * How long an unused connection is kept; the API server keeps its side for 90 s. Runs come in bursts, and a burst that
- * first has to open its connections, with a TLS handshake each, loses time when it can least afford it.
+ * How long an idle connection stays open. The API server keeps its side open for 90 s. Runs arrive in bursts, and a TLS
+ * handshake per connection would delay a burst when latency matters most.
  */
 export const KEEP_ALIVE_MS = 80_000;
 
-/** Longest time until a server has taken a connection. */
 const CONNECT_TIMEOUT_MS = 3000;
 
-/** An API server that knows its callers by their client certificates; all PEM. */
+/**
+ * Creates an endpoint for an API server that uses client certificate authentication. The CA, certificate and key are
+ * PEM.
+ */
 export function certificateEndpoint(options: {
   server: string;
   ca: string;

@@ -1,14 +1,14 @@
-/** The words by which an installation claims its cluster id, in a ConfigMap of its namespace. */
+/** Stores the random tokens with which an installation claims its cluster ID, under the `words` key of a ConfigMap. */
 import type { KubeClient } from './client.js';
 import { isAlreadyExists, isConflict, KubeError } from './error.js';
 import type { KubeObject } from './object.js';
 
-/** Name of the ConfigMap, in the namespace of the installation. */
+/** Name of the ConfigMap in the installation's namespace. */
 export const CLAIM_CONFIG_MAP = 'drover-claim';
 
 type ConfigMap = KubeObject & { data?: Record<string, string> };
 
-/** Reads and writes the words, newest first. */
+/** Reads and writes the claim tokens, newest first. */
 export function createClaimWords(options: { kube: KubeClient; namespace: string }): {
   read(): Promise<readonly string[]>;
   write(words: readonly string[]): Promise<boolean>;
@@ -45,6 +45,9 @@ export function createClaimWords(options: { kube: KubeClient; namespace: string 
   };
 }
 
-/** Whether an error says that an installation, perhaps one of an earlier release, may not keep its words. */
+/**
+ * Whether an error means that the installation, possibly from an earlier release, is not permitted to store its claim
+ * tokens.
+ */
 export const mayNotKeepWords = (error: unknown): boolean =>
   error instanceof KubeError && [403, 404].includes(error.code);

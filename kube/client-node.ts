@@ -1,5 +1,5 @@
 /**
- * What Drover uses of the official client: credentials in every form that a kubeconfig knows. Whoever loads it on demand
- * loads this module, so that a bundled program holds this part of the client alone.
+ * The parts of the official client that Drover uses, which support every credential type of a kubeconfig. Lazy imports
+ * must go through this module so that bundles include only these parts.
  */
 export { HttpMethod, KubeConfig, RequestContext } from '@kubernetes/client-node';

@@ -18,7 +18,6 @@ export type {
   ListOptions,
 } from './call-options.js';
 
-/** How a patch is read by the server. */
 export type PatchKind = 'merge' | 'json' | 'apply' | 'strategic';
 
 const PATCH_TYPES: Record<PatchKind, string> = {
@@ -34,29 +33,29 @@ const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.
 export interface KubeList<T> {
   metadata: { resourceVersion: string; continue?: string };
   items: T[];
-  /** Length of the answer. */
+  /** Response size. */
   bytes?: number;
 }
 
-/** Acts as somebody else (docs/plans/permissions.md#whom-actions-act-as). */
+/** The identity to impersonate (docs/plans/permissions.md#whom-actions-act-as). */
 export interface Impersonation {
   user: string;
   groups?: string[];
   uid?: string;
-  /** Extra fields of the user, in lower case: secrets for an API behind the server's aggregator travel in these. */
+  /** The user's extra fields, with lowercase keys. They carry credentials for an aggregated API. */
   extra?: Record<string, string>;
 }
 
-/** Objects of any kind, as plain JSON. Every method throws `KubeError` unless it says otherwise. */
+/** A client for objects of any kind, as plain JSON. Every method throws `KubeError` unless documented otherwise. */
 export interface KubeClient {
   readonly server: string;
   /**
-   * Milliseconds since the epoch by the clock of the API server, as its last answers say it; this machine's own before the
-   * first. What the server has written is compared with this, never with `Date.now()`.
+   * The API server's time in Unix milliseconds, estimated from its recent responses. Uses the local clock before the
+   * first response. Compare server-written timestamps with this, never with `Date.now()`.
    */
   now(): number;
   resolve(apiVersion: string, kind: string, options?: ResolveOptions): Promise<ResourceType>;
-  /** The object, or undefined when it is not there (a missing *kind* still throws). */
+  /** Returns undefined if the object does not exist. A missing *kind* still throws. */
   get<T = KubeObject>(key: ObjectKey, options?: CallOptions): Promise<T | undefined>;
   list<T = KubeObject>(
     type: { apiVersion: string; kind: string },
@@ -69,34 +68,34 @@ export interface KubeClient {
     patch: unknown,
     options: WriteOptions & { kind: PatchKind; force?: boolean },
   ): Promise<T>;
-  /** Deletes; false when it was not there. */
+  /** Returns false if the object did not exist. */
   delete(key: ObjectKey, options?: DeleteOptions): Promise<boolean>;
-  /** Events from a resourceVersion on, until the server or the signal ends the watch. */
+  /** Yields events starting at a resourceVersion, until the server or the signal ends the watch. */
   watch<T = KubeObject>(
     type: { apiVersion: string; kind: string },
     options: ListOptions & { resourceVersion: string; timeoutSeconds?: number },
   ): AsyncGenerator<WatchEvent<T>>;
-  /** Any request, for what has no verb of its own (reviews, logs). */
+  /** Sends an arbitrary request, for operations that have no method of their own (reviews, logs). */
   raw<T>(request: RawRequest): Promise<T>;
-  /** The text of an answer, cut at `limitBytes`. */
+  /** Returns the response body as text, truncated to `limitBytes`. */
   text(request: RawRequest, limitBytes: number): Promise<string>;
-  /** The same cluster as somebody else. */
+  /** Returns a client for the same cluster that impersonates another user. */
   as(impersonation: Impersonation): KubeClient;
   /**
-   * Another cluster, whose API this one serves below a path: requests go there under another identity than here.
+   * Returns a client for another cluster whose API this server proxies under a path. Its requests impersonate the given
+   * identity.
    *
-   * @param name what that cluster is called in messages
+   * @param name the cluster's name in error messages
    */
   behind(path: string, options: { name: string; as: Impersonation }): KubeClient;
 }
 
-/** A client for an API server. */
 export function createEndpointClient(endpoint: Endpoint, options?: TransportOptions): KubeClient {
   const transport = createTransport(endpoint, options);
   return build(transport, createDiscovery(transport), {});
 }
 
-/** A transport to what is served below a path of another one. */
+/** Creates a transport for an API that is proxied under a path of another transport. */
 function below(
   transport: Transport,
   path: string,
@@ -110,7 +109,7 @@ function below(
     headers: { ...options.headers, ...raw.headers },
   });
   const named = (error: unknown): unknown => {
-    // Callers that look an object up rely on a plain NotFound.
+    // Callers that get an object rely on an unwrapped NotFound.
     if (!(error instanceof KubeError) || error.code === 404) return error;
     const { code, reason, retryAfterMs, details } = error;
     return new KubeError(`${options.name}: ${error.message}`, {
@@ -140,7 +139,7 @@ function below(
 }
 
 function headersOf({ user, groups, uid, extra = {} }: Impersonation): Record<string, string | string[]> {
-  if (user.trim() === '') throw new Error('impersonation needs a user name; got an empty one');
+  if (user.trim() === '') throw new Error('impersonation requires a non-empty user name');
   return {
     'impersonate-user': user,
     ...(groups?.length && { 'impersonate-group': groups }),
@@ -169,7 +168,7 @@ function build(
   };
 }
 
-/** Where something is in the API. */
+/** Identifies a collection or an object in the API. */
 interface Place {
   apiVersion: string;
   kind: string;
@@ -177,13 +176,13 @@ interface Place {
   name?: string;
 }
 
-/** Requests under one identity. */
+/** Sends requests as one identity. */
 interface Reach {
   identity: Record<string, string | string[]>;
   transport: Transport;
   pathOf: (place: Place, subresource?: string) => Promise<string>;
   json: <T>(raw: RawRequest) => Promise<T>;
-  /** Sends a request to where a kind is served. */
+  /** Sends a request to the API path of a kind. */
   at: <T>(place: Place, request: Omit<RawRequest, 'path'>, subresource?: string) => Promise<T>;
 }
 
@@ -211,7 +210,7 @@ function createReach(transport: Transport, discovery: Discovery, identity: Reach
       try {
         return await json<T>({ ...request, path });
       } catch (error) {
-        // What is known of the kind may be out of date: if the kind is gone, this throws KindNotFound.
+        // The discovery cache may be stale. If the kind no longer exists, this throws KindNotFound.
         if (error instanceof KubeError && error.reason === 'UnknownPath') {
           await discovery.resolve(place.apiVersion, place.kind, { anew: true });
         }
@@ -248,7 +247,7 @@ function readsOf({
         ...(options?.maxBytes !== undefined && { maxBytes: options.maxBytes }),
         ...callOf(options),
       });
-      // A metadata list without items has null here.
+      // An empty metadata list has null items.
       return { ...page, items: page.items ?? [], bytes };
     },
     async *watch<T>(
@@ -324,7 +323,7 @@ function writesOf({ at }: Reach): Pick<KubeClient, 'create' | 'replace' | 'patch
   };
 }
 
-/** The key of an object that carries its apiVersion and kind. */
+/** Returns the key of an object, which must have apiVersion and kind set. */
 export function keyOf(object: KubeObject): ObjectKey {
   const meta: KubeMeta = object.metadata;
   if (object.apiVersion === undefined || object.kind === undefined) {

@@ -2,12 +2,12 @@ import type { KubeClient } from './client.js';
 import type { KubeObject } from './object.js';
 
 /**
- * What tells one cluster from another: the uid of its kube-system namespace, which lives as long as the cluster.
+ * Reads the UID of the kube-system namespace, which identifies a cluster for its whole lifetime.
  *
- * @throws Error when the namespace cannot be read.
+ * @throws Error if the namespace cannot be read.
  */
 export async function readClusterUid(kube: KubeClient): Promise<string> {
   const namespace = await kube.get<KubeObject>({ apiVersion: 'v1', kind: 'Namespace', name: 'kube-system' });
-  if (namespace?.metadata.uid === undefined) throw new Error('the cluster has no namespace kube-system');
+  if (namespace?.metadata.uid === undefined) throw new Error('namespace kube-system not found in the cluster');
   return namespace.metadata.uid;
 }

@@ -2,10 +2,10 @@ import { errorMessage } from '../api/core/errors.js';
 import { KubeConfig } from './client-node.js';
 
 /**
- * Loads the credentials of one cluster: a kubeconfig file when one is named, else the pod's service account. The
- * environment's KUBECONFIG is never looked at: a program that acts on clusters acts on the one it was given.
+ * Loads the credentials for one cluster from the given kubeconfig file, or else from the pod's service account.
+ * KUBECONFIG is deliberately ignored, so that a component acts only on the cluster that it was configured for.
  *
- * @throws Error that says what is missing.
+ * @throws Error that describes what is missing.
  */
 export function loadKubeConfig(options: { file?: string; context?: string }): KubeConfig {
   const config = new KubeConfig();
@@ -13,7 +13,7 @@ export function loadKubeConfig(options: { file?: string; context?: string }): Ku
     try {
       config.loadFromFile(options.file);
     } catch (error) {
-      throw new Error(`kubeconfig "${options.file}" cannot be read: ${errorMessage(error)}`, {
+      throw new Error(`cannot read kubeconfig "${options.file}": ${errorMessage(error)}`, {
         cause: error,
       });
     }
@@ -21,7 +21,7 @@ export function loadKubeConfig(options: { file?: string; context?: string }): Ku
       const names = config.getContexts().map((context) => context.name);
       if (!names.includes(options.context)) {
         throw new Error(
-          `kubeconfig "${options.file}" has no context "${options.context}"; it has: ${names.join(', ')}`,
+          `kubeconfig "${options.file}" has no context "${options.context}"; available contexts: ${names.join(', ')}`,
         );
       }
       config.setCurrentContext(options.context);
@@ -30,7 +30,7 @@ export function loadKubeConfig(options: { file?: string; context?: string }): Ku
   }
   if (process.env.KUBERNETES_SERVICE_HOST === undefined) {
     throw new Error(
-      'no cluster: not running in a pod, and DROVER_KUBECONFIG names no kubeconfig file; set DROVER_KUBECONFIG',
+      'no cluster configured: not running in a pod, and DROVER_KUBECONFIG is not set; set it to a kubeconfig file',
     );
   }
   config.loadFromCluster();

@@ -1,7 +1,7 @@
 import { KubeError } from './error.js';
 import type { Transport } from './transport.js';
 
-/** How a kind is reached. */
+/** The API resource that serves a kind. */
 export interface ResourceType {
   apiVersion: string;
   kind: string;
@@ -10,9 +10,8 @@ export interface ResourceType {
   verbs: readonly string[];
 }
 
-/** How a kind is looked up. */
 export interface ResolveOptions {
-  /** Asks the server even if the answer is known: for a kind that was defined or removed a moment ago. */
+  /** Bypasses the cache, for a kind whose CRD was just created or deleted. */
   anew?: true;
 }
 
@@ -28,10 +27,10 @@ interface ApiResourceList {
   resources: { name: string; kind: string; namespaced: boolean; verbs?: string[] }[];
 }
 
-/** A kind that was not there may have been installed since: ask again after this time. */
+/** How long a missing kind is cached. Its CRD may be installed later. */
 const NEGATIVE_TTL_MS = 5_000;
 
-/** Discovery that keeps what it has learnt. */
+/** Creates a caching discovery client. */
 export function createDiscovery(transport: Transport): Discovery {
   const groups = new Map<string, { at: number; types: Promise<Map<string, ResourceType>> }>();
 

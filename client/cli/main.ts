@@ -8,10 +8,10 @@ import { describeFailure } from './core/failure.js';
 import { buildProgram } from './program.js';
 import { processTerminal } from './core/terminal.js';
 
-/** Runs the command line of a process; the exit code is left in `process.exitCode`. */
+/** Runs the CLI and sets `process.exitCode`. */
 export async function main(process: NodeJS.Process): Promise<void> {
   const asKubectlPlugin = basename(process.argv[1] ?? '').startsWith('kubectl-dr');
-  // A reader that has seen enough, such as head, is no failure.
+  // A reader that closes the pipe early, such as head, is not an error.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(EXIT.ok);
     throw error;
@@ -39,7 +39,7 @@ export async function main(process: NodeJS.Process): Promise<void> {
     note(`${noteStyle.bad('error:')} ${failure.message}`);
     for (const hint of failure.hints) note(`  ${hint}`);
     process.exitCode = failure.exitCode;
-    // What still goes on, such as a download, has lost its reader.
+    // Do not wait for pending work, such as a download, because nothing needs its result.
     if (failure.exitCode === EXIT.interrupted) process.exit();
   }
 }

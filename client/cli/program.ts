@@ -44,19 +44,22 @@ import { programName } from './core/program-name.js';
 import type { Terminal } from './core/terminal.js';
 import { shippedArgument } from './core/shipped-argument.js';
 
-/** What the command line is built from. */
+/** The CLI's dependencies. */
 export interface ProgramParts {
   version: string;
   environment: ClusterEnvironment;
-  /** The terminal, once it is known whether colours are wanted. */
+  /** Creates the terminal after the color option has been parsed. */
   terminal(options: { color?: boolean }): Terminal;
-  /** Takes the exit code of the command that ran. */
+  /** Receives the exit code of the command. */
   exit(code: number): void;
-  /** Does what a command is for (default: with a context of its options); a check of command lines does nothing. */
+  /**
+   * Runs a command's implementation. The default builds a context from the command's options. Code that only validates
+   * command lines passes a no-op.
+   */
   perform?: Perform;
 }
 
-/** Arguments of these names are completed with the names of objects. */
+/** Arguments with these names are completed with object names. */
 const NAMED_KINDS = {
   plan: { apiVersion: API_VERSION, kind: 'DRPlan' },
   migration: { ...MIGRATION, namespace: GLOBAL_HUB_NAMESPACE },
@@ -66,7 +69,7 @@ const NAMED_KINDS = {
   task: { apiVersion: TERRAFORM_API, kind: 'RunTask' },
 };
 
-/** The whole command line. */
+/** Builds the root command with all subcommands. */
 export function buildProgram(parts: ProgramParts): Command {
   const { environment } = parts;
   const name = programName(environment);
@@ -79,7 +82,7 @@ export function buildProgram(parts: ProgramParts): Command {
   const { perform = carryOut } = parts;
   const program = new Command(name)
     .description(
-      'Durable disaster recovery for Kubernetes: plans run as Temporal workflows and report back in their resources.',
+      'Durable disaster recovery for Kubernetes. Plans run as Temporal workflows and report progress in the status of their resources.',
     )
     .version(parts.version, '--version', 'print the version')
     .helpOption('-h, --help', 'show help')
@@ -87,35 +90,35 @@ export function buildProgram(parts: ProgramParts): Command {
     .showSuggestionAfterError()
     .exitOverride()
     .addOption(
-      new Option('--data-dir <dir>', `folder of the embedded default (default "${DEFAULT_DATA_DIR}")`),
+      new Option('--data-dir <dir>', `data directory of the local environment (default "${DEFAULT_DATA_DIR}")`),
     )
-    .addOption(new Option('--kubeconfig <file>', 'use the cluster of this kubeconfig'))
-    .addOption(new Option('--context <name>', 'context of the kubeconfig'))
+    .addOption(new Option('--kubeconfig <file>', 'path to the kubeconfig file to use'))
+    .addOption(new Option('--context <name>', 'name of the kubeconfig context to use'))
     .addOption(
       new Option(
         '--use-current-cluster',
         'use the cluster that kubectl would use (KUBECONFIG, ~/.kube/config)',
       ),
     )
-    .addOption(new Option('-n, --namespace <name>', "namespace (default: the context's)"))
-    .addOption(new Option('--temporal <host:port>', 'address of Temporal'))
+    .addOption(new Option('-n, --namespace <name>', "namespace to use (default: the context's namespace)"))
+    .addOption(new Option('--temporal <host:port>', 'address of the Temporal server'))
     .addOption(
       new Option(
         '--encryption-keys <dir|secret:ns/name>',
-        'keys of encrypted Temporal payloads (also: DROVER_ENCRYPTION_KEYS)',
+        'keys for encrypted Temporal payloads (env: DROVER_ENCRYPTION_KEYS)',
       ),
     )
-    .addOption(new Option('--no-color', 'no colours (also: NO_COLOR=1)'));
+    .addOption(new Option('--no-color', 'disable colored output (env: NO_COLOR=1)'));
 
   program.commandsGroup('Getting started:');
   for (const add of [addDemo, addInit]) add(program, perform);
-  program.commandsGroup('The embedded default:');
+  program.commandsGroup('Local environment:');
   for (const add of [addUp, addDown, addStatus, addDoctor]) add(program, perform);
   program.commandsGroup('Runs:');
   for (const add of [addRun, addWatch, addCancel, addRevert, addResolve, addAnswer]) add(program, perform);
-  program.commandsGroup('Looking:');
+  program.commandsGroup('Inspection and troubleshooting:');
   for (const add of [addGet, addDescribe, addLogs, addCodec, addCheck, addKubectl]) add(program, perform);
-  program.commandsGroup('The cluster:');
+  program.commandsGroup('Cluster management:');
   for (const add of [addUpgrade, addBackup, addRestore, addUninstall]) add(program, perform);
   program.commandsGroup('Terraform:');
   for (const add of [addTf, addEngines]) add(program, perform);
@@ -127,7 +130,7 @@ export function buildProgram(parts: ProgramParts): Command {
   for (const add of [addMigration, addHubs, addMigrationPrograms]) add(program, perform);
   program.commandsGroup('Files:');
   for (const add of [addValidate, addPreflight, addImport]) add(program, perform);
-  program.commandsGroup('The shell:');
+  program.commandsGroup('Shell:');
   addCompletion(program, perform, NAMED_KINDS);
   for (const command of program.commands) command.copyInheritedSettings(program);
 
@@ -136,18 +139,18 @@ export function buildProgram(parts: ProgramParts): Command {
 
 function rootHelp(name: string, asKubectlPlugin: boolean): string {
   const clusters = asKubectlPlugin
-    ? 'The cluster is the one kubectl uses, unless --kubeconfig, --context or --data-dir says otherwise.'
-    : 'The cluster is that of --kubeconfig, --context or --use-current-cluster, else that of the data dir when it is up.\nA KUBECONFIG in the environment alone is never used.';
+    ? 'Commands use the same cluster as kubectl, unless you pass --kubeconfig, --context or --data-dir.'
+    : 'Commands use the cluster selected by --kubeconfig, --context or --use-current-cluster, or else the running local\nenvironment. Setting KUBECONFIG alone never selects a cluster.';
   return `
 ${clusters}
 
 Examples:
-  # from nothing to a first run
+  # Start the local environment and run a first plan
   ${name} up
   ${name} kubectl apply -f ${shippedArgument('examples/minimal/plan.yaml')}
   ${name} run hello --watch
 
-  # look back, and undo; the name is the one that "run" has printed
+  # Inspect and revert the execution, using the name that "run" printed
   ${name} describe hello-x7k2p
   ${name} revert hello-x7k2p --watch
 

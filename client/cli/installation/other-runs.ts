@@ -1,18 +1,21 @@
-/** Open runs of other clusters in the Temporal namespace of this one: nobody here sweeps them, or carries them on. */
+/**
+ * Finds open runs of other clusters in this cluster's Temporal namespace. This installation neither sweeps nor executes
+ * them.
+ */
 import { clusterId } from '../../../api/core/cluster-id.js';
 import type { Runs } from '../../runs/runs.js';
 import { WORKFLOW_TYPES } from '../../../workflows/plan/contract.js';
 
-/** Runs of one other cluster. */
+/** The open runs of one other cluster. */
 export interface OtherRuns {
-  /** First eight characters of its kube-system uid. */
+  /** The first eight characters of the cluster's kube-system UID. */
   cluster: string;
   workflowIds: string[];
 }
 
 const ID = /^dr\/([^/]+)\/[^/]+\/[^/]+\/[0-9a-f]{8}$/;
 
-/** Looks for them; by cluster, in order. */
+/** Lists the open runs of other clusters, grouped by cluster and sorted. */
 export async function findOtherRuns(runs: Pick<Runs, 'listOpen'>, ownUid: string): Promise<OtherRuns[]> {
   const own = clusterId(ownUid);
   const found = new Map<string, string[]>();
@@ -29,6 +32,6 @@ export async function findOtherRuns(runs: Pick<Runs, 'listOpen'>, ownUid: string
     .sort((a, b) => a.cluster.localeCompare(b.cluster));
 }
 
-/** How to end the runs of a cluster that is gone. */
+/** Formats the command that terminates the runs of a cluster that no longer exists. */
 export const endOtherRuns = (cluster: string, namespace: string): string =>
   `temporal workflow terminate --namespace ${namespace} --query 'WorkflowId STARTS_WITH "dr/${cluster}/"' --reason "cluster ${cluster} is gone"`;

@@ -1,4 +1,4 @@
-/** Removes an installation in an order that leaves nothing hanging: runs, programs, webhooks, kinds. */
+/** Removes an installation in an order that leaves no object stuck terminating: runs, Deployments, webhooks, CRDs. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   ANNOTATIONS,
@@ -17,27 +17,29 @@ import { isConflict, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 
-/** An execution, as far as taking it away needs it. */
+/** The fields of an execution that uninstall needs. */
 export interface FoundExecution {
   namespace: string;
   name: string;
   uid: string;
   hasEnded: boolean;
-  /** Whether a finalizer of ours, or of the controller before, holds it. */
+  /** Whether it has a finalizer of Drover or of the previous controller. */
   isHeld: boolean;
 }
 
-/** What is there of an installation. */
+/** The parts of an installation that exist in the cluster. */
 export interface Installation {
   executions: readonly FoundExecution[];
   plans: number;
   workflows: number;
-  /** Deployments of bridge and worker. */
+  /** The Deployments of the bridge and the worker. */
   programs: readonly ObjectKey[];
   webhooks: readonly ObjectKey[];
-  /** Definitions that go: those of plans, and those of each other group of ours that has no objects. */
+  /** The CRDs to delete: those of the plan API group, and those of every other Drover group that has no objects. */
   kinds: readonly ObjectKey[];
-  /** Other groups of ours that have objects. These stand for what exists elsewhere, so their definitions stay. */
+  /**
+   * Other Drover API groups that have objects. Their CRDs are kept, because the objects represent external resources.
+   */
   groupsInUse: readonly string[];
 }
 
@@ -48,9 +50,9 @@ const PROGRAM_LABEL = 'app.kubernetes.io/name=drover';
 const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'];
 
 /**
- * Looks for what an installation consists of.
+ * Finds the parts of an installation.
  *
- * @throws KubeError where something may not be read
+ * @throws KubeError if a read is forbidden
  */
 export async function findInstallation(kube: KubeClient): Promise<Installation> {
   const others = OWN_KINDS.filter(({ group }) => group !== GROUP);
@@ -87,7 +89,7 @@ async function findGroupsInUse(kube: KubeClient, kinds: readonly KindName[]): Pr
   return [...groups];
 }
 
-/** Webhook configurations of ours that are there. */
+/** Returns the Drover webhook configurations that exist. */
 export const findWebhooks = (kube: KubeClient): Promise<ObjectKey[]> =>
   present(
     kube,
@@ -117,7 +119,7 @@ async function count(kube: KubeClient, type: Type): Promise<number> {
   return objects;
 }
 
-/** All objects of a kind of ours; none where the kind is gone already. */
+/** Yields all objects of a Drover kind, or none if its CRD is already deleted. */
 async function* objectsOf<T>(kube: KubeClient, type: Type, metadataOnly = false): AsyncGenerator<T> {
   try {
     for await (const page of listPages<T>(kube, type, { metadataOnly })) yield* page.items;
@@ -135,11 +137,11 @@ async function present(kube: KubeClient, keys: readonly ObjectKey[]): Promise<Ob
 }
 
 /**
- * Cancels what has not ended and waits for the end.
+ * Cancels all unfinished executions and waits for them to finish.
  *
- * @param options.onWait called with how many are left, at each look
- * @returns what had not ended when the time was up
- * @throws KubeError where a cancel is refused, as by webhooks that no bridge answers
+ * @param options.onWait called on each poll with the number of unfinished executions
+ * @returns the executions that were still unfinished at the timeout
+ * @throws KubeError if a cancellation is rejected, for example because no bridge serves the webhooks
  */
 export async function cancelRuns(
   kube: KubeClient,
@@ -149,7 +151,7 @@ export async function cancelRuns(
   const until = performance.now() + timeoutMs;
   const asked = new Set<string>();
   for (;;) {
-    // Looked for anew each time: until the webhooks and kinds are gone somebody may start another run.
+    // List again on every poll, because users can start runs until the webhooks and CRDs are deleted.
     const live = (await findExecutions(kube)).filter(({ hasEnded }) => !hasEnded);
     if (live.length === 0 || performance.now() >= until) return live;
     for (const { namespace, name, uid } of live) {
@@ -168,13 +170,13 @@ export async function cancelRuns(
   }
 }
 
-/** Deletes objects and waits until they are gone. */
+/** Deletes objects and waits for them to disappear. Returns those that still exist at the timeout. */
 export async function removeAll(
   kube: KubeClient,
   keys: readonly ObjectKey[],
   { timeoutMs, everyMs = 250 }: { timeoutMs: number; everyMs?: number },
 ): Promise<ObjectKey[]> {
-  // A Deployment has gone when its pods have: until then they act.
+  // Delete Deployments in the foreground, because their pods keep acting until they terminate.
   for (const key of keys)
     await kube.delete(key, { propagationPolicy: key.kind === 'Deployment' ? 'Foreground' : 'Background' });
   const until = performance.now() + timeoutMs;
@@ -185,7 +187,7 @@ export async function removeAll(
   }
 }
 
-/** Takes our finalizers off executions, so that they can go without a bridge. */
+/** Removes Drover's finalizers from executions so that they can be deleted without a bridge. */
 export async function releaseExecutions(kube: KubeClient): Promise<number> {
   let released = 0;
   for (const { namespace, name, isHeld } of await findExecutions(kube)) {
@@ -216,7 +218,7 @@ async function release(kube: KubeClient, namespace: string, name: string): Promi
   }
 }
 
-/** Removes the snapshots of plans, which no object of ours owns. */
+/** Deletes plan snapshots. They have no Drover owner, so garbage collection does not delete them. */
 export async function removeSnapshots(kube: KubeClient): Promise<number> {
   const type = { apiVersion: 'apps/v1', kind: 'ControllerRevision' };
   const selection = { labelSelector: LABELS.snapshot, metadataOnly: true };

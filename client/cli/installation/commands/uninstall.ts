@@ -2,26 +2,25 @@ import type { Command } from 'commander';
 import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
 import type { UninstallOptions } from '../work/uninstall.js';
 
-/** `drover uninstall`. */
 export function addUninstall(program: Command, perform: Perform): void {
   const command = program
     .command('uninstall')
-    .summary('take Drover out of a cluster, in an order in which nothing hangs')
+    .summary('remove Drover from a cluster')
     .description(
-      'Takes Drover out of a cluster: bridge and worker, the webhooks, the finalizers, and the kinds with all plans, workflows and executions. What runs is refused unless it is to be cancelled. What an action has made stays.',
+      'Remove Drover from a cluster, in an order that leaves no object stuck terminating: the bridge and worker, the webhooks, the finalizers, and then the CRDs with all plans, workflows and executions. Fails if runs are in progress, unless you cancel or abandon them. Resources created by actions are not deleted.',
     )
-    .option('--cancel-runs', 'cancel what runs, and wait for its end')
-    .option('--abandon-runs', 'go on though runs have not ended: nobody looks after them any more')
-    .option('--ignore-bridge', 'go on though a bridge still serves: it puts its webhooks back')
-    .option('--keep-kinds', 'leave the kinds and all their objects, as another controller of them wants')
-    .option('--timeout <seconds>', 'how long cancelled runs may take to end', '600')
+    .option('--cancel-runs', 'cancel runs in progress and wait for them to finish')
+    .option('--abandon-runs', 'continue even if runs are in progress, leaving them unmanaged')
+    .option('--ignore-bridge', 'continue even if a bridge is still running (it will recreate its webhooks)')
+    .option('--keep-kinds', 'keep the CRDs and their objects, for example for another controller')
+    .option('--timeout <seconds>', 'how long to wait for canceled runs to finish', '600')
     .addOption(yesOption())
     .action((options: UninstallOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/uninstall.js')).uninstall(context, options)),
     );
   addExamples(command, [
-    ['uninstall', 'show what would go, and ask'],
-    ['uninstall --cancel-runs --yes', 'cancel what runs, and take all away'],
-    ['uninstall --keep-kinds', 'hand plans over to another controller'],
+    ['uninstall', 'Show what would be removed and ask for confirmation'],
+    ['uninstall --cancel-runs --yes', 'Cancel all runs and remove everything'],
+    ['uninstall --keep-kinds', 'Hand plans over to another controller'],
   ]);
 }

@@ -2,22 +2,21 @@ import { type Command, Option } from 'commander';
 import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
 import type { UpFlags } from '../work/up.js';
 
-/** `drover up`. */
 export function addUp(program: Command, perform: Perform): void {
   const command = program
     .command('up')
-    .summary('bring up a control plane, Temporal, bridge, worker and the server of states on this machine')
+    .summary('start the local environment on this machine')
     .description(
-      'Brings up etcd, kube-apiserver and its controllers, a fake node that runs Jobs, Temporal with its Web UI, the bridge, the worker, and drover-server, which keeps states of Terraform runs, all on 127.0.0.1 and without a container engine. Returns when all is ready. What runs already is left alone; what has died is started again. The first time programs are fetched or built, which may take minutes.',
+      'Start etcd, kube-apiserver and its controllers, a fake node that runs Jobs, Temporal with its Web UI, the bridge, the worker, and drover-server (the Terraform state server). Everything listens on 127.0.0.1 and needs no container runtime. Returns when all components are ready. Running processes are left alone, and exited ones are restarted. The first start downloads or builds the binaries, which can take several minutes.',
     )
-    .option('--ephemeral', 'keep Temporal in memory and skip fsync: faster, and gone after "down"')
-    .option('--foreground', 'stay, restart what dies, and take all down on Ctrl-C')
-    .option('--placement', 'two managed clusters beside it, with simulated agents: to try placements')
-    .option('--hubs <names>', 'hubs beside it, separated by commas, with agents: to try migrations')
-    .option('--kafka', 'with --hubs: their agents take CloudEvents over Kafka; needs Java 17 and Maven')
+    .option('--ephemeral', 'keep Temporal in memory and skip fsync; faster, but "down" deletes the data')
+    .option('--foreground', 'stay in the foreground, restart processes that exit, and stop all on Ctrl-C')
+    .option('--placement', 'also start two managed clusters with simulated agents, to try placements')
+    .option('--hubs <names>', 'also start these hubs (comma-separated) with agents, to try migrations')
+    .option('--kafka', 'with --hubs, send CloudEvents to the agents over Kafka; requires Java 17 and Maven')
     .option('--temporal-namespace <name>', 'Temporal namespace (default "default")')
     .addOption(
-      new Option('--with <operator>', 'an operator beside it, with a simulated database').choices([
+      new Option('--with <operator>', 'also start an operator with a simulated database').choices([
         'oceanbase',
       ]),
     )
@@ -27,11 +26,11 @@ export function addUp(program: Command, perform: Perform): void {
       perform(self, async (context) => (await import('../work/up.js')).bringUp(context, flags)),
     );
   addExamples(command, [
-    ['up', 'everything, in ./.drover'],
-    ['up --data-dir /tmp/second --ephemeral', 'another one beside it, kept in memory'],
-    ['up --ephemeral --placement', 'a hub and two simulated managed clusters, east and west'],
-    ['up --ephemeral --hubs hub-a,hub-b', 'a global hub and two hubs'],
-    ['up --use-current-cluster', "use kubectl's current cluster; Temporal, bridge and worker run here"],
-    ['up --kubeconfig prod.yaml --temporal temporal.example:7233', 'your own cluster and your own Temporal'],
+    ['up', 'Start the local environment in ./.drover'],
+    ['up --data-dir /tmp/second --ephemeral', 'Start a second, in-memory environment'],
+    ['up --ephemeral --placement', 'Start a hub and two simulated managed clusters, east and west'],
+    ['up --ephemeral --hubs hub-a,hub-b', 'Start a global hub and two hubs'],
+    ['up --use-current-cluster', "Use kubectl's current cluster, and run Temporal, the bridge and the worker locally"],
+    ['up --kubeconfig prod.yaml --temporal temporal.example:7233', 'Use your own cluster and Temporal server'],
   ]);
 }

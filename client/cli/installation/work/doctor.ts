@@ -27,7 +27,7 @@ import { findWebhooks } from '../uninstall.js';
 import { CRD_DIR } from './status.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
-/** Examines this machine, the data dir and the chosen cluster; ends with 3 where there is a problem. */
+/** Checks this machine, the data directory and the selected cluster. Returns exit code 3 if there is a problem. */
 export async function examine(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
   const { terminal, options, environment } = context;
   const findings = await doctor({ dataDir: context.dataDir, crdDir: CRD_DIR, env: environment.env });
@@ -54,7 +54,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
     const found: Finding = {
       subject,
       level: 'ok',
-      message: `context ${name} (${kube.server}) answers, ${version.gitVersion}`,
+      message: `context ${name} (${kube.server}) is reachable, ${version.gitVersion}`,
     };
     const definitions = await Promise.all(
       (['DRPlan', 'DRWorkflow', 'DRPlanExecution'] as const).map(async (kind): Promise<Finding[]> => {
@@ -67,7 +67,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
               subject,
               level: 'problem',
               message: errorMessage(error),
-              advice: `apply the definitions: kubectl apply -f ${shippedArgument('deploy/crds')}`,
+              advice: `install the CRDs: kubectl apply -f ${shippedArgument('deploy/crds')}`,
             },
           ];
         }
@@ -96,17 +96,19 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
   }
 }
 
-/** It matters only to those who want migrations, so a lack of rights is no finding. */
+/** This check matters only for migrations, so missing permissions are not reported. */
 async function globalHubFindings(kube: KubeClient): Promise<Finding[]> {
   const message = await findGlobalHubManager(kube, GLOBAL_HUB_NAMESPACE).catch(() => undefined);
   const advice =
-    'let its migrations end and scale it to 0, or serve another namespace with --migration-namespaces';
+    'wait for its migrations to finish and scale it to 0, or use another namespace with --migration-namespaces';
   return message === undefined ? [] : [{ subject: 'migrations', level: 'warning', message, advice }];
 }
 
-/** Runs of a cluster that was lost stay open for ever; those of one that shares the Temporal namespace are as they should be. */
+/**
+ * Runs of a lost cluster stay open forever. Open runs of a live cluster that shares the Temporal namespace are normal.
+ */
 async function otherRunsFindings(context: CommandContext): Promise<Finding[]> {
-  // Without a cluster or a Temporal, other findings say so.
+  // Other findings already report a missing cluster or Temporal server.
   const cluster = await context.openCluster().catch(() => undefined);
   if (cluster === undefined) return [];
   const target = temporalTarget(context, cluster, undefined);
@@ -121,21 +123,21 @@ async function otherRunsFindings(context: CommandContext): Promise<Finding[]> {
       return others.map(({ cluster: id, workflowIds }) => ({
         subject: 'runs of other clusters',
         level: 'ok',
-        message: `${workflowIds.length} open in Temporal, of cluster ${id}: ${workflowIds.slice(0, MAX_NAMED_RUNS).join(', ')}${workflowIds.length > MAX_NAMED_RUNS ? ', …' : ''}`,
-        advice: `nobody here carries them on; if that cluster is gone for good: ${endOtherRuns(id, target.namespace)}`,
+        message: `${workflowIds.length} open in Temporal for cluster ${id}: ${workflowIds.slice(0, MAX_NAMED_RUNS).join(', ')}${workflowIds.length > MAX_NAMED_RUNS ? ', …' : ''}`,
+        advice: `this installation does not manage them; if that cluster is permanently gone, run: ${endOtherRuns(id, target.namespace)}`,
       }));
     } finally {
       await access.close();
     }
   } catch (error) {
     const message = errorMessage(error);
-    return [{ subject: 'runs of other clusters', level: 'warning', message: `not known: ${message}` }];
+    return [{ subject: 'runs of other clusters', level: 'warning', message: `cannot check: ${message}` }];
   }
 }
 
 const MAX_NAMED_RUNS = 5;
 
-/** An installation may do without webhooks, so their absence is only a warning. */
+/** Webhooks are optional, so their absence is only a warning. */
 async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
   const webhooks = await findWebhooks(kube).catch((error: unknown) => {
     if (error instanceof KubeError && error.code === 403) return undefined;
@@ -148,13 +150,13 @@ async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
       subject: 'webhooks',
       level: 'warning',
       message:
-        'none of Drover are registered: nothing is checked when it is created, and who asked is not known',
-      advice: 'start a bridge with webhooks enabled; it registers them',
+        'Drover\'s webhooks are not registered, so objects are not validated on creation and the requesting user is not recorded',
+      advice: 'start a bridge with webhooks enabled to register them',
     },
   ];
 }
 
-/** Webhooks that nobody answers keep everything from being created. */
+/** Unreachable webhooks block the creation of all Drover objects. */
 async function unreachableFindings(kube: KubeClient): Promise<Finding[]> {
   const answer = await askWebhooks(kube);
   if (answer.kind !== 'unreachable') return [];
@@ -162,14 +164,14 @@ async function unreachableFindings(kube: KubeClient): Promise<Finding[]> {
     {
       subject: 'webhooks',
       level: 'problem',
-      message: `the API server cannot call them, so nothing of Drover's kinds can be created or changed: ${answer.why}`,
+      message: `the API server cannot call them, so Drover objects cannot be created or updated: ${answer.why}`,
       advice:
-        'see that a bridge is ready (kubectl -n drover-system get pods); if one is, let the API server through firewalls and NetworkPolicies to the port of the webhooks (9443), or correct --webhook-url',
+        'check that a bridge is ready (kubectl -n drover-system get pods); if so, allow traffic from the API server to the webhook port (9443) in firewalls and NetworkPolicies, or correct --webhook-url',
     },
   ];
 }
 
-/** Definitions that are not those of this release. */
+/** Reports CRDs that differ from those of this release. */
 async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
   const gaps = await readDefinitionGaps(kube);
   return gaps.flatMap(({ kind, state, lacks: [lacking] }): Finding[] => {
@@ -178,8 +180,8 @@ async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
         {
           subject: 'definitions',
           level: 'warning',
-          message: `${kind} is older than this command line: it lacks ${lacking}, for instance`,
-          advice: `what upgrades: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')}; look first: drover upgrade --check`,
+          message: `the ${kind} CRD is older than this CLI: for example, it lacks ${lacking}`,
+          advice: `to upgrade, run: kubectl apply --server-side --force-conflicts -f ${shippedArgument('deploy/crds')}; check first with: drover upgrade --check`,
         },
       ];
     if (state !== 'newer') return [];
@@ -187,8 +189,8 @@ async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
       {
         subject: 'definitions',
         level: 'warning',
-        message: `${kind} is newer than this command line, which does not know all its fields`,
-        advice: 'use the command line of the release that is installed',
+        message: `the ${kind} CRD is newer than this CLI, which does not support all of its fields`,
+        advice: 'use the CLI version that matches the installed release',
       },
     ];
   });
@@ -196,7 +198,7 @@ async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
 
 const OWN_WEBHOOKS = 'drover';
 
-/** What the controller that Drover takes over from does, or has left behind. */
+/** Reports whether the controller that Drover replaces is still running or has left webhooks behind. */
 async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
   const subject = 'previous controller';
   try {
@@ -211,14 +213,14 @@ async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
             {
               subject,
               level: 'problem',
-              message: `still runs: ${describeSigns(signs)}; the bridge begins nothing beside it`,
-              advice: 'let its executions end, then scale it to zero; the bridge notices by itself',
+              message: `still running: ${describeSigns(signs)}; the bridge starts no runs until it stops`,
+              advice: 'wait for its executions to finish, then scale it to zero; the bridge detects this automatically',
             },
           ];
     const left = webhooks.map(({ kind, name, blocks }): Finding => ({
       subject,
       level: blocks && signs.length === 0 ? 'problem' : 'warning',
-      message: `${kind} "${name}" is not Drover's and is asked about its objects${blocks ? ': they cannot be created or changed while nobody answers it' : ''}`,
+      message: `${kind} "${name}" does not belong to Drover but intercepts Drover objects${blocks ? ': they cannot be created or updated while it is unreachable' : ''}`,
       advice: `once the previous controller has stopped: kubectl delete ${kind.toLowerCase()} ${name}`,
     }));
     return [...running, ...left];
@@ -227,14 +229,14 @@ async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
       {
         subject,
         level: 'warning',
-        message: `cannot tell whether it runs: ${errorMessage(error)}`,
-        advice: 'look with an account that may list Deployments, Leases and webhook configurations',
+        message: `cannot determine whether it is running: ${errorMessage(error)}`,
+        advice: 'retry with an account that can list Deployments, Leases and webhook configurations',
       },
     ];
   }
 }
 
-/** A finding in one line, and below it what to do. */
+/** Renders a finding on one line, with its advice below. */
 export function findingLines({ subject, level, message, advice }: Finding, style: Style): string[] {
   const SUBJECT_WIDTH = 24;
   const sign = { ok: style.sign('Succeeded'), warning: style.warn('!'), problem: style.sign('Failed') }[

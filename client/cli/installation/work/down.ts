@@ -5,11 +5,11 @@ import { printProgress } from '../../core/local-progress.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 
-/** Stops what `up` has started for the data dir. */
+/** Stops the processes that `up` started for the data directory. */
 export async function takeDown(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
   const { terminal, dataDir } = context;
   const result = await down({ dataDir, progress: printProgress(terminal) });
   if (format !== undefined) await printValue(terminal, result, format);
-  else terminal.out(result.known ? `${dataDir} is down` : `nothing was ever brought up in ${dataDir}`);
+  else terminal.out(result.known ? `${dataDir} is down` : `no environment was started in ${dataDir}`);
   return EXIT.ok;
 }

@@ -11,10 +11,10 @@ import { table } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 
-/** The definitions that `up` installs. */
+/** The CRDs that `up` installs. */
 export const CRD_DIR = join(packageRoot(), 'deploy', 'crds');
 
-/** Shows what of `up` runs and answers; ends with 3 unless all is up. */
+/** Shows the status of the processes that `up` started. Returns exit code 3 unless everything is running. */
 export async function show(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
   const { terminal } = context;
   const result = await status({ dataDir: context.dataDir, crdDir: CRD_DIR });
@@ -23,13 +23,13 @@ export async function show(context: CommandContext, format: OutputFormat | undef
     for (const line of statusLines(result, terminal.outStyle, context.now())) terminal.out(line);
     if (result.summary !== 'up') terminal.note(`next: ${context.say('up')}`);
     if (result.installed.some(({ problem }) => problem !== undefined)) {
-      terminal.note(`or, after an uninstall, to stop what still runs: ${context.say('down')}`);
+      terminal.note(`or, to stop the remaining processes after an uninstall: ${context.say('down')}`);
     }
   }
   return result.summary === 'up' ? EXIT.ok : EXIT.error;
 }
 
-/** What runs, what answers, and where it is. */
+/** Renders the state and addresses of the processes and services. */
 export function statusLines(result: StatusResult, style: Style, now: number): string[] {
   const { summary, mode, endpoints, processes, services, installed } = result;
   const tone = { up: style.good, degraded: style.bad, down: style.dim }[summary];
@@ -40,9 +40,9 @@ export function statusLines(result: StatusResult, style: Style, now: number): st
       ['Mode', mode === undefined ? undefined : modeText(mode)],
       ['kubeconfig', endpoints === undefined ? undefined : result.kubeconfig],
       ['Web UI', endpoints?.temporalUi ?? undefined],
-      ['States', endpoints?.server ?? undefined],
+      ['State server', endpoints?.server ?? undefined],
       ...installed.map(({ name, problem }): Field => [
-        { kinds: 'Kinds', webhooks: 'Webhooks' }[name],
+        { kinds: 'CRDs', webhooks: 'Webhooks' }[name],
         problem === undefined ? style.good('installed') : style.bad(oneLine(problem)),
       ]),
     ],
@@ -61,7 +61,7 @@ export function statusLines(result: StatusResult, style: Style, now: number): st
   if (services.length > 0) {
     const rows = services.map(({ name, address, problem }) => [
       name,
-      problem === undefined ? style.good('answers') : style.bad('silent'),
+      problem === undefined ? style.good('reachable') : style.bad('unreachable'),
       address,
       oneLine(problem ?? ''),
     ]);

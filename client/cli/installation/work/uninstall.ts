@@ -18,7 +18,6 @@ import {
 import type { FoundExecution, Installation } from '../uninstall.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
-/** Options of `drover uninstall`. */
 export interface UninstallOptions {
   cancelRuns?: boolean;
   abandonRuns?: boolean;
@@ -28,12 +27,12 @@ export interface UninstallOptions {
   yes?: boolean;
 }
 
-/** Objects that a message names. */
+/** Maximum number of objects that a message lists by name. */
 const MAX_NAMED = 5;
 
 const REMOVE_TIMEOUT_MS = 120_000;
 
-/** Takes Drover out of the chosen cluster. */
+/** Removes Drover from the selected cluster. */
 export async function uninstall(context: CommandContext, options: UninstallOptions): Promise<number> {
   const { terminal } = context;
   const { kube, context: name, embedded } = await context.openCluster();
@@ -42,7 +41,7 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
   await confirmIntent(
     terminal,
     {
-      question: 'Take all of this away?',
+      question: 'Remove all of this?',
       facts: [['context', `${name} (${kube.server})`], ...facts(found, options.keepKinds === true)],
       warnings: warnings(live, options),
     },
@@ -53,34 +52,34 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
   if (options.ignoreBridge !== true) await refuseServing(context, kube, { found, embedded });
   await remove(context, kube, found.webhooks, 'webhooks');
   const released = await releaseExecutions(kube);
-  if (released > 0) terminal.note(`finalizers: taken off ${countOf(released, 'execution')}`);
-  // Minutes may have passed since the first look: a workspace that was made meanwhile must not go with its kind.
+  if (released > 0) terminal.note(`finalizers: removed from ${countOf(released, 'execution')}`);
+  // Minutes may have passed since the first read. A workspace created since then must not be deleted with its CRD.
   const now = await findInstallation(kube);
   if (options.keepKinds !== true) {
     const kinds = found.kinds.filter((shown) => now.kinds.some((kind) => kind.name === shown.name));
-    await remove(context, kube, kinds, 'kinds and their objects');
+    await remove(context, kube, kinds, 'CRDs and their objects');
     const snapshots = await removeSnapshots(kube);
     if (snapshots > 0) terminal.note(`snapshots: removed ${snapshots}`);
   }
   if ((await findWebhooks(kube)).length > 0) {
-    throw new CliError('a bridge still serves: it has put the webhooks back', {
-      hints: ['stop it, then run this again'],
+    throw new CliError('a bridge is still running and has recreated the webhooks', {
+      hints: ['stop it, then run this command again'],
     });
   }
   for (const group of now.groupsInUse) terminal.note(`kept: ${keptOf(group)}`);
   if (embedded !== undefined) {
-    terminal.out('Drover is gone from this cluster; what "up" has started still runs:');
+    terminal.out('Drover was removed from this cluster. To stop the processes started by "up", run:');
     terminal.out(`  ${context.say('down')}`);
     return EXIT.ok;
   }
-  terminal.out('Drover is gone from this cluster, but for its accounts, rights and keys:');
+  terminal.out('Drover was removed from this cluster. To also delete its service accounts, RBAC and keys, run:');
   terminal.out(
     `  kubectl delete --ignore-not-found -f ${shippedArgument('deploy/programs')} -f ${shippedArgument('deploy/webhook')} -f ${shippedArgument('deploy/rbac')}`,
   );
   return EXIT.ok;
 }
 
-/** A bridge outside the cluster would keep serving without its kinds, and register its webhooks again. */
+/** A bridge outside the cluster would keep running without its CRDs and register its webhooks again. */
 async function refuseServing(
   context: CommandContext,
   kube: KubeClient,
@@ -88,22 +87,22 @@ async function refuseServing(
 ): Promise<void> {
   const serving = await findServingBridge(kube, {
     onWait: (seconds) =>
-      context.terminal.note(`bridge: looking whether one still serves, for ${seconds} s at most`),
+      context.terminal.note(`bridge: checking whether one is still running (up to ${seconds} s)`),
   });
   if (serving === undefined) return;
-  const others = found.programs.length === 0 ? '' : ' beside the Deployments, which have been removed';
-  throw new CliError(`${serving}${others}; nothing else was taken away`, {
-    hints: [howToStop(context, embedded), 'to go on all the same: --ignore-bridge'],
+  const others = found.programs.length === 0 ? '' : ' even though the Deployments were removed';
+  throw new CliError(`${serving}${others}; nothing else was removed`, {
+    hints: [howToStop(context, embedded), 'to continue anyway, pass --ignore-bridge'],
   });
 }
 
 function howToStop(context: CommandContext, embedded: Cluster['embedded']): string {
   if (embedded === undefined)
-    return 'stop it and the worker where they run outside the cluster, then run this again';
-  const stops = `it is the one that "up" has started: ${context.say('down')} stops it`;
+    return 'stop the bridge and worker that run outside the cluster, then run this command again';
+  const stops = `this bridge was started by "up": ${context.say('down')} stops it`;
   return runsControlPlane(embedded)
     ? `${stops} together with this cluster, whose data is in ${embedded.paths.root}`
-    : `${stops}; then run this again`;
+    : `${stops}; then run this command again`;
 }
 
 function facts(found: Installation, keepKinds: boolean): [string, string][] {
@@ -116,25 +115,25 @@ function facts(found: Installation, keepKinds: boolean): [string, string][] {
     countOf(executions.length, 'execution'),
   ].join(', ');
   return [
-    ['programs', named(programs)],
+    ['deployments', named(programs)],
     ['webhooks', webhooks.length === 0 ? 'none' : webhooks.map(({ kind }) => kind).join(', ')],
-    ['kinds', keepKinds ? `kept, with ${objects}` : `${named(kinds)}, with ${objects}`],
+    ['CRDs', keepKinds ? `kept, with ${objects}` : `${named(kinds)}, with ${objects}`],
     ...found.groupsInUse.map((group): [string, string] => ['kept', keptOf(group)]),
   ];
 }
 
 const keptOf = (group: string): string =>
-  `the kinds of ${group}, which have objects that nobody will look after; delete those while a bridge runs, and these kinds go too`;
+  `the CRDs of ${group}, whose objects will no longer be reconciled; to remove these CRDs too, delete the objects while a bridge is running`;
 
 function warnings(live: readonly FoundExecution[], options: UninstallOptions): string[] {
   if (live.length === 0) return [];
   const what = `${notEnded(live)}: ${names(live)}`;
-  if (options.cancelRuns === true) return [`${what}; they are cancelled`];
-  return [options.abandonRuns === true ? `${what}; nobody will look after them` : what];
+  if (options.cancelRuns === true) return [`${what}; they will be canceled`];
+  return [options.abandonRuns === true ? `${what}; they will be abandoned` : what];
 }
 
 const notEnded = ({ length }: readonly FoundExecution[]): string =>
-  length === 1 ? '1 execution has not ended' : `${length} executions have not ended`;
+  length === 1 ? '1 execution has not finished' : `${length} executions have not finished`;
 
 const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
@@ -151,7 +150,7 @@ async function endRuns(
 ): Promise<void> {
   const seconds = Number(options.timeout);
   if (!Number.isFinite(seconds) || seconds < 0) {
-    throw new CliError(`--timeout ${options.timeout}: a number of seconds is wanted`, {
+    throw new CliError(`invalid --timeout ${options.timeout}: expected a number of seconds`, {
       exitCode: EXIT.usage,
     });
   }
@@ -161,24 +160,24 @@ async function endRuns(
     left = await cancelRuns(kube, {
       timeoutMs: seconds * 1000,
       onWait: (count) => {
-        if (count !== shown) context.terminal.note(`runs: waiting for the end of ${count}`);
+        if (count !== shown) context.terminal.note(`runs: waiting for ${count} to finish`);
         shown = count;
       },
     }).catch((error: unknown) => {
       if (options.abandonRuns !== true) throw error;
-      context.terminal.note(`runs: cannot be cancelled: ${errorMessage(error)}`);
+      context.terminal.note(`runs: cannot cancel: ${errorMessage(error)}`);
       return live;
     });
   }
   if (left.length === 0 || options.abandonRuns === true) return;
-  throw new CliError(`${notEnded(left)}: ${names(left)}; nothing was taken away`, {
+  throw new CliError(`${notEnded(left)}: ${names(left)}; nothing was removed`, {
     hints: [
       ...(options.cancelRuns === true
         ? [
-            `see what keeps them: ${context.say('describe EXECUTION -n NAMESPACE')}; a bridge has to run for their end`,
+            `to see what blocks them, run: ${context.say('describe EXECUTION -n NAMESPACE')}; they can finish only while a bridge is running`,
           ]
-        : ['wait for their end, or cancel them: --cancel-runs']),
-      'to leave them to themselves: --abandon-runs; they may go on in Temporal until somebody terminates them',
+        : ['wait for them to finish, or cancel them with --cancel-runs']),
+      'to uninstall anyway, pass --abandon-runs; they may keep running in Temporal until you terminate them',
     ],
   });
 }
@@ -194,9 +193,9 @@ async function remove(
   const left = await removeAll(kube, keys, { timeoutMs: REMOVE_TIMEOUT_MS });
   if (left.length > 0) {
     throw new CliError(
-      `${what}: still there: ${left.map(({ kind, name }) => `${kind} ${name}`).join(', ')}`,
+      `${what}: not deleted: ${left.map(({ kind, name }) => `${kind} ${name}`).join(', ')}`,
       {
-        hints: ['something holds them with a finalizer; look at them, then run this again'],
+        hints: ['a finalizer is blocking their deletion; inspect them, then run this command again'],
       },
     );
   }

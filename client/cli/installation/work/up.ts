@@ -23,7 +23,6 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { type Field, fieldLines } from '../../core/render/fields.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
-/** Options of `drover up`. */
 export interface UpFlags {
   ephemeral?: boolean;
   foreground?: boolean;
@@ -36,17 +35,17 @@ export interface UpFlags {
   output?: OutputFormat;
 }
 
-/** Brings up the embedded default; with `--foreground` stays until Ctrl-C. */
+/** Starts the local environment. With `--foreground`, supervises it until Ctrl-C. */
 export async function bringUp(context: CommandContext, flags: UpFlags): Promise<number> {
   const { terminal, options: global } = context;
   if (global.context !== undefined) {
     throw usageError(
-      'up takes the current context of a kubeconfig; --context does not go with it',
-      'choose it with "kubectl config use-context NAME", or give a --kubeconfig that has it as its current one',
+      'up does not support --context; it uses the kubeconfig\'s current context',
+      'switch with "kubectl config use-context NAME", or pass a --kubeconfig that has that current context',
     );
   }
   if (flags.kafka === true && flags.hubs === undefined)
-    throw usageError('--kafka needs --hubs, such as --hubs hub-a,hub-b');
+    throw usageError('--kafka requires --hubs, for example --hubs hub-a,hub-b');
   const root = packageRoot();
   const options: UpOptions = {
     dataDir: context.dataDir,
@@ -67,7 +66,7 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     ...(flags.temporalNamespace !== undefined && { temporalNamespace: flags.temporalNamespace }),
     ...(flags.with === 'oceanbase' && { operator: await oceanbaseOperator() }),
     async confirm(what) {
-      await confirmIntent(terminal, { question: 'Go ahead?', facts: [['change', what]] }, flags.yes === true);
+      await confirmIntent(terminal, { question: 'Continue?', facts: [['change', what]] }, flags.yes === true);
       return true;
     },
   };
@@ -91,14 +90,14 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     return EXIT.ok;
   }
 
-  terminal.note('staying; Ctrl-C takes all of it down');
+  terminal.note('running in the foreground; press Ctrl-C to stop everything');
   const end = await supervise({ ...options, signal: interrupt.signal });
   interrupt.dispose();
   if (end === 'aborted') await down({ dataDir: context.dataDir, progress: options.progress });
   return EXIT.ok;
 }
 
-/** Ctrl-C in the middle leaves nothing behind that was not there before. */
+/** Runs `up`. On Ctrl-C, stops the processes that this call started. */
 async function upUnlessInterrupted(
   { terminal }: CommandContext,
   options: UpOptions,
@@ -107,7 +106,7 @@ async function upUnlessInterrupted(
   const tellAbort = (): void => {
     if (!interrupt.interrupted()) return;
     terminal.note(
-      'interrupted: stopping what was started; a second Ctrl-C ends at once and leaves it running, for "down" to stop',
+      'interrupted: stopping the processes that were started; press Ctrl-C again to exit now and stop them later with "down"',
     );
   };
   interrupt.signal.addEventListener('abort', tellAbort);
@@ -124,14 +123,14 @@ async function upUnlessInterrupted(
 function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
   const main = join(root, 'dist', 'programs', `${room}.js`);
   if (!existsSync(main)) {
-    throw new CliError(`${main} is not there: the package is incomplete`, {
-      hints: ['install Drover again, or rebuild it if this is a checkout'],
+    throw new CliError(`${main} not found: the package is incomplete`, {
+      hints: ['reinstall Drover, or rebuild it if this is a source checkout'],
     });
   }
   return nodeProgram(room, main);
 }
 
-/** What to try first with what was brought up. */
+/** Returns the commands to suggest after startup. */
 function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
   if (flags.with === 'oceanbase')
     return [`kubectl apply -f ${shippedArgument('examples/oceanbase')}`, 'flow watch obcluster/east'];
@@ -153,7 +152,7 @@ function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
   const { terminal } = context;
   const { endpoints, kubeconfig, sites, started, elapsedSeconds } = result;
   const style = terminal.outStyle;
-  const head = started.length === 0 ? 'all was up already' : `up after ${elapsedSeconds} s`;
+  const head = started.length === 0 ? 'already up' : `up after ${elapsedSeconds} s`;
   terminal.out(`${style.sign('Succeeded')} ${style.bold(head)}`);
   const lines = fieldLines(
     [
@@ -161,11 +160,11 @@ function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
       ['Kubernetes', endpoints.kubernetes],
       ['Temporal', `${endpoints.temporal}, namespace ${endpoints.temporalNamespace}`],
       ['Web UI', endpoints.temporalUi ?? undefined],
-      ['States', endpoints.server ?? undefined],
+      ['State server', endpoints.server ?? undefined],
       ...Object.entries(result.hubs ?? {}),
       ...sites.flatMap(({ name, kubeconfig: file, knobs }): Field[] => [
         [name, file],
-        [`${name} knobs`, knobs],
+        [`${name} settings`, knobs],
       ]),
     ],
     style,
@@ -173,5 +172,5 @@ function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
   for (const line of lines) terminal.out(`  ${line}`);
   terminal.out('Next:');
   for (const step of firstSteps(flags, result)) terminal.out(`  ${context.say(step)}`);
-  terminal.out(`  export KUBECONFIG=${kubeconfig}   # for kubectl itself`);
+  terminal.out(`  export KUBECONFIG=${kubeconfig}   # to use kubectl directly`);
 }
