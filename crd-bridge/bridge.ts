@@ -16,35 +16,34 @@ import { createRows } from './kinds.js';
 import { deferWebhook } from './webhook/deferred-webhook.js';
 import { reviewsOf } from './webhook/reviews.js';
 
-/** What a bridge is built from. */
 export interface BridgeOptions extends ServiceParts, Pick<BridgeWorkerOptions, 'connection'> {
   temporal: BridgeWorkerOptions['temporal'];
-  /** The kinds that there are (default: those of all systems). */
+  /** Defaults to the kinds of all systems. */
   kinds?: readonly KindDescriptor[];
-  /** The table (default: the rows of all systems). Seam: the rows of a library's user are handed in here. */
+  /** Creates the controllers. Defaults to the controllers of all systems. */
   rows?: (services: Services) => Row[];
 }
 
 /** A running bridge. */
 export interface Bridge {
-  /** What is still missing before it may be called ready; empty when nothing is. */
+  /** The reasons why the bridge is not ready. Empty when it is ready. */
   notReady(): string[];
-  /** Resolves once the caches are complete and every object is queued. */
+  /** Resolves once the caches are synced and every object is enqueued. */
   whenSynced(): Promise<void>;
-  /** Rejects when the bridge cannot go on. */
+  /** Rejects on a fatal error. */
   readonly done: Promise<void>;
-  /** Takes nothing new, finishes what is under way. */
+  /** Stops accepting new work and finishes the work in progress. */
   stop(): Promise<void>;
 }
 
 /**
- * A loop over the table: runs caches, queues, sweeps, activities and reviews of all rows. All replicas are active: a
- * start is idempotent by id, locks are conditional writes, and mirrors are handed out by Temporal.
+ * Runs the caches, queues, sweeps, activities and admission reviews of all controllers. There is no leader election:
+ * starts are idempotent by ID, locks are conditional writes, and Temporal distributes the mirror activities.
  */
 export async function startBridge(options: BridgeOptions): Promise<Bridge> {
   const { kube, config, log, metrics, tracing } = options;
   const abort = new AbortController();
-  // Every cache, its check, every sweep and every request under way listens to it.
+  // Every cache, cache check, sweep and in-flight request listens to this signal.
   setMaxListeners(0, abort.signal);
   const webhook = deferWebhook(config);
   const kinds = options.kinds ?? [...KINDS, ...[...new Set(config.systems)].flatMap(kindsOfSystem)];
@@ -70,7 +69,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
     },
     rows,
   );
-  // Updates need complete caches: an object that a cache lacks would be read from the API server each time.
+  // Wait for synced caches. Otherwise every update for an uncached object would read it from the API server.
   const done = synced.then(() => (abort.signal.aborted ? undefined : runWorker(worker)));
   done.catch(() => undefined);
   const sweeping = synced.then(() =>
@@ -84,7 +83,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
     gate.onOpen(lookAtAll);
     return gate.run(abort.signal);
   });
-  // Reviews need complete caches too. While another controller runs, they would refuse what is meant for it.
+  // Reviews need synced caches too. While another controller is running, they would reject objects meant for it.
   const admitting = synced.then(async () => {
     await gate.whenOpen();
     if (abort.signal.aborted) return;
@@ -108,7 +107,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
     done,
     async stop() {
       clearInterval(resync);
-      // First no new work from Temporal, then none from the API server; updates under way still need both.
+      // Stop taking work from Temporal first, then from the API server. In-flight updates still need both.
       if (worker.getState() === 'RUNNING') {
         worker.shutdown();
         await done.catch(() => undefined);

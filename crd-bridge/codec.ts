@@ -10,15 +10,15 @@ import { listen } from '../runtime/listen.js';
 import type { BridgeConfig } from './config.js';
 import type { Log } from './core/log.js';
 
-/** Verb, on executions of all namespaces, that people need to see what encrypted payloads hold. */
+/** The RBAC verb, on executions in all namespaces, that a user needs to decode encrypted payloads. */
 const VERB = 'decode';
 
 /**
- * Serves the codec endpoint when a port is configured. The caller is identified by a token of the cluster (TokenReview)
- * and must be allowed the verb `decode` on `drplanexecutions` in all namespaces (SubjectAccessReview), since a Temporal
- * payload does not say whose it is.
+ * Serves the codec endpoint if a port is configured. Callers authenticate with a Kubernetes token (TokenReview). They
+ * need the verb `decode` on `drplanexecutions` in all namespaces (SubjectAccessReview), because a Temporal payload does
+ * not identify its owner.
  *
- * @throws Error when there is a port but no keys
+ * @throws Error if a port is configured without encryption keys
  */
 export async function serveCodec(options: {
   config: Pick<BridgeConfig, 'codec-port' | 'codec-host' | 'codec-origins'>;
@@ -43,7 +43,7 @@ export async function serveCodec(options: {
   return server;
 }
 
-/** Asks the API server whose token it is and whether that person may decode. */
+/** Authenticates the token with the API server and checks that its user may decode payloads. */
 export function authorizeBy(kube: Pick<KubeClient, 'create'>): Authorize {
   return async ({ token }) => {
     const review = await reviewCaller(kube, token, {

@@ -1,4 +1,4 @@
-/** What can be set on the bridge. */
+/** The bridge's settings. */
 import { formatDuration, parseDuration } from '../api/core/duration.js';
 import { editDistance } from '../api/core/near.js';
 import { FOREIGN_SYSTEMS } from '../api/kinds.js';
@@ -29,13 +29,13 @@ import {
   valueType,
 } from '../runtime/options/types.js';
 
-/** The longest wait that a timer takes is a few minutes less than 597 h; a longer one would be over at once. */
+/** The longest timer delay is just under 597 h. A timer with a longer delay fires immediately. */
 const MAX_TIMER_MS = 576 * 3_600_000;
 
-/** Ten years: their authority lives forty times as long. */
+/** Ten years. The CA is valid forty times as long. */
 const MAX_CERTIFICATE_MS = 87_600 * 3_600_000;
 
-/** A duration. Without bounds: longer than nothing, and no longer than a timer can wait. */
+/** A duration setting. By default it must be positive and no longer than the longest timer delay. */
 export const durationIn = ({ min = 1, max = MAX_TIMER_MS } = {}): ValueType<number> =>
   valueType(
     'duration',
@@ -46,9 +46,9 @@ export const durationIn = ({ min = 1, max = MAX_TIMER_MS } = {}): ValueType<numb
     },
   );
 const duration = durationIn();
-/** A time that may be none at all. */
+/** A duration that may be zero. */
 const wait = durationIn({ min: 0 });
-const account = valueType('name', 'the name of a ServiceAccount; leave it out for none', (name) =>
+const account = valueType('name', 'the name of a ServiceAccount; omit the setting for none', (name) =>
   isAccountName(name) ? name : undefined,
 );
 const httpsUrl = valueType('url', 'a URL that begins with https://', (url) =>
@@ -60,150 +60,150 @@ const service = matching(
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(:[0-9]{1,5})?$/,
 );
 
-const RIGHTS = group('Who may, and who acts', {
+const RIGHTS = group('Authorization and identity', {
   'default-service-account': optional(account, {
-    means: "service account, in the plan's namespace, of plans that name none",
+    means: 'ServiceAccount, in the plan\'s namespace, for plans that do not specify one',
     see: 'authority.md',
   }),
   authorization: setting(oneOf('Enforce', 'Warn', 'Off'), 'Enforce', {
-    means: 'what admission does about people without the verbs for what they ask',
+    means: 'how admission handles requests from users who lack the required RBAC verbs',
     see: 'authority.md',
   }),
   'unverified-approvals': setting(onOff, 'false', {
-    means: 'without admission: let answers to approvals count although nobody knows who gave them',
+    means: 'without admission webhooks: accept answers to approvals although their author cannot be verified',
     see: 'admission.md',
   }),
   'gitops-executions': setting(oneOf('RequestedAt', 'AsBefore'), 'RequestedAt', {
     means:
-      'RequestedAt: an execution that a GitOps tool keeps must say spec.requestedAt; AsBefore: it need not',
+      'RequestedAt: an execution managed by a GitOps tool must set spec.requestedAt; AsBefore: the field is optional',
     see: 'concepts.md',
   }),
 });
 
-const PACE = group('Pace', {
-  concurrency: setting(count(), '32', { means: 'objects of a kind that are looked at at once' }),
+const PACE = group('Concurrency and rate limits', {
+  concurrency: setting(count(), '32', { means: 'maximum number of concurrent reconciles per kind' }),
   'start-window': setting(count(), '100', {
     means:
-      'runs that may be started and not taken up by a worker yet; what is beyond waits, and can be cancelled at once',
+      'maximum number of started runs that no worker has picked up yet; further runs are queued and can be cancelled immediately',
     see: 'operating.md#more-at-once-than-can-be-done-at-once',
   }),
   'mirror-rate': setting(count(), '25', {
     means:
-      'updates in a second of the live runs beyond 30 that are aimed at: the more, the more rarely each tells, at least every 5s',
+      'target status updates per second for live runs beyond the first 30; with more runs, each reports less often, but at least every 5s',
   }),
-  'mirror-interval': setting(wait, '500ms', { means: 'least time between two updates of a stage' }),
-  'mirror-interval-large': setting(wait, '2s', { means: 'the same for runs of more than 1,000 actions' }),
+  'mirror-interval': setting(wait, '500ms', { means: 'minimum interval between status updates of a stage' }),
+  'mirror-interval-large': setting(wait, '2s', { means: 'like --mirror-interval, for runs with more than 1,000 actions' }),
   'mirror-begin': setting(wait, '1s', {
-    means: 'least time before a stage tells for the first time',
-    leaving: 'a stage that ends within a second is told once; --mirror-rate says how much is told',
+    means: 'minimum delay before the first status update of a stage',
+    leaving: 'a stage that ends within a second reports once; use --mirror-rate to limit status updates',
   }),
   'mirror-debounce': setting(wait, '250ms', {
-    means: 'how long a change of a run waits for others, to be told together',
-    leaving: '--mirror-interval says how often a stage tells',
+    means: 'how long changes of a run are collected into one status update',
+    leaving: '--mirror-interval sets how often a stage reports',
   }),
   'mirror-concurrency': setting(count(), '50', {
-    means: 'updates of runs that are written at once',
-    leaving: '--mirror-rate says how much is told, and the API server how fast it takes it',
+    means: 'maximum number of concurrent status updates of runs',
+    leaving: '--mirror-rate limits status updates, and the API server limits how fast they are written',
   }),
 });
 
-const TIMES = group('Times and bounds', {
-  'plan-wait': setting(wait, '30s', { means: 'how long a plan that is not checked yet is waited for' }),
-  silence: setting(duration, '30s', { means: 'a run that says nothing for so long is looked up' }),
+const TIMES = group('Timeouts and intervals', {
+  'plan-wait': setting(wait, '30s', { means: 'how long to wait for a plan that has not been validated yet' }),
+  silence: setting(duration, '30s', { means: 'how long a run may send no update before the bridge checks it in Temporal' }),
   'delete-wait': setting(wait, '2m', {
     means: 'how long a deleted execution waits for its cancelled run',
   }),
-  'undo-step': setting(duration, '15m', { means: 'longest time of one undo step with all its attempts' }),
+  'undo-step': setting(duration, '15m', { means: 'timeout of one undo step, including all attempts' }),
   settle: setting(duration, '5m', {
-    means: 'longest time of settling an interrupted action; how long a Job may take to stop says --stop-wait',
+    means: 'timeout for settling an interrupted action; --stop-wait sets how long a Job may take to stop',
   }),
   'stop-wait': setting(wait, '5m', {
     means:
-      'how long past the end of their grace period the pods of a stopped Job are waited for; then StopUnconfirmed names them',
+      'how long to wait for the pods of a stopped Job after their grace period; remaining pods are reported in StopUnconfirmed',
   }),
-  'pause-reminder': setting(duration, '10m', { means: 'time between two reminders of a paused stage' }),
+  'pause-reminder': setting(duration, '10m', { means: 'interval between reminders about a paused stage' }),
   'orphan-interval': setting(duration, '60s', {
-    means: 'time between two searches for runs whose execution is gone',
+    means: 'interval between searches for runs whose execution no longer exists',
   }),
   'orphan-confirm': setting(duration, '30s', {
-    means: 'least time between the two looks that must find it gone',
+    means: 'minimum time between the two checks that must both find the execution missing',
   }),
   'task-wait': setting(duration, '30s', {
-    means: 'a task that no worker has taken for so long is shown',
+    means: 'how long a task may wait for a worker before the status reports it',
     hidden: true,
   }),
   'last-attempt': setting(wait, '10s', {
-    means: 'an attempt of a stage that was ended from outside has given up by then',
+    means: 'time after which an attempt of a terminated stage is assumed to have stopped',
     hidden: true,
   }),
   resync: setting(duration, '10m', {
-    means: 'time after which every object is looked at again',
+    means: 'interval at which every object is reconciled again',
     hidden: true,
   }),
   'cache-check': setting(duration, '10m', {
-    means: 'time between two comparisons of the caches with the API server, for events that a watch has lost',
+    means: 'interval between comparisons of the caches with the API server, to detect missed watch events',
     leaving: 'caches are compared every ten minutes',
   }),
 });
 
-const RETENTION = group('What is kept', {
+const RETENTION = group('Retention', {
   'history-limit': optional(count({ min: 0 }), {
-    means: 'how many ended executions are kept of a plan that does not say',
+    means: 'number of finished executions to keep for a plan that sets no limit',
     otherwise: 'all',
     see: 'operating.md#removing-ended-executions',
   }),
   'ttl-after-finished': optional(durationIn({ min: 0, max: Infinity }), {
-    means: 'how long an ended execution is kept where neither it nor its plan says',
-    otherwise: 'for ever',
+    means: 'how long to keep a finished execution if neither it nor its plan sets a TTL',
+    otherwise: 'forever',
     see: 'operating.md#removing-ended-executions',
   }),
   'snapshot-unused': setting(duration, '1h', {
-    means: 'how long a snapshot that no execution names is kept after a run was last started from it',
+    means: 'how long to keep a snapshot that no execution references, counted from the last run started from it',
   }),
   'retention-interval': setting(duration, '30s', {
-    means: 'time between two looks for ended executions to be removed',
+    means: 'interval between checks for finished executions to delete',
     hidden: true,
   }),
 });
 
 const MIGRATIONS = group('Migrations', {
   'migration-namespaces': setting(listOf({ ...text, placeholder: 'name' }), GLOBAL_HUB_NAMESPACE, {
-    means: 'namespaces whose migrations are served; whoever may create one there can move any cluster',
+    means: 'namespaces in which migrations are processed; any user who can create a migration there can move any cluster',
     see: 'migration.md',
   }),
   'migration-queue': setting(oneOf('pair', 'global'), 'pair', {
-    means: 'pair: one migration at a time for each source and target; global: one at a time in all',
+    means: 'pair: one migration at a time per source and target; global: one migration at a time overall',
   }),
-  'max-migrations': setting(count(), '8', { means: 'migrations that run at once' }),
+  'max-migrations': setting(count(), '8', { means: 'maximum number of concurrent migrations' }),
   'migration-delete-wait': setting(wait, '30m', {
     means: 'how long a deleted migration waits for its rollback',
   }),
   'migration-last-attempt': setting(duration, '60s', {
-    means: 'time for the attempt that begins after the deadline of a stage',
+    means: 'time allowed for an attempt that starts after the deadline of its stage',
     hidden: true,
   }),
 });
 
-const PREVIOUS = group('The controller before', {
+const PREVIOUS = group('Previous controller', {
   'previous-controller': setting(
     listOf({ ...text, placeholder: 'name' }),
     PREVIOUS_CONTROLLER_NAMES.join(','),
     {
-      means: 'parts of the names of Deployments beside which nothing is begun; empty: do not look',
+      means: 'substrings of Deployment names; nothing is started while a matching Deployment runs; empty disables the check',
       see: 'migrating.md',
     },
   ),
   'previous-controller-namespace': optional(
     { ...text, placeholder: 'name' },
-    { means: 'look for them in this namespace only', otherwise: 'in all' },
+    { means: 'search only this namespace for the previous controller', otherwise: 'all namespaces' },
   ),
   'previous-controller-check': setting(duration, '60s', {
-    means: 'time between two looks whether one of them has come back',
+    means: 'interval between checks for the previous controller',
     hidden: true,
   }),
 });
 
-/** Operators of the task-flow kit have these too. */
+/** Operators built with the task-flow kit share these settings. */
 export const WEBHOOK = group('Admission', {
   'webhook-port': optional(port, {
     means: 'port of the admission webhooks',
@@ -211,46 +211,46 @@ export const WEBHOOK = group('Admission', {
     see: 'admission.md',
   }),
   'webhook-host': setting(host, '127.0.0.1', {
-    means: 'address that the webhooks are served on; 0.0.0.0 in a pod',
+    means: 'bind address of the admission webhooks; use 0.0.0.0 in a pod',
   }),
   'webhook-service': setting(service, 'drover-webhook:443', {
-    means: "Service in the bridge's namespace by which the API server reaches them",
+    means: 'Service in the bridge\'s namespace through which the API server reaches the webhooks',
   }),
   'webhook-url': optional(httpsUrl, {
-    means: 'https URL by which the API server reaches them, instead of the Service',
+    means: 'https URL through which the API server reaches the webhooks, instead of the Service',
   }),
   'webhook-cert': optional(path, {
-    means: 'certificate file, for certificates that somebody else makes; with --webhook-key',
-    otherwise: 'the bridge makes its own',
+    means: 'serving certificate file, for externally managed certificates; requires --webhook-key',
+    otherwise: 'the bridge generates its own',
   }),
-  'webhook-key': optional(path, { means: 'key file of --webhook-cert' }),
+  'webhook-key': optional(path, { means: 'private key file for --webhook-cert' }),
   'webhook-ca': optional(path, {
-    means: 'file of the authorities of --webhook-cert; without it their injection is left to others',
+    means: 'CA bundle file for --webhook-cert; without it, another tool must inject the CA bundle',
   }),
   'webhook-register': setting(onOff, 'true', {
-    means: 'keep the webhook configurations; false fills authorities into those that are there',
+    means: 'manage the webhook configurations; false only injects the CA bundle into existing ones',
   }),
   'webhook-certificate-life': setting(durationIn({ max: MAX_CERTIFICATE_MS }), '2160h', {
     means:
-      'life of the certificates the bridge makes, renewed after two thirds; their authority lives forty times as long',
+      'lifetime of generated certificates, which are renewed after two thirds of it; their CA is valid forty times as long',
   }),
   'webhook-check': setting(duration, '60s', {
-    means: 'time between two looks at certificates and configurations',
-    leaving: 'they are looked at every minute',
+    means: 'interval between checks of the certificates and webhook configurations',
+    leaving: 'certificates and webhook configurations are checked every minute',
   }),
 });
 
 const CODEC = group('Codec endpoint', {
   'codec-port': optional(port, {
-    means: 'port through which the Web UI shows encrypted payloads to those who may; with --encryption-keys',
+    means: 'port of the endpoint that decodes encrypted payloads for authorized Web UI users; requires --encryption-keys',
     otherwise: 'none',
     see: 'encryption.md',
   }),
   'codec-host': setting(host, '127.0.0.1', {
-    means: 'address that it is served on; 0.0.0.0 in a pod',
+    means: 'bind address of the codec endpoint; use 0.0.0.0 in a pod',
   }),
   'codec-origins': setting(listOf({ ...text, placeholder: 'origin' }), '', {
-    means: 'origins of the Web UI that may ask it, such as https://temporal.example.com',
+    means: 'Web UI origins that may call the codec endpoint, such as https://temporal.example.com',
   }),
 });
 
@@ -258,30 +258,30 @@ const IAC = group('Terraform runs', {
   'iac-global-namespace': optional(
     { ...text, placeholder: 'name' },
     {
-      means: 'namespace whose global run tasks and notification targets are for all workspaces',
+      means: 'namespace whose global run tasks and notification targets apply to all workspaces',
       otherwise: 'none',
     },
   ),
   'iac-host-silence': setting(duration, '1m', {
-    means: 'a run whose host says nothing for so long shows HostSilent',
+    means: 'how long a host may send no update before its run reports HostSilent',
   }),
   'iac-kill-after': setting(duration, '1m', {
     means:
-      'time from the interrupt of an engine to the earliest kill, in which it saves what it knows; a plan is killed then by itself',
+      'minimum time between interrupting an engine and killing it, so that it can save its state; a plan is then killed automatically',
   }),
 });
 
 const stuckAfter = (time: string, what: string) =>
-  setting(duration, time, { means: `a placement is Stuck after it has waited so long ${what}` });
+  setting(duration, time, { means: `how long a placement waits ${what} before it is Stuck` });
 
 const PLACEMENTS = group('Placements', {
-  'placement-answer-wait': stuckAfter('2m', 'for the hub or a cluster to answer'),
-  'placement-applied-wait': stuckAfter('2m', 'for a cluster to take up a manifest'),
+  'placement-answer-wait': stuckAfter('2m', 'for the hub or a cluster to respond'),
+  'placement-applied-wait': stuckAfter('2m', 'for a cluster to apply a manifest'),
   'placement-gate-wait': stuckAfter('10m', 'for a target, a fence or a MaintenanceMode'),
   'placement-secondary-wait': stuckAfter('15m', 'for a cluster to become Secondary'),
   'placement-final-sync-wait': stuckAfter('30m', 'for a final sync'),
   'placement-restore-wait': stuckAfter('30m', 'for a restore'),
-  'placement-delete-wait': stuckAfter('5m', 'for a VolumeReplicationGroup to go'),
+  'placement-delete-wait': stuckAfter('5m', 'for a VolumeReplicationGroup to be deleted'),
   'placement-minute': setting(duration, '1m', {
     means: 'length of a minute for the polls, repairs and reminders of placements',
     hidden: true,
@@ -290,7 +290,7 @@ const PLACEMENTS = group('Placements', {
 
 const SYSTEMS = group('Installation', {
   systems: setting(listOf({ ...oneOf(...FOREIGN_SYSTEMS), placeholder: 'system' }), '', {
-    means: `systems that take over the kinds of another project, and are off unless named here: ${FOREIGN_SYSTEMS.join(', ')}`,
+    means: `systems to enable that take over another project's CRDs; they are disabled unless listed here: ${FOREIGN_SYSTEMS.join(', ')}`,
   }),
 });
 
@@ -298,7 +298,7 @@ const OPTIONS = {
   ...INSTALLATION,
   ...SYSTEMS,
   ...RIGHTS,
-  ...probes('8081, unless there is a metrics port'),
+  ...probes('8081, unless a metrics port is set'),
   ...WEBHOOK,
   ...KEYS,
   ...CODEC,
@@ -313,14 +313,13 @@ const OPTIONS = {
   ...PREVIOUS,
 };
 
-/** What the bridge was told, by name of the option. */
+/** The values of the bridge's settings, by name. */
 export type BridgeConfig = OptionValues<typeof OPTIONS>;
 
-/** The bridge. */
 export const BRIDGE: Program<typeof OPTIONS> = {
   name: 'crd-bridge',
   summary:
-    'Starts Temporal runs for DRPlanExecutions and keeps their status. Temporal itself is configured by the standard TEMPORAL_* variables.',
+    'Starts Temporal runs for DRPlanExecutions and updates their status. Configure the Temporal connection with the standard TEMPORAL_* variables.',
   options: OPTIONS,
   check: (values) => {
     const { 'webhook-cert': cert, 'webhook-key': key, 'codec-port': codec, 'encryption-keys': keys } = values;
@@ -328,10 +327,10 @@ export const BRIDGE: Program<typeof OPTIONS> = {
     return [
       ...((cert === undefined) === (key === undefined)
         ? []
-        : ['--webhook-cert and --webhook-key are given together or not at all']),
+        : ['--webhook-cert and --webhook-key must be set together']),
       ...((url === undefined) === (token === undefined)
         ? []
-        : ['--iac-server-url and --iac-server-token are given together or not at all']),
+        : ['--iac-server-url and --iac-server-token must be set together']),
       ...(codec === undefined || keys !== undefined
         ? []
         : ['--codec-port needs --encryption-keys: there is nothing to decode']),

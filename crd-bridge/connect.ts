@@ -1,4 +1,4 @@
-/** What the bridge stands on: the cluster, Temporal, the keys, and the claim that both belong together. */
+/** Connects the bridge to the cluster and Temporal, loads the keys, and acquires the claim that pairs the two. */
 import type { Server } from 'node:http';
 import type { Client } from '@temporalio/client';
 import type { Logger } from 'pino';
@@ -26,7 +26,6 @@ import { checkTemporalVersion, createVersionSource } from './temporal-version.js
 import { connectTemporal } from './temporal.js';
 import type { TemporalLink } from './temporal.js';
 
-/** What the bridge is connected to. */
 export interface Connected {
   kube: KubeClient;
   /** First eight characters of the kube-system namespace's uid. */
@@ -34,15 +33,15 @@ export interface Connected {
   temporal: TemporalLink;
   sealer: Sealer;
   claim: HeldClaim;
-  /** The codec endpoint, where one is configured. */
+  /** The codec endpoint, if configured. */
   codec: Server | undefined;
 }
 
 /**
- * Connects to everything, and waits until the claim is held and the keys of seals can be read.
+ * Opens all connections, and waits until the claim is held and the seal keys are readable.
  *
- * @param options.onWait called with what is missing meanwhile
- * @param options.signal ends the looks at the claim
+ * @param options.onWait called with the reason while waiting
+ * @param options.signal stops the periodic check of the claim
  */
 export async function connect(
   config: BridgeConfig,
@@ -62,7 +61,7 @@ export async function connect(
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (error) => {
-      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use');
+      log.error({ err: error }, 'cannot reload the encryption keys; continuing with the previous keys');
     },
   });
   const codec = await serveCodec({ config, dataConverter, kube, log });
@@ -78,13 +77,13 @@ export async function connect(
     words: createClaimWords({ kube, namespace }),
     note: createClaimNote(temporal.client, cluster),
     renews: true,
-    where: { cluster, temporal: `namespace ${temporal.namespace} of Temporal` },
+    where: { cluster, temporal: `Temporal namespace ${temporal.namespace}` },
     isRefusedByCluster: mayNotKeepWords,
     log,
     onWait,
     signal,
   });
-  // Only now: an installation that may do nothing makes no keys either.
+  // Do this after the claim is held, so that an installation without the claim does not generate keys.
   const sealRing = await openSealRing({
     file: config['seal-ring'],
     secret: sealSecret({ kube, namespace, make: true }),

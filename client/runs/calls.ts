@@ -1,30 +1,28 @@
-/** How handles on workflows call Temporal. */
+/** Helpers that the workflow handles use to call Temporal. */
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, WorkflowStartOptions } from '@temporalio/client';
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
 
-/** What a start came to. */
 export type StartResult =
-  /** It was started by this call. */
+  /** This call started the workflow. */
   | { kind: 'started'; runId: string }
-  /** A workflow of that id runs or has ended: an earlier call's, or anybody's. */
+  /** A workflow with this ID is running or has closed. An earlier call or any other client may have started it. */
   | { kind: 'exists' };
 
-/** How a request to a workflow ended. */
+/** The result of sending a request to a workflow. */
 export type SignalResult = 'accepted' | 'notRunning';
 
-/** Bounds the time of a call, in milliseconds (default 10 s). */
+/** Runs a Temporal call with a timeout in milliseconds (default 10 s). */
 export type Call = <T>(work: () => Promise<T>, timeoutMs?: number) => Promise<T>;
 
 const CALL_TIMEOUT_MS = 10_000;
 
-/** Calls of a client. */
 export const callsOf =
   (client: Client): Call =>
   (work, timeoutMs = CALL_TIMEOUT_MS) =>
     client.withDeadline(Date.now() + timeoutMs, work);
 
-/** Starts a workflow; idempotent by its id: one that runs, or has ended, is not started again. */
+/** Starts a workflow. Idempotent by workflow ID: a running or closed workflow is not started again. */
 export async function startOnce(
   client: Client,
   call: Call,
@@ -46,11 +44,11 @@ export async function startOnce(
   }
 }
 
-/** Whether an error is the server's own, bare or as the cause of what the client library throws. */
+/** Whether an error, or its cause, is a gRPC error from the Temporal server. */
 export const isServiceError = (error: unknown): boolean =>
   isGrpcServiceError(error) || isGrpcServiceError((error as Error).cause);
 
-/** Undefined where Temporal knows no such workflow. */
+/** Resolves to undefined if the workflow is not found. */
 export async function orNone<T>(work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work();
@@ -60,7 +58,7 @@ export async function orNone<T>(work: () => Promise<T>): Promise<T | undefined> 
   }
 }
 
-/** Whether a workflow was there to take a request. */
+/** Sends a request and reports whether the workflow was still running to accept it. */
 export const unlessGone = async (work: () => Promise<unknown>): Promise<SignalResult> =>
   (await orNone(async () => {
     await work();

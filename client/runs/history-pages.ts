@@ -1,34 +1,35 @@
-/** Reads histories page by page: one may have 50 MB. */
+/** Reads workflow histories page by page, because a history can reach 50 MB. */
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 
 export type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 
-/** Bytes of payloads that a page aims for. */
+/** Target size of the payloads in one page, in bytes. */
 const PAGE_BYTES = 1024 * 1024;
-/** Before anything is known of their size: one event may carry 2 MiB. */
+/** The first page is small because event sizes are not known yet, and one event can carry 2 MiB. */
 const FIRST_PAGE = 4;
 const MAX_PAGE = 100;
 const GROWTH = 4;
-/** Longest time of one page; of more than one event, it may be too large, which is tried again for the whole time. */
+/**
+ * Timeout for one page. A page of several events gets less time: if it is too large, the client retries it until the
+ * timeout.
+ */
 const PAGE_TIMEOUT_MS = { one: 10_000, several: 3_000 };
 const DEADLINE_EXCEEDED = 4;
 const NOT_FOUND = 5;
 const RESOURCE_EXHAUSTED = 8;
 
-/** Which history, and from which end. */
 export interface HistoryRequest {
   workflowId: string;
-  /** Of one run of the id; absent = the newest. */
+  /** Defaults to the latest run of the workflow ID. */
   runId?: string | undefined;
-  /** From the newest event to the oldest. */
   newestFirst?: boolean;
 }
 
 /**
- * The events of a run of a workflow, a page at a time. What is asked for next goes by the size of what came; a
- * page that is larger than a client takes is asked for again in parts.
+ * Yields the events of a workflow run one page at a time. The page size adapts to the size of the events received so
+ * far. A page that exceeds the client's message limit is requested again in smaller parts.
  *
  * @throws WorkflowNotFoundError
  */
@@ -69,7 +70,6 @@ export async function* historyPages(
   }
 }
 
-/** How many events to ask for after a page. */
 function nextPageSize(size: number, events: readonly HistoryEvent[]): number {
   if (events.length === 0) return size;
   const bytes = events.reduce((sum, event) => sum + EVENT_BYTES + payloadBytes(event), 0);
@@ -77,10 +77,10 @@ function nextPageSize(size: number, events: readonly HistoryEvent[]): number {
   return Math.max(1, Math.min(fitting, size * GROWTH, MAX_PAGE));
 }
 
-/** What an event has beside payloads. */
+/** Estimated size of an event without its payloads. */
 const EVENT_BYTES = 200;
 
-/** Bytes of what an event carries for workflows and activities. */
+/** Size of the workflow and activity payloads in an event. */
 function payloadBytes(event: HistoryEvent): number {
   const carried = [
     event.workflowExecutionStartedEventAttributes?.input,

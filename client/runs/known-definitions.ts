@@ -5,15 +5,15 @@ import type { DRWorkflow } from '../../api/plan/types.js';
 import { KubeError } from '../../kube/error.js';
 import type { OpenApi } from '../../kube/openapi.js';
 
-/** Group versions that are read for one workflow. */
+/** Maximum number of group versions read for one workflow. */
 const MAX_GROUP_VERSIONS = 20;
 
 /**
- * What the definitions of a cluster say against what a workflow writes. A definition that cannot be read says nothing: the
- * API server has the last word when the action runs.
+ * Checks the objects that a workflow writes against the cluster's OpenAPI schemas. A schema that cannot be read is
+ * skipped, because the API server validates the object anyway when the action runs.
  *
- * @param workflow one that has passed `validateWorkflow`
- * @param budgetMs definitions that take longer count as unknown
+ * @param workflow a workflow that has passed `validateWorkflow`
+ * @param budgetMs schemas that take longer to read are treated as unknown
  */
 export async function problemsByDefinitions(
   workflow: DRWorkflow,

@@ -7,8 +7,8 @@ import type { RunMemo } from './run-description.js';
 const PAGE = 200;
 
 /**
- * Open workflows of a type whose id begins with a prefix. A memo that does not open, as where somebody else has started the
- * workflow, is left out: it must not keep others from being found. Eventually consistent.
+ * Lists the open workflows of a type whose ID starts with a prefix. Eventually consistent. A memo that cannot be
+ * decoded, for example because another client started the workflow, is omitted so that it does not break the listing.
  */
 export async function* listOpen(
   client: Client,
@@ -16,7 +16,7 @@ export async function* listOpen(
   { workflowType, idPrefix }: { workflowType: string; idPrefix: string },
 ): AsyncGenerator<{ workflowId: string; memo: RunMemo | undefined }> {
   const { loadedDataConverter, namespace } = client.options;
-  // By id, not by attribute: ids are there even where attributes could not be registered.
+  // Filter by ID instead of by search attribute: that also works where the attributes could not be registered.
   const query = `WorkflowType = '${workflowType}' AND ExecutionStatus = 'Running' AND WorkflowId STARTS_WITH '${idPrefix}'`;
   let nextPageToken: Uint8Array | undefined;
   do {

@@ -1,41 +1,41 @@
-/** Where a workflow comes from, as Temporal states it: by this a part of a run is told from a stranger under its id. */
+/**
+ * The origin of a workflow according to Temporal. It distinguishes a run's own children from foreign workflows with the
+ * same ID.
+ */
 import type { Client } from '@temporalio/client';
 import { LRUCache } from 'lru-cache';
 import { orNone } from './calls.js';
 import type { Call } from './calls.js';
 import { historyPages } from './history-pages.js';
 
-/** One run of a workflow id. */
+/** One run of a workflow ID. */
 export interface RunRef {
   workflowId: string;
   runId: string;
 }
 
-/** Never changes. */
+/** The origin of a run. Immutable. */
 export interface Origin {
-  /** The run that its chain began with: continuing as new and a reset do not change it. */
+  /** The first run of the chain. Continue-as-new and resets do not change it. */
   firstRunId: string;
-  /** The workflow that has started it. */
   parent?: RunRef;
 }
 
-/** Where runs come from. */
 export interface Origins {
-  /** Undefined where Temporal knows no such run. Kept: asked again, it costs no call. */
+  /** Undefined if the run is not found. Results are cached. */
   of(run: RunRef): Promise<Origin | undefined>;
-  /** Whether two runs of one id belong to one chain, as one and its reset do. */
+  /** Whether two runs of a workflow ID belong to the same chain, as a run and its reset do. */
   areOneChain(a: RunRef, b: RunRef): Promise<boolean>;
-  /** The newest child that a run has started under a workflow id, by its history. */
+  /** The latest child with this workflow ID that the run started, according to the run's history. */
   newestChild(
     run: { workflowId: string; runId?: string | undefined },
     workflowId: string,
   ): Promise<RunRef | undefined>;
 }
 
-/** A run takes about a hundred bytes. */
+/** Each entry takes about 100 bytes. */
 const KEPT_RUNS = 20_000;
 
-/** What a description says of the origin. */
 export function originOf({ workflowExecutionInfo: info }: Described, runId: string): Origin {
   const { workflowId, runId: parentRunId } = info?.parentExecution ?? {};
   const parent = workflowId && parentRunId ? { workflowId, runId: parentRunId } : undefined;
@@ -49,7 +49,6 @@ interface Described {
   } | null;
 }
 
-/** Origins over a client. */
 export function createOrigins(client: Client, call: Call): Origins {
   const kept = new LRUCache<string, Origin>({ max: KEPT_RUNS });
 
@@ -68,7 +67,7 @@ export function createOrigins(client: Client, call: Call): Origins {
     async areOneChain(a, b) {
       if (a.runId === b.runId) return true;
       const [one, other] = await Promise.all([of(a), of(b)]);
-      // The earlier of the two may be forgotten already.
+      // The earlier run may already have been deleted by retention.
       return (one?.firstRunId ?? a.runId) === (other?.firstRunId ?? b.runId);
     },
     async newestChild(run, workflowId) {

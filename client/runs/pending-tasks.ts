@@ -1,27 +1,27 @@
-/** What a description of a workflow says about tasks that no worker takes, and about tasks that fail on one. */
+/** Finds tasks that no worker picks up, and tasks that keep failing, in the description of a workflow. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { decodeOptionalFailureToOptionalError } from '@temporalio/common/internal/internal-non-workflow';
 import { cutText } from '../../api/core/text.js';
 import { WAIT_ACTIVITIES } from '../../api/plan/actions/activities.js';
 import { siteOfQueue } from '../../workflows/core/contract.js';
 
-/** A task that was due and that no worker has taken. */
+/** A task that is due but that no worker has picked up. */
 export interface WaitingTask {
-  /** When it was first scheduled: a server that hands a task to a worker which has just died schedules it anew. */
+  /** When the task was first scheduled. The server reschedules a task that it handed to a worker that had just died. */
   since: Date;
-  /** `workflow`, `wait` (a slot of those for waits) or `activity`. */
+  /** `wait` is an activity that uses one of the slots reserved for waits. */
   what: 'workflow' | 'wait' | 'activity';
-  /** It waits for a worker of this site. */
+  /** The site whose workers the task is waiting for. */
   site?: string;
-  /** Task queue of an activity, where the server says it. */
+  /** The activity's task queue, if the server reports it. */
   queue?: string | undefined;
 }
 
-/** A workflow task that fails wherever it is tried. */
+/** A workflow task that fails on every attempt. */
 export interface FailingTask {
   workflowId: string;
   since: Date;
-  /** What the code that tried it said. */
+  /** The error reported by the worker. */
   message: string;
 }
 
@@ -34,18 +34,20 @@ const ACTIVITY_SCHEDULED = 1;
 /** EVENT_TYPE_WORKFLOW_TASK_FAILED and EVENT_TYPE_WORKFLOW_TASK_TIMED_OUT */
 const TASK_FAILED = 9;
 const TASK_TIMED_OUT = 8;
-/** The first failure of a task may pass by itself, such as a result that came while the task was worked on. */
+/** A single failure can be transient, for example when a result arrives while the task is being processed. */
 const FAILING_ATTEMPTS = 3;
 /**
- * Workers report the first failure alone, and let later tries run into their time limit: a second try that is under way for
- * this long, in milliseconds, has failed too.
+ * Workers report only the first failure and let later attempts time out. A second attempt that has been running for
+ * this long therefore counts as failed.
  */
 const SECOND_TRY_MS = 3_000;
-/** UNHANDLED_COMMAND, RESET_STICKY_TASK_QUEUE, FORCE_CLOSE_COMMAND, RESET_WORKFLOW: they say nothing about the code. */
+/**
+ * UNHANDLED_COMMAND, RESET_STICKY_TASK_QUEUE, FORCE_CLOSE_COMMAND and RESET_WORKFLOW do not indicate a code problem.
+ */
 const HARMLESS_CAUSES = new Set([1, 13, 17, 20]);
 const MAX_EVENTS_LOOKED_AT = 20;
 
-/** The oldest task that was due and that no worker has taken, among workflow tasks and the workflow's own activities. */
+/** Finds the oldest due task that no worker has picked up, among the workflow's own workflow and activity tasks. */
 export function waitingTask(raw: Raw): WaitingTask | undefined {
   const task = raw.pendingWorkflowTask ?? undefined;
   const isWaiting = task !== undefined && (task.startedTime ?? undefined) === undefined;
@@ -67,19 +69,18 @@ export function waitingTask(raw: Raw): WaitingTask | undefined {
   return oldest(found);
 }
 
-/** The one of several that waits longest. */
 export const oldest = (tasks: readonly WaitingTask[]): WaitingTask | undefined =>
   tasks.length === 0 ? undefined : tasks.reduce((a, b) => (b.since < a.since ? b : a));
 
-/** An activity between two attempts is scheduled for later: it waits for its time, not for a worker. */
+/** An activity in retry backoff is scheduled in the future, so it is not waiting for a worker. */
 function waiting(what: WaitingTask['what'], time: { seconds?: unknown } | null | undefined): WaitingTask[] {
   const ms = Number(time?.seconds ?? Number.NaN) * 1000;
   return Number.isNaN(ms) || ms > Date.now() ? [] : [{ since: new Date(ms), what }];
 }
 
 /**
- * What a workflow's task fails with, where it keeps failing: its code does not fit its history any more, or has a fault.
- * One more call where the description shows a task that was tried several times.
+ * Returns the error of a workflow task that keeps failing, because of nondeterminism or a bug. Makes one extra call if
+ * the description shows a task with several attempts.
  */
 export async function failingTask(
   client: Client,
@@ -101,7 +102,7 @@ export async function failingTask(
     [TASK_FAILED, TASK_TIMED_OUT].includes(Number(eventType)),
   );
   const failed = last?.workflowTaskFailedEventAttributes ?? undefined;
-  // A task that timed out, as where its worker died, says nothing about the code.
+  // A timeout, for example after a worker crash, does not indicate a code problem.
   if (failed === undefined || HARMLESS_CAUSES.has(Number(failed.cause))) return undefined;
   const error = await decodeOptionalFailureToOptionalError(
     client.options.loadedDataConverter,
@@ -111,17 +112,17 @@ export async function failingTask(
   return { workflowId, since: new Date(seconds * 1000), message: error?.message ?? 'no reason given' };
 }
 
-/** Temporal itself puts off a run that continues another at once, by a second. */
+/** Temporal itself delays a run by one second when the previous run continued as new immediately. */
 const MAX_DELAY_MS = 60_000;
 const MAX_MESSAGE = 300;
 
-/** Why an open workflow does not go on, where no worker is missing. */
+/** Explains why an open workflow is stalled although workers are available. */
 export async function standstillOf(
   client: Client,
   { workflowId, raw, startTime, executionTime = startTime }: WorkflowExecutionDescription,
 ): Promise<string | undefined> {
   if (executionTime.getTime() - Math.max(startTime.getTime(), Date.now()) > MAX_DELAY_MS)
-    return `somebody has put its workflow off until ${executionTime.toISOString()}`;
+    return `the start of its workflow was delayed until ${executionTime.toISOString()}`;
   const failing = await failingTask(client, workflowId, raw);
-  return failing && `its workflow fails at each try: ${cutText(failing.message, MAX_MESSAGE, '…')}`;
+  return failing && `its workflow task keeps failing: ${cutText(failing.message, MAX_MESSAGE, '…')}`;
 }

@@ -1,18 +1,17 @@
-/** Who takes tasks from the task queues of a cluster, as Temporal has seen it within the last minutes. */
+/** The processes that Temporal has seen polling a cluster's task queues in the last few minutes. */
 import type { Client } from '@temporalio/client';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { callsOf } from './calls.js';
 
-/** Processes of one build that take tasks. */
+/** The polling processes of one build. */
 export interface Pollers {
   program: 'bridge' | 'worker';
-  /** Name of the build; absent where the process has named none. */
+  /** The build ID, if the processes report one. */
   build?: string;
-  /** Whether runs stay with that build. */
+  /** Whether runs are pinned to this build. */
   isPinning: boolean;
-  /** How many processes there are. */
   processes: number;
-  /** When the one of them that was seen last asked for a task. */
+  /** The time of the most recent poll by any of the processes. */
   lastSeen: Date | undefined;
 }
 
@@ -22,9 +21,10 @@ const QUEUE_TYPES = { worker: 1, bridge: 2 } as const;
 const VERSIONED = 2;
 
 /**
- * The processes that take tasks for a cluster, by program and build. Temporal remembers one that is gone for five minutes.
+ * Lists the processes that poll a cluster's task queues, by component and build. Temporal keeps reporting a process for
+ * five minutes after it has stopped.
  *
- * @throws the client library's errors when Temporal does not answer
+ * @throws the Temporal client's errors if Temporal is unreachable
  */
 export async function findPollers(client: Client, cluster: string): Promise<Pollers[]> {
   const call = callsOf(client);

@@ -1,24 +1,24 @@
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 
-/** The build of workers that has carried a workflow on so far. */
+/** The worker build that has executed a workflow so far. */
 export interface RunBuild {
   deploymentName: string;
   buildId: string;
-  /** Whether no other build may carry it on. */
+  /** Whether only this build may execute the workflow. */
   isPinned: boolean;
 }
 
 /** VERSIONING_BEHAVIOR_PINNED */
 const PINNED = 1;
 
-/** The build of a workflow; undefined where its workers have named none, or none has taken a task of it. */
+/** Undefined if the workers report no build, or if no worker has processed a task of the workflow yet. */
 export function buildOf({
   workflowExecutionInfo,
 }: WorkflowExecutionDescription['raw']): RunBuild | undefined {
   const { versioningInfo, mostRecentWorkerVersionStamp, workerDeploymentName } = workflowExecutionInfo ?? {};
   const moved = versioningInfo?.versioningOverride ?? undefined;
   const own = versioningInfo?.deploymentVersion;
-  // Temporal keeps the build of workers that pin nothing elsewhere.
+  // Temporal stores the build of unversioned workers in a different field.
   const buildId = moved?.pinned?.version?.buildId ?? own?.buildId ?? mostRecentWorkerVersionStamp?.buildId;
   const deploymentName =
     moved?.pinned?.version?.deploymentName ?? own?.deploymentName ?? workerDeploymentName;

@@ -1,4 +1,3 @@
-/** What Temporal says about a run. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import type { SnapshotRef } from '../../workflows/plan/contract.js';
 import { orNone } from './calls.js';
@@ -10,38 +9,37 @@ import type { RunRef } from './origin.js';
 import { buildOf } from './run-build.js';
 import type { RunBuild } from './run-build.js';
 
-/** What is kept beside a run in Temporal, so that its owner is known without its history. */
+/** The Temporal memo of a run. It identifies the run's owner without reading the history. */
 export interface RunMemo {
   namespace: string;
   name: string;
   uid: string;
   snapshot: SnapshotRef;
-  /** Version of the bridge that has begun it; absent of runs that bridges before 0.1.0 have begun. */
+  /** Version of the bridge that started the run. Absent for runs started before 0.1.0. */
   release?: string;
-  /** Id of the key that the bridge has sealed it under; absent of runs that a release without seals has begun. */
+  /** ID of the key that sealed the run. Absent for runs started by a release without seals. */
   sealKey?: string;
-  /** The bridge's seal of all that. */
+  /** The bridge's seal over the other fields. */
   seal?: string;
 }
 
-/** What Temporal says about a run. */
+/** A run as Temporal describes it. */
 export interface RunDescription {
   workflowId: string;
-  /** The newest run of the id: another one than was started when somebody reset it. */
+  /** The latest run of the workflow ID. After a reset, it differs from the run that was started. */
   runId: string;
-  /** The run that its chain began with: a reset does not change it. */
+  /** The first run of the chain. A reset does not change it. */
   firstRunId: string;
-  /** The run that has started it as its child. */
   parent?: RunRef;
   state: 'Running' | 'Completed' | 'Failed' | 'Cancelled' | 'Terminated' | 'TimedOut';
   startTime: Date;
   closeTime?: Date;
   memo?: RunMemo;
-  /** The task of the run, or of a stage that was looked at, that has waited longest for a worker. */
+  /** The task that has waited longest for a worker, in the run or in one of the inspected stages. */
   waiting?: WaitingTask;
-  /** A workflow task of the run, or of a stage that was looked at, that fails wherever it is tried. */
+  /** A workflow task that keeps failing, in the run or in one of the inspected stages. */
   failing?: FailingTask;
-  /** The build of workers that carries the run on. */
+  /** The worker build that executes the run. */
   build?: RunBuild;
 }
 
@@ -49,11 +47,11 @@ export interface RunDescription {
 const MAX_STAGES_LOOKED_AT = 5;
 
 /**
- * Describes a run. Undefined where Temporal knows none of that id.
+ * Describes a run. Returns undefined if it is not found.
  *
- * @param options.withStages also looks whether tasks of running stages wait for a worker or fail; one call for each of at
- * most five stages
- * @param options.runId of one run of the id; absent = the newest
+ * @param options.withStages also checks running stages for waiting or failing tasks, with one call each for up to five
+ *   stages
+ * @param options.runId defaults to the latest run of the workflow ID
  */
 export function describeRun(
   client: Client,
@@ -67,7 +65,7 @@ export function describeRun(
     const found = await look(workflowId, options?.runId);
     const running = options?.withStages === true ? (found.raw.pendingChildren ?? []) : [];
     const stages = running.slice(0, MAX_STAGES_LOOKED_AT).map(({ workflowId: id }) => id ?? '');
-    // A child that is being started is listed before Temporal knows its workflow, and that says nothing of the run.
+    // A child that is being started is listed before its workflow exists. That does not mean that the run is missing.
     const known = await Promise.all(stages.map((id) => orNone(() => look(id))));
     const seen = [found, ...known.filter((stage) => stage !== undefined)];
     const waits = seen.map(({ raw }) => waitingTask(raw)).filter((task) => task !== undefined);
@@ -92,7 +90,7 @@ function toDescription(
     startTime: found.startTime,
     ...(found.closeTime !== undefined && { closeTime: found.closeTime }),
     ...(memo !== undefined && { memo }),
-    // A task that fails is scheduled again and again: that is no want of workers.
+    // A failing task is rescheduled repeatedly, which does not mean that workers are missing.
     ...(tasks.waiting !== undefined && tasks.failing === undefined && { waiting: tasks.waiting }),
     ...(tasks.failing !== undefined && { failing: tasks.failing }),
     ...(build !== undefined && { build }),
@@ -116,6 +114,6 @@ function toState(name: WorkflowExecutionDescription['status']['name']): RunDescr
   }
 }
 
-/** The memo of a run; undefined where a workflow has none of ours. */
+/** Returns undefined if the workflow has no Drover memo. */
 export const toMemo = (memo: Record<string, unknown> | undefined): RunMemo | undefined =>
   typeof memo?.uid === 'string' ? (memo as unknown as RunMemo) : undefined;

@@ -8,8 +8,8 @@ import type { HistoryRequest } from './history-pages.js';
 type Run = Pick<HistoryRequest, 'workflowId' | 'runId'>;
 
 /**
- * What a workflow was given, by its history; undefined where Temporal knows no such workflow. Anybody may have started it:
- * nothing of it is known to be there.
+ * Reads a workflow's input from its history. Returns undefined if the workflow is not found. Any client may have
+ * started the workflow, so the input can have any shape.
  */
 export async function readInput<T>(client: Client, run: Run): Promise<T | undefined> {
   const payloads = await inputPayloads(client, run);
@@ -17,9 +17,7 @@ export async function readInput<T>(client: Client, run: Run): Promise<T | undefi
   return decodeFromPayloadsAtIndex<T>(client.options.loadedDataConverter, 0, payloads);
 }
 
-/**
- * How the input of a run is written, such as `json/plain` or `binary/zlib`; undefined where Temporal knows no such run.
- */
+/** Reads the encoding of a run's input, such as `json/plain` or `binary/zlib`. Undefined if the run is not found. */
 export async function readInputEncoding(client: Client, run: Run): Promise<string | undefined> {
   const encoding = (await inputPayloads(client, run))?.[0]?.metadata?.['encoding'];
   return encoding === undefined || encoding === null ? undefined : Buffer.from(encoding).toString();

@@ -1,6 +1,4 @@
-/**
- * A typed handle on runs: all that Drover asks of Temporal about them goes through here.
- */
+/** A typed handle on runs. All of Drover's Temporal calls about runs go through it. */
 import { QueryNotRegisteredError, WorkflowNotFoundError } from '@temporalio/client';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { Client } from '@temporalio/client';
@@ -47,9 +45,9 @@ export type { RunDescription, RunMemo } from './run-description.js';
 /** Values of the search attributes of a run. */
 export type RunAttributes = Partial<Record<(typeof SEARCH_ATTRIBUTES)[number], string>>;
 
-/** Starts, watches and stops runs. Every method throws the client library's errors for a Temporal that is unreachable. */
+/** Starts, inspects and stops runs. Every method throws the Temporal client's errors if Temporal is unreachable. */
 export interface Runs {
-  /** Starts a run; idempotent by its id: one that runs, or has ended, is not started again. */
+  /** Starts a run. Idempotent by workflow ID: a running or closed run is not started again. */
   start(request: {
     workflowId: string;
     input: RunInput;
@@ -59,81 +57,82 @@ export interface Runs {
     summary?: string;
   }): Promise<StartResult>;
   /**
-   * Strongly consistent. Undefined when Temporal knows no run of that id (any more).
+   * Strongly consistent. Undefined if the run is not found, which includes runs deleted by retention.
    *
-   * @param options.withStages also looks whether tasks of running stages wait for a worker or fail; one call for each
-   * of at most five stages
-   * @param options.runId of one run of the id; absent = the newest
+   * @param options.withStages also checks running stages for waiting or failing tasks, with one call each for up to
+   *   five stages
+   * @param options.runId defaults to the latest run of the workflow ID
    */
   describe(
     workflowId: string,
     options?: { withStages?: boolean; runId?: string },
   ): Promise<RunDescription | undefined>;
   /**
-   * Describes a workflow that a run has started, such as a stage. Somebody else's workflow under its id is not taken for it:
-   * then the newest that the history of the run shows. Undefined where the run has started none.
+   * Describes a child workflow of a run, such as a stage. If a foreign workflow has taken the ID, describes the latest
+   * child in the run's history instead. Undefined if the run has not started the child.
    *
-   * @param run without a run id: the run that is open under the workflow id
+   * @param run without a run ID, the open run of the workflow ID
    */
   describeChild(run: StageRef, workflowId: string): Promise<RunDescription | undefined>;
-  /** Sends signal `cancel`: the run stops, settles what runs and ends Cancelled. */
+  /** Sends the `cancel` signal. The run stops, settles its running actions and ends as Cancelled. */
   signalCancel(workflowId: string, request: CancelRequest): Promise<SignalResult>;
-  /** Asks Temporal to cancel: the same end by the platform's own way. */
+  /** Requests cancellation through Temporal's own mechanism, with the same outcome. */
   requestCancel(workflowId: string): Promise<SignalResult>;
   /**
-   * Ends a run, or a stage, without asking it. Temporal asks the stages of a run to cancel; nobody settles what a stage had
-   * begun: see {@link Runs.settlements}.
+   * Terminates a run or a stage. Temporal cancels the stages of a terminated run. The actions of a terminated stage are
+   * not settled: see {@link Runs.settlements}.
    *
    * @param reason shown in Temporal
    */
   terminate(workflowId: string, reason: string): Promise<SignalResult>;
-  /** Answers a stage that waits for a person. */
+  /** Resolves a stage that is paused for a user's decision. */
   resolve(
     workflowId: string,
     signal: 'retry' | 'skip' | 'abort',
     resolution: Resolution,
   ): Promise<SignalResult>;
-  /** Hands a person's answer to the stage whose approval it is for. */
+  /** Sends a user's answer to the stage that is waiting for the approval. */
   answer(workflowId: string, answer: ApprovalAnswer): Promise<SignalResult>;
-  /** Tells a stage, or its rollback, to look at its nested executions. */
+  /** Sends the refresh signal, which makes a stage or its rollback check its nested executions. */
   look(workflowId: string): Promise<SignalResult>;
   /**
-   * Asks the run itself how far it is; needs a worker, for a closed run too. Undefined when none answers in time.
+   * Queries the run's progress. This needs a worker, even for a closed run. Undefined if no worker responds in time.
    *
    * @param options.timeoutMs default 5 s
-   * @param options.runId of one run of the id; absent = the newest
+   * @param options.runId defaults to the latest run of the workflow ID
    */
   progress(
     workflowId: string,
     options?: { timeoutMs?: number; runId?: string },
   ): Promise<RunProgress | undefined>;
-  /** Waits for the end of a run. Rejects when it was terminated, timed out or failed by a bug. */
+  /** Waits for a run to end. Rejects if the run was terminated, timed out, or failed because of a bug. */
   result(workflowId: string, runId?: string): Promise<RunResult>;
-  /** Result of a stage, or of its rollback, that has completed. */
+  /** The result of a completed stage or rollback. */
   stageResult(stage: StageRef): Promise<StageResult>;
   /**
-   * Actions that a stage, or its rollback, has begun, and how those that have ended did, by its history: all that is left of
-   * one that was ended from outside before it could report. Empty where Temporal knows no such workflow.
+   * Reads from the history which actions a stage or its rollback started, and the outcomes of the finished ones. This
+   * is the only record of a stage that was terminated before it could report. Empty if the workflow is not found.
    */
   told(stage: StageRef): Promise<StageActions>;
   /**
-   * What a stage, or its rollback, has begun and not ended, by its history. Without the bodies of the actions: they are in
-   * the run's snapshot. Empty where Temporal knows no such workflow.
+   * Reads from the history which actions a stage or its rollback started but did not finish. Action bodies are omitted
+   * because they are in the run's snapshot. Empty if the workflow is not found.
    */
   unfinished(stage: StageRef): Promise<Unfinished>;
-  /** What a run was given. Undefined where Temporal knows no such run. */
+  /** Undefined if the run is not found. */
   input(workflowId: string, runId?: string): Promise<RunInput | undefined>;
-  /** How that is written, such as `json/plain` or `binary/zlib`. Undefined where Temporal knows no such run. */
+  /** The encoding of the input, such as `json/plain` or `binary/zlib`. Undefined if the run is not found. */
   inputEncoding(workflowId: string): Promise<string | undefined>;
-  /** Who takes tasks for a cluster, by its id. */
+  /** The processes that poll the task queues of the cluster with this ID. */
   pollers(cluster: string): Promise<Pollers[]>;
-  /** What is done about stages that were ended from outside with their run. */
+  /** Settles stages that were terminated together with their run. */
   settlements: Settlements;
-  /** Where workflows come from. */
   origins: Origins;
-  /** Which Temporal answers now: that it does not know a run means something only for runs started in it. */
+  /**
+   * Identifies the connected Temporal. "Not found" is only meaningful for runs that were started in the same Temporal.
+   */
   where(): Promise<TemporalIdentity>;
-  /** Open runs of a workflow type whose id begins with the prefix. Eventually consistent. */
+  /** Lists the open runs of a workflow type whose ID starts with the prefix. Eventually consistent. */
   listOpen(of: {
     workflowType: string;
     idPrefix: string;
@@ -142,7 +141,7 @@ export interface Runs {
 
 const QUERY_TIMEOUT_MS = 5_000;
 
-/** A handle over a client; the caller owns and closes its connection. */
+/** The caller owns the client's connection and closes it. */
 export function createRuns(client: Client): Runs {
   const call = callsOf(client);
   const stories = createStageStories(client, call);
@@ -214,7 +213,7 @@ export function createRuns(client: Client): Runs {
   };
 }
 
-/** Whether a workflow was started by a run, or by one of which the run is a reset. */
+/** Whether a workflow's parent is the given run, or the run that it was reset from. */
 async function isChild(origins: Origins, run: StageRef, parent: RunRef | undefined): Promise<boolean> {
   if (parent?.workflowId !== run.workflowId) return false;
   const { workflowId, runId } = run;

@@ -1,4 +1,4 @@
-/** What is done about stages that were ended from outside with their run. */
+/** Settles the actions of stages that were terminated together with their run. */
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { taskQueues } from '../../workflows/core/contract.js';
@@ -11,34 +11,33 @@ import { readInput } from './run-input.js';
 import { failingTask, waitingTask } from './pending-tasks.js';
 import type { WaitingTask } from './pending-tasks.js';
 
-/** How far the settlement of a stage is. */
 export type SettlementState =
-  /** Nobody has started one. */
+  /** No settlement has been started. */
   | { kind: 'none' }
-  /** Under its id is something that nobody vouches for. */
+  /** A workflow that the bridge did not start has the settlement's ID. */
   | { kind: 'foreign' }
   | {
       kind: 'open';
-      /** Whether a worker answers for it. */
+      /** Whether a worker responded to the query. */
       isAnswered: boolean;
-      /** What it waits for, in the words of a worker. */
+      /** What the settlement is waiting for, as reported by the worker. */
       waitsFor?: string;
-      /** Its task that has waited longest for a worker. */
+      /** The task that has waited longest for a worker. */
       waiting?: WaitingTask;
     }
-  /** It has ended without a result, or workers cannot carry it out. */
+  /** The settlement closed without a result, or workers cannot execute it. */
   | { kind: 'failed'; message: string }
   | { kind: 'ended'; settled: Settled[] };
 
-/** Starts and watches the settlements of stages, by the workflow id of the stage. */
+/** Starts and inspects stage settlements, identified by the stage's workflow ID. */
 export interface Settlements {
   /**
-   * Starts one; idempotent: a stage is settled once.
+   * Starts a settlement. Idempotent: a stage is settled only once.
    *
-   * @param options.replaces ends what is under its id, which is somebody else's
+   * @param options.replaces terminates the foreign workflow that has the settlement's ID
    */
   start(input: SettlementInput, options?: { replaces?: boolean }): Promise<void>;
-  /** @param vouch whether the bridge has asked for a settlement with this input */
+  /** @param verify checks that the bridge requested a settlement with this input */
   look(
     stage: { cluster: string; workflowId: string },
     vouch: (input: SettlementInput) => Promise<boolean>,
@@ -47,13 +46,8 @@ export interface Settlements {
 
 const ANSWER_MS = 2_000;
 
-/**
- * Settlements over a client.
- *
- * @param call bounds the time of a call
- */
 export function createSettlements(client: Client, call: Call): Settlements {
-  /** Undefined where nobody answers. */
+  /** Undefined if no worker responds. */
   async function ask(workflowId: string): Promise<{ waitsFor?: string } | undefined> {
     try {
       const waitsFor = await call(
@@ -73,7 +67,7 @@ export function createSettlements(client: Client, call: Call): Settlements {
         workflowId: settlementWorkflowId(input.workflowId),
         taskQueue: taskQueues(input.cluster).worker,
         args: [input],
-        staticSummary: 'settles what an ended stage had begun',
+        staticSummary: 'settles the unfinished actions of a terminated stage',
       };
       if (!replaces) await startOnce(client, call, WORKFLOW_TYPES.stageSettlement, options);
       else

@@ -1,4 +1,4 @@
-/** Reads from its history what a stage, or its rollback, can no longer report itself. */
+/** Reads from the history what a stage, or its rollback, can no longer report itself. */
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { decodeFromPayloadsAtIndex } from '@temporalio/common/internal/internal-non-workflow';
@@ -11,33 +11,33 @@ import { historyPages } from './history-pages.js';
 
 type IPayload = temporal.api.common.v1.IPayload;
 
-/** Activities that have an effect, by name. */
+/** Names of the activities that have side effects. */
 const EFFECTS = new Set<string>(ACTION_ACTIVITIES);
 const NESTED = 'nestedPlan';
 const SETTLE = 'settle';
-/** Actions beyond this are left out, and so stay interrupted, of unknown effect. */
+/** Actions beyond this size are omitted. They are then reported as interrupted, with an unknown effect. */
 const MAX_CHARACTERS = 1_000_000;
 
-/** A stage, or its rollback; without a run id, the newest of its workflow id. */
+/** A stage or its rollback. Without a run ID, the latest run of the workflow ID. */
 export interface StageRef {
   workflowId: string;
   runId?: string | undefined;
 }
 
-/** What was scheduled, and its result if it has completed. */
+/** A scheduled activity, with its result if it has completed. */
 interface Scheduled {
   type: string;
   input: unknown;
   completed?: { result: () => Promise<unknown> };
 }
 
-/** What a stage has begun, and what became of it. */
+/** The actions that a stage started, and their outcomes. */
 export interface StageStory {
-  /** Positions of every action that was begun, in the order of their beginning. */
+  /** Positions of all started actions, in start order. */
   begun: { workflow: number; action: number }[];
-  /** Outcomes of actions whose activity has completed; without those per cluster, which end as a whole. */
+  /** Outcomes of the actions whose activity completed. Excludes per-cluster actions, which finish as a whole. */
   ended: Settled[];
-  /** Without the bodies of the actions: they are in the run's snapshot. */
+  /** Action bodies are omitted because they are in the run's snapshot. */
   unfinished: Unfinished;
 }
 
@@ -67,7 +67,7 @@ export async function readStage(client: Client, stage: StageRef): Promise<StageS
     } else if (EFFECTS.has(type) || type === SETTLE) {
       const task = input as ActionTask;
       if (type !== SETTLE) begun.push({ workflow: task.at.workflow, action: task.at.action });
-      // What comes later of the same action is about the same effect: its settling, or a person's retry.
+      // A later activity of the same action concerns the same effect: it is a settle or a manual retry.
       if (actions.has(keyOf(task))) continue;
       actions.set(keyOf(task), completed === undefined ? fitting(task) : undefined);
       if (completed === undefined || task.at.cluster !== undefined || room.outcomes < 0) continue;
@@ -99,8 +99,8 @@ function whole(outcome: ActionOutcome): ActionOutcome {
 }
 
 /**
- * Reads backwards: the end of an activity is known before its beginning is met, and only results of activities that ran at
- * the same time are held.
+ * Reads the history backward, so an activity's completion comes before its scheduling. Only the results of activities
+ * that ran concurrently are held in memory.
  */
 async function* scheduledNewestFirst(client: Client, stage: StageRef): AsyncGenerator<Scheduled> {
   const decode = (payloads: IPayload[] | null | undefined): Promise<unknown> =>

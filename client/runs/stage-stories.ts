@@ -1,4 +1,4 @@
-/** Reads the histories of stages for a handle on runs: one at a time, and those of closed stages once. */
+/** Reads stage histories one at a time, and caches the results for closed stages. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { LRUCache } from 'lru-cache';
 import type { Unfinished } from '../../workflows/plan/contract-bridge.js';
@@ -7,33 +7,30 @@ import type { Call } from './calls.js';
 import { readStage } from './stage-history.js';
 import type { StageRef, StageStory } from './stage-history.js';
 
-/** What the history of a stage says about its actions. */
+/** The actions recorded in a stage's history. */
 export type StageActions = Pick<StageStory, 'begun' | 'ended'>;
 
-/** What the histories of stages say. */
 export interface StageStories {
-  /** Which actions a stage has begun, and how those that have ended did. Empty where Temporal knows no such workflow. */
+  /** The actions that a stage started, and the outcomes of the finished ones. Empty if the workflow is not found. */
   actions(stage: StageRef): Promise<StageActions>;
-  /** What a stage has begun and not ended. Empty where Temporal knows no such workflow. */
+  /** The actions that a stage started but did not finish. Empty if the workflow is not found. */
   unfinished(stage: StageRef): Promise<Unfinished>;
 }
 
-/** Characters of closed stages' actions that are kept. */
 const MAX_KEPT_CHARACTERS = 5_000_000;
 
-/** Stories over a client. */
 export function createStageStories(client: Client, call: Call): StageStories {
-  /** Of closed stages, by run: they are asked for several times, and a history may be long. */
+  /** Actions of closed stages, by run ID. They are requested several times, and a history can be long. */
   const kept = new LRUCache<string, StageActions>({
     maxSize: MAX_KEPT_CHARACTERS,
     sizeCalculation: (actions) => JSON.stringify(actions).length,
   });
   const describe = ({ workflowId, runId }: StageRef): Promise<WorkflowExecutionDescription> =>
     call(() => client.workflow.getHandle(workflowId, runId).describe());
-  // One after the other: the memory of what was read is freed only some time later.
+  // Reads are sequential because the memory of a read is only freed some time later.
   let lastRead: Promise<unknown> = Promise.resolve();
 
-  /** @returns undefined where Temporal knows no such workflow */
+  /** @returns undefined if the workflow is not found */
   function read(stage: StageRef): Promise<StageStory | undefined> {
     const work = async (): Promise<StageStory | undefined> => {
       const { status, runId } = await describe(stage);

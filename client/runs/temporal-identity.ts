@@ -1,17 +1,17 @@
 import type { Connection } from '@temporalio/client';
 import { isRefusedByTemporal } from '../../runtime/refused-by-temporal.js';
 
-/** What tells one Temporal from another. Either id may be unknown, and then says nothing. */
+/** Distinguishes one Temporal from another. An unknown ID is ignored in comparisons. */
 export interface TemporalIdentity {
   clusterId?: string | undefined;
   namespaceId?: string | undefined;
 }
 
 /**
- * Asks the server that answers now which Temporal it is. The address alone does not say: a server may be set up anew
- * behind it. A server may keep its cluster id to itself; then the namespace's id has to do.
+ * Reads the identity of the connected server. The address is not enough, because a server can be reinstalled behind it.
+ * If the server does not disclose its cluster ID, only the namespace ID is returned.
  *
- * @throws the client library's error when the server does not answer or does not know the namespace
+ * @throws the Temporal client's error if the server is unreachable or the namespace does not exist
  */
 export async function readTemporalIdentity(
   service: Pick<Connection['workflowService'], 'describeNamespace' | 'getClusterInfo'>,

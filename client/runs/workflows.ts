@@ -1,4 +1,4 @@
-/** A handle on workflows of all kinds: what a controller asks of Temporal, whatever its workflows do. */
+/** A handle on workflows of any type, for the Temporal calls that all controllers need. */
 import { WorkflowNotFoundError, WorkflowUpdateFailedError, WorkflowUpdateStage } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
@@ -7,20 +7,20 @@ import { standstillOf } from './pending-tasks.js';
 import { readInput } from './run-input.js';
 import type { SignalResult, StartResult } from './calls.js';
 
-/** What is kept beside a workflow in Temporal, so that its owner is known without its history. */
+/** The Temporal memo of a workflow. It identifies the workflow's owner without reading the history. */
 export interface ObjectMemo {
   namespace: string;
   name: string;
   uid: string;
 }
 
-/** What Temporal says about a workflow. */
+/** A workflow as Temporal describes it. */
 export interface WorkflowDescription {
-  /** Its present run. */
+  /** The current run. */
   runId: string;
-  /** The run that it began with: continuing as new and a reset do not change it. */
+  /** The first run of the chain. Continue-as-new and resets do not change it. */
   firstRunId: string;
-  /** Why it does not go on although it is open and has a worker. */
+  /** Why the workflow is stalled although it is open and has a worker. */
   standstill?: string | undefined;
   state: 'Running' | 'Completed' | 'Closed';
   type: string;
@@ -29,20 +29,15 @@ export interface WorkflowDescription {
   closeTime?: Date;
 }
 
-/** What became of an Update. */
 export type UpdateResult =
   | { kind: 'accepted' }
-  /** It knows no such Update, or its code has refused it. */
+  /** The workflow has no such Update handler, or rejected the Update. */
   | { kind: 'failed'; message: string }
   | { kind: 'notRunning' };
 
-/**
- * Starts, watches and signals workflows. Methods throw the client library's errors for a Temporal that is unreachable.
- *
- * Seam: Temporal Schedules that an entity owns are kept through this handle too.
- */
+/** Starts, inspects and signals workflows. Methods throw the Temporal client's errors if Temporal is unreachable. */
 export interface Workflows {
-  /** Starts a workflow; idempotent by its id: one that runs, or has ended, is not started again. */
+  /** Starts a workflow. Idempotent by workflow ID: a running or closed workflow is not started again. */
   start(request: {
     type: string;
     workflowId: string;
@@ -55,24 +50,24 @@ export interface Workflows {
     attributes?: Record<string, string>;
   }): Promise<StartResult>;
   /**
-   * Strongly consistent. Undefined when Temporal knows no workflow of that id (any more).
+   * Strongly consistent. Undefined if the workflow is not found, which includes workflows deleted by retention.
    *
-   * @param runId of one run of the id; absent = the newest
+   * @param runId defaults to the latest run of the workflow ID
    */
   describe(workflowId: string, runId?: string): Promise<WorkflowDescription | undefined>;
   signal(workflowId: string, name: string, argument?: unknown): Promise<SignalResult>;
   /**
-   * Asks a workflow for something by an Update, until it has taken it up: from then on it is in its history. The same id is the
-   * same Update, however often it is sent. Rejects when no worker takes it in time.
+   * Sends an Update and waits until it is accepted, which records it in the history. Idempotent by Update ID. Rejects
+   * if no worker picks it up in time.
    */
   update(workflowId: string, update: { id: string; name: string; argument: unknown }): Promise<UpdateResult>;
-  /** What a run was given; anybody may have started it. Undefined where Temporal does not know it. */
+  /** The input of a run, which any client may have started. Undefined if the run is not found. */
   input(workflowId: string, runId: string): Promise<unknown>;
-  /** Result of a workflow that has completed. */
+  /** The result of a completed workflow. */
   result(workflowId: string): Promise<unknown>;
 }
 
-/** A handle over a client; the caller owns and closes its connection. */
+/** The caller owns the client's connection and closes it. */
 export function createWorkflows(client: Client): Workflows {
   const call = callsOf(client);
   return {

@@ -1,8 +1,8 @@
-/** Asks the API server who may do what (SubjectAccessReview): this program keeps no list of its own. */
+/** Checks permissions with SubjectAccessReviews. The bridge has no access list of its own. */
 import type { KubeClient } from '../../kube/client.js';
 import type { ReviewRequest } from './review.js';
 
-/** Who asks, as the API server has authenticated them. */
+/** A user as authenticated by the API server. */
 export interface Subject {
   user: string;
   uid?: string;
@@ -10,7 +10,6 @@ export interface Subject {
   extra?: Record<string, string[]>;
 }
 
-/** Who sent a request. */
 export const subjectOf = ({ user, groups, userUid, userExtra }: ReviewRequest): Subject => ({
   user,
   ...(groups !== undefined && { groups }),
@@ -18,27 +17,27 @@ export const subjectOf = ({ user, groups, userUid, userExtra }: ReviewRequest): 
   ...(userExtra !== undefined && { extra: userExtra }),
 });
 
-/** What somebody wants to do. */
+/** The resource attributes of a SubjectAccessReview. */
 export interface AccessAttributes {
   group: string;
   resource: string;
   subresource?: string;
   verb: string;
   namespace: string;
-  /** Absent: to all of them. */
+  /** If absent, all objects of the resource. */
   name?: string;
 }
 
-/** Whether somebody may do something. Rejects where nobody can tell. */
+/** Checks whether a user has a permission. Rejects if the check itself fails. */
 export type AskAccess = (subject: Subject, attributes: AccessAttributes) => Promise<boolean>;
 
-/** The webhook's own deadline is the API server's patience. */
+/** Must be shorter than the API server's timeout for the webhook. */
 const TIMEOUT_MS = 2000;
 
-/** Asks the API server each time. */
+/** Results are not cached. */
 export function createAccess(kube: Pick<KubeClient, 'raw'>): AskAccess {
   return async ({ user, uid, groups = [], extra }, attributes) => {
-    // An empty user with groups would be judged by its groups alone.
+    // An empty user name would be authorized by its groups alone.
     if (user.trim() === '') return false;
     const review = await kube.raw<{ status?: { allowed?: boolean } }>({
       method: 'POST',
