@@ -1,13 +1,13 @@
 /**
- * The admission stamp of an object: what the webhooks have let in, for whom and when, under a seal. Annotations that
- * somebody writes while the webhooks are away do not count as one (S5.8).
+ * An admission stamp is a sealed record of what the webhooks admitted, for which user and when. Annotations written
+ * while the webhooks are unavailable do not count as a stamp (S5.8).
  */
 import { createHash } from 'node:crypto';
 import { canonicalJson, isObject, parseJson } from '../../api/core/json.js';
 import type { Refusal } from '../../api/core/refusal.js';
 import type { Sealer } from '../../api/core/seal.js';
 
-/** The object that is stamped: as it arrives at admission, or as it is stored. */
+/** An object to stamp or verify, either from an admission request or as stored. */
 export interface Stamped {
   metadata: {
     name?: string;
@@ -19,33 +19,32 @@ export interface Stamped {
   spec?: unknown;
 }
 
-/** What is stamped: which kind, under which annotations, in which words. */
+/** How the objects of one kind are stamped. */
 export interface StampKind {
   kind: string;
-  /** Annotation that the stamp stands in. */
+  /** The annotation that holds the stamp. */
   annotation: string;
-  /** Annotations that the stamp covers: those that name the requester. */
+  /** The annotations that the stamp covers: those that identify the requester. */
   covers: readonly string[];
-  /** What a person calls such an object, with its article: `an execution`. */
+  /** The object's name in messages, with its article: `an execution`. */
   one: string;
-  /** What a person wants with it: `to run the plan on purpose`. */
+  /** The user's goal in messages, such as `to run the plan on purpose`. */
   purpose: string;
 }
 
 /** Values of the annotations that a stamp covers. */
 export type Requester = Readonly<Record<string, string | undefined>>;
 
-/** Stamps of one kind. */
 export interface AdmissionStamps {
-  /** The annotation for an object that is let in. */
+  /** Returns the annotation value for an admitted object. */
   write(object: Stamped, options: { namespace: string; requester: Requester; now: Date }): string;
-  /** Judges the stamp of an object by what is stored now. */
+  /** Verifies the stamp against the stored object. */
   judge(object: Stamped): Promise<Admittance>;
 }
 
 /**
- * An object is created within moments of its admission. This leaves room for a wrong clock; an older stamp belongs to
- * another object.
+ * An object is created moments after its admission. This limit allows for clock skew. An older stamp belongs to a
+ * different object.
  */
 const FITS_MS = 15 * 60_000;
 
@@ -56,16 +55,15 @@ interface Stamp {
   seal: string;
 }
 
-/** What the stamp of a stored object is worth. */
+/** The result of verifying the stamp of a stored object. */
 export type Admittance =
   | { kind: 'admitted' }
-  /** Its key may be in the ring in a moment. */
+  /** The key is not in the keyring yet, but may appear shortly. */
   | { kind: 'unknownKey'; keyId: string }
-  /** An object of this name was admitted once, but this is another one: a copy. */
+  /** An object with this name was admitted earlier, and this one is a copy of it. */
   | { kind: 'copy'; refusal: Refusal }
   | { kind: 'refused'; refusal: Refusal };
 
-/** Writes and judges the stamps of a kind. */
 export function createAdmissionStamps(
   sealer: Pick<Sealer, 'seal' | 'verify'>,
   of: StampKind,
@@ -83,12 +81,12 @@ export function createAdmissionStamps(
 
 async function judge(sealer: Pick<Sealer, 'verify'>, of: StampKind, object: Stamped): Promise<Admittance> {
   const stamp = readStamp(of, object);
-  if (stamp === undefined) return refused('it carries no stamp of admission');
+  if (stamp === undefined) return refused('it has no admission stamp');
   const { namespace = '', creationTimestamp = '', annotations = {} } = object.metadata;
   const requester = annotations;
   const value = sealedValue(of, { object, namespace, requester, ...stamp });
   const named = await sealer.verify('admission', value, stamp.seal);
-  // Under generateName the name was not known at admission.
+  // With generateName, the name was not known at admission.
   const generated = { ...object, metadata: { ...object.metadata, name: '' } };
   const checked =
     named.kind === 'wrong' && object.metadata.generateName !== undefined
@@ -102,7 +100,7 @@ async function judge(sealer: Pick<Sealer, 'verify'>, of: StampKind, object: Stam
     case 'unknownKey':
       return checked;
     case 'wrong':
-      return refused('its stamp of admission is not of this object, or of another installation');
+      return refused('its admission stamp belongs to a different object or installation');
     case 'sealed':
       break;
   }
@@ -112,13 +110,13 @@ async function judge(sealer: Pick<Sealer, 'verify'>, of: StampKind, object: Stam
       kind: 'copy',
       refusal: {
         reason: 'RestoredCopy',
-        message: `not started: this is a copy of ${of.one} that was admitted at ${stamp.time}, made at ${creationTimestamp}; ${of.purpose}, create a new one without these annotations`,
+        message: `not started: this is a copy, created at ${creationTimestamp}, of ${of.one} that was admitted at ${stamp.time}; ${of.purpose}, create a new one without these annotations`,
       },
     };
   }
   if (stamp.spec !== digestOf(object.spec))
     return refused(
-      'its spec is not the one that was admitted: another webhook, or somebody past them, has changed it',
+      'its spec was changed after admission, by another webhook or by a write that bypassed the webhooks',
     );
   return { kind: 'admitted' };
 }
@@ -127,7 +125,7 @@ const refused = (why: string): Admittance => ({
   kind: 'refused',
   refusal: {
     reason: 'NotAdmitted',
-    message: `not started: ${why}, so nobody has checked who asked for it; it was created while the admission webhooks were away, or past them; create it again`,
+    message: `not started: ${why}, so its requester was not verified; the admission webhooks were unavailable or bypassed when it was created; create it again`,
   },
 });
 

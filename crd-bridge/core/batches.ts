@@ -1,9 +1,8 @@
 import type { KeyedMutex } from './mutex.js';
 
-/** What batches are written by. */
 export interface BatchOptions<U> {
   mutex: KeyedMutex;
-  /** Writes updates of one key, oldest first. When it rejects, all of them have failed. */
+  /** Writes the updates of one key, oldest first. If it rejects, all of them have failed. */
   write: (updates: readonly U[]) => Promise<void>;
 }
 
@@ -14,7 +13,7 @@ interface Pending<U> {
 }
 
 /**
- * Updates of one key that arrive while a write of that key is under way go out together in the next.
+ * Batches writes by key: updates that arrive while a write is in progress are sent together in the next write.
  *
  * @returns a function that resolves once the update is written
  */

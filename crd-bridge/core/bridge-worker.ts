@@ -9,15 +9,16 @@ import type { Row } from './row.js';
 import type { Services } from './services.js';
 import { SIGN_OF_LIFE_MS, signsOfLife } from '../../runtime/signs-of-life.js';
 
-/** What the worker is made of. */
 export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config' | 'metrics'> {
   connection: NativeConnection;
-  /** What stands around every activity. */
   interceptors: ActivityInterceptorsFactory[];
   temporal: Services['temporal'] & { dataConverter?: DataConverter };
 }
 
-/** The worker through which runs reach the bridge: the mirrors of all rows, and the further activities of each. */
+/**
+ * Creates the Temporal worker through which runs call the bridge. It serves the mirror and other activities of all
+ * controllers.
+ */
 export function createBridgeWorker(
   { cluster, config, connection, interceptors, metrics, temporal }: BridgeWorkerOptions,
   rows: readonly Row[],
@@ -27,7 +28,7 @@ export function createBridgeWorker(
     connection,
     namespace: temporal.namespace,
     taskQueue: queue,
-    // Shown by Temporal and by `drover upgrade --check`; decides nothing.
+    // Informational only: shown by Temporal and by `drover upgrade --check`.
     workerDeploymentOptions: {
       version: { deploymentName: queue, buildId: packageVersion() },
       useWorkerVersioning: false,
@@ -54,6 +55,6 @@ export function createBridgeWorker(
   });
 }
 
-/** Two rows never have an activity of the same name: each says what only its runs ask for. */
+/** Activity names are unique across controllers, because each controller defines only those that its own runs call. */
 const activitiesOf = (rows: readonly Row[]): object =>
   Object.fromEntries(rows.flatMap(({ activities = {} }) => Object.entries(activities)));

@@ -5,27 +5,26 @@ import type { KubeClient } from '../../kube/client.js';
 import type { Log } from './log.js';
 import type { CacheMetrics } from './metrics.js';
 
-/** Makes a copy of all objects of a kind. */
+/** Creates an informer cache for a kind. */
 export type CacheMaker = <T extends Cacheable>(
   of: Pick<InformerOptions<T>, 'apiVersion' | 'kind' | 'trim' | 'labelSelector'>,
 ) => Informer<T>;
 
-/** All copies of objects that a bridge keeps. */
+/** All informer caches of a bridge. */
 export interface Caches {
-  /** Makes one. Those that are made after `run` are not run. */
+  /** Creates a cache. Caches created after `run` are not started. */
   cache: CacheMaker;
-  /** Lists and watches for all of them until the signal aborts. Never rejects. */
+  /** Lists and watches for all caches until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<unknown>;
-  /** Resolves once all are complete. */
   whenSynced(): Promise<unknown>;
-  /** What is not complete yet, with the last error. */
+  /** The caches that are not synced yet, each with its last error. */
   missing(): string[];
 }
 
-/** Most objects that one log line names. */
+/** Maximum number of objects named in one log line. */
 const NAMED_OBJECTS = 10;
 
-/** Makes caches that tell the log what goes wrong. */
+/** Creates caches that log their errors. */
 export function createCaches(options: {
   kube: KubeClient;
   checkMs: number;
@@ -43,7 +42,7 @@ export function createCaches(options: {
       onError: (error) => {
         lastErrors.set(kind, errorMessage(error));
         metrics.failed(kind);
-        log.warn({ kind, err: error }, 'watch failed; trying again');
+        log.warn({ kind, err: error }, 'watch failed; retrying');
       },
       onHeard: (by) => {
         metrics.heard(kind, by);
@@ -54,7 +53,7 @@ export function createCaches(options: {
           metrics.repaired(kind, objects.length);
           log.warn(
             { kind, count: objects.length, objects: objects.slice(0, NAMED_OBJECTS) },
-            'a watch has lost changes; read them anew',
+            'a watch missed changes; the objects were read again',
           );
         },
       },

@@ -12,8 +12,8 @@ export interface ConditionUpdate {
 const MAX_MESSAGE = 32_000;
 
 /**
- * Sets a condition among others. `lastTransitionTime` moves only when the status changes, and nothing moves when all
- * is as it was (Kubernetes API conventions).
+ * Sets one condition in a list. Following the Kubernetes API conventions, `lastTransitionTime` changes only when the
+ * status changes.
  */
 export function setCondition(
   conditions: readonly Condition[] | undefined,
@@ -37,7 +37,6 @@ export function setCondition(
     : list.map((condition) => (condition === known ? next : condition));
 }
 
-/** A condition by its type. */
 export function findCondition(
   conditions: readonly Condition[] | undefined,
   type: string,

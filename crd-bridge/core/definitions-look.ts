@@ -6,19 +6,20 @@ import type { KubeClient } from '../../kube/client.js';
 import { createOpenApi } from '../../kube/openapi.js';
 import type { Log } from './log.js';
 
-/** Fields that a message names. */
+/** Maximum number of fields named in a message. */
 const MAX_NAMED = 3;
 
-/** What makes definitions those of this release. */
+/** Instructions for updating the CRDs. */
 const APPLY =
-  'apply those of this release: kubectl apply --server-side --force-conflicts -f deploy/crds, in the directory of the Drover package (Helm does it, unless crds.install is false)';
+  'apply the CRDs of this release: kubectl apply --server-side --force-conflicts -f deploy/crds, in the directory of the Drover package (Helm does this unless crds.install is false)';
 
 /**
- * Looks whether the cluster's definitions have all that this bridge writes: the API server drops the rest without a word,
- * and a revert would not know what it has to undo. What only people would write is told in the log, and so are newer
- * definitions.
+ * Checks that the installed CRDs have every field that this bridge writes. The API server silently prunes unknown
+ * fields, so a revert would not know what to undo. Missing fields that only users write, and newer CRDs, are only
+ * logged.
  *
- * @returns finds why nothing may begin; undefined where nothing is lacking, or where definitions cannot be read
+ * @returns a check that resolves to the reason why nothing may start, or to undefined if no field is missing or the
+ *   CRDs cannot be read
  */
 export function definitionsLook(parts: {
   kube: Pick<KubeClient, 'raw'>;
@@ -26,7 +27,7 @@ export function definitionsLook(parts: {
   log: Log;
 }): () => Promise<string | undefined> {
   const { kube, log } = parts;
-  // Another project's definitions differ from release to release, and must not hold up the other systems.
+  // Another project's CRDs vary between releases, and must not block the other systems.
   const kinds = parts.kinds.filter(({ foreign }) => foreign === undefined);
   const versionOf = ({ group, version }: KindDescriptor): string => `${group}/${version}`;
   const openApi = createOpenApi(kube, (schemas, apiVersion) =>
@@ -47,25 +48,25 @@ export function definitionsLook(parts: {
       const read = await Promise.all([...new Set(kinds.map(versionOf))].map((one) => openApi.of(one)));
       gaps = read.flatMap((found) => found ?? []);
     } catch (error) {
-      tell('warn', `cannot tell whether the definitions are those of this release: ${errorMessage(error)}`);
+      tell('warn', `cannot check whether the CRDs match this release: ${errorMessage(error)}`);
       return undefined;
     }
     const lost = named(gaps, lacksOfStatus);
     if (lost !== '')
-      return `the definitions in the cluster are older than this bridge, and what it writes would be lost: ${lost}; ${APPLY}, then executions begin by themselves`;
+      return `the installed CRDs are older than this bridge, so fields that it writes would be dropped: ${lost}; ${APPLY}; executions then start automatically`;
     const lacking = named(gaps, ({ lacks }) => lacks);
     if (lacking !== '')
       tell(
         'warn',
-        `the definitions in the cluster are older than this bridge, and what people write there is dropped: ${lacking}; ${APPLY}`,
+        `the installed CRDs are older than this bridge, so fields that users set are dropped: ${lacking}; ${APPLY}`,
       );
     else if (gaps.some(({ state }) => state === 'newer'))
-      tell('info', 'the definitions in the cluster are newer than this bridge, which does no harm');
+      tell('info', 'the installed CRDs are newer than this bridge, which is harmless');
     return undefined;
   };
 }
 
-/** Kinds with some of the paths that they lack; empty where none lacks any. */
+/** Lists each kind with some of its missing paths. Empty if none are missing. */
 function named(gaps: readonly DefinitionGap[], pathsOf: (gap: DefinitionGap) => readonly string[]): string {
   return gaps
     .flatMap((gap) => {

@@ -3,9 +3,9 @@ import { isConflict } from '../../kube/error.js';
 import type { KubeMeta } from '../../kube/object.js';
 
 /**
- * Deletes an object if it still is the very object and version that was judged.
+ * Deletes an object only if it still has the given UID and resourceVersion.
  *
- * @returns false when it has changed, is another one, or is gone
+ * @returns false if the object was modified, replaced or already deleted
  */
 export async function deleteJudged(
   kube: Pick<KubeClient, 'delete'>,

@@ -5,7 +5,6 @@ import { refOf } from './object-ref.js';
 import type { EntityKind } from './entity.js';
 import type { Services } from './services.js';
 
-/** What an entity controller is made of. */
 export interface EntityControllerOptions<T extends Cacheable> extends Pick<
   Services,
   'cluster' | 'gate' | 'kube' | 'log' | 'temporal' | 'writer'
@@ -13,51 +12,49 @@ export interface EntityControllerOptions<T extends Cacheable> extends Pick<
   kind: EntityKind<T>;
   cache: Informer<T>;
   workflows: Workflows;
-  /** Which Temporal answers now. */
+  /** Identifies the connected Temporal. */
   where: Services['runs']['where'];
   seal: Sealer['seal'];
   verify: Sealer['verify'];
-  /** A workflow that has sent nothing for this long is described, in milliseconds. */
+  /** A workflow that has sent no update for this long is described in Temporal. */
   silenceMs: number;
   onStart: () => void;
   now?: () => number;
 }
 
-/** What is remembered of an object between reconciles. Losing it costs a call, never a wrong step. */
+/** In-memory state of an object between reconciles. Losing it costs an extra call but never causes a wrong step. */
 export interface EntityMemory {
   /** When to describe the workflow next. */
   lookAt: number;
-  /** Generation that was signalled and not yet observed. */
+  /** The generation that was signaled but not yet observed. */
   signalled?: number;
-  /** Whether the retirement was signalled. */
   retireSent?: true;
-  /** Deliveries that were accepted already. The workflow heeds each once, so sending one again is harmless. */
+  /** Deliveries that were already accepted. The workflow handles each only once, so resending is harmless. */
   delivered: Set<string>;
-  /** Workflow ids after that of the recorded epoch that strangers have taken. */
+  /** Number of workflow IDs after the recorded epoch that foreign workflows have taken. */
   passedOver?: number;
-  /** Epochs in a row that ended soon after their start. */
+  /** Number of consecutive epochs that ended soon after they started. */
   quickEnds: number;
   failingSince?: number;
 }
 
-/** What the steps of an entity controller share. */
+/** State shared by the steps of an entity reconciler. */
 export interface EntityContext<T extends Cacheable> extends EntityControllerOptions<T> {
   now: () => number;
   memoryOf: (object: T) => EntityMemory;
   forget: (uid: string) => void;
 }
 
-/** Time between two looks at an object that is being deleted, in milliseconds. */
+/** Reconcile interval for an object that is being deleted. */
 export const POLL_WHILE_DELETING_MS = 2_000;
 
-/** Generation of an object's spec. */
 export const generationOf = (object: Cacheable): number =>
   (object.metadata as { generation?: number }).generation ?? 1;
 
 /**
- * Puts the kind's finalizer on.
+ * Adds the kind's finalizer.
  *
- * @returns false when the object is gone
+ * @returns false if the object no longer exists
  */
 export async function addFinalizer<T extends Cacheable>(
   { cache, kind, writer }: EntityContext<T>,
@@ -71,7 +68,6 @@ export async function addFinalizer<T extends Cacheable>(
   return result.kind !== 'gone';
 }
 
-/** Takes the kind's finalizer off. */
 export async function dropFinalizer<T extends Cacheable>(
   { cache, kind, writer }: EntityContext<T>,
   object: T,

@@ -7,39 +7,39 @@ import type { Epochs } from './entity-epochs.js';
 import { followEntity } from './entity-follow.js';
 import { troubleOf } from './trouble.js';
 
-/** Brings objects of one kind and the workflows that look after them together. */
+/** Reconciles the objects of one kind with the workflows that manage them. */
 export interface EntityController<T extends Cacheable> {
   /**
-   * Looks at an object and does the next thing. Level-triggered.
+   * Performs the next step for an object. Level-triggered.
    *
-   * @returns after how many milliseconds to look again, if at all
+   * @returns the requeue delay in milliseconds, if any
    */
   reconcile(object: T): Promise<number | undefined>;
-  /** The workflow is to look at what it watches. @returns false where it has ended, so that the object is due */
+  /** Sends the refresh signal. Returns false if the workflow has ended, in which case the object needs a reconcile. */
   look(object: T): Promise<boolean>;
-  /** A workflow has sent an update about itself. */
+  /** Called when a workflow has sent an update. */
   heard(uid: string): void;
   forget(uid: string): void;
 }
 
-/** A failure that passes within this time is not shown in the status. */
+/** A failure that clears within this time is not reported in the status. */
 const TELL_FAILURE_MS = 1_000;
 
 /**
- * The order of steps, and what a crash between two of them leaves:
+ * The order of the steps, and what a crash between two of them leaves behind:
  *
- * | crash after | leaves | mended by |
+ * | crash after | leaves | repaired by |
  * |---|---|---|
- * | finalizer | an object that nobody looks after | the next reconcile starts its first epoch; a deletion finds no workflow and takes the finalizer off |
- * | start of an epoch | a workflow that the status does not know; its updates are retried until it does | the next reconcile starts the same id, finds it, and records it |
- * | record | nothing | – |
- * | spec signal | nothing | the workflow says which generation it has observed; until then the signal is repeated, and heeded once |
- * | retire signal | an object that waits for its release | the next reconcile signals again |
- * | passing over an epoch whose workflow id was taken | nothing | the next reconcile finds the stranger again |
- * | release by the workflow, before its end | a workflow that ends by itself; the object is gone | – |
+ * | adding the finalizer | an object without a workflow | the next reconcile starts the first epoch; a deletion finds no workflow and removes the finalizer |
+ * | starting an epoch | a workflow that is not in the status; its updates are retried until it is | the next reconcile starts the same ID, finds the workflow and records it |
+ * | recording the epoch | nothing | – |
+ * | the spec signal | nothing | the signal is repeated until the workflow reports the generation as observed; it is handled once |
+ * | the retire signal | an object that waits for its finalizer to be removed | the next reconcile signals again |
+ * | skipping an epoch whose workflow ID was taken | nothing | the next reconcile finds the foreign workflow again |
+ * | the workflow releases the object, before it ends | a workflow that ends on its own; the object is gone | – |
  *
- * Two replicas may start the same epoch: its id is the same, so there is one workflow. A replica whose cache is behind
- * asks the API server before it begins a further epoch.
+ * Two replicas may start the same epoch. They use the same ID, so there is only one workflow. Because its cache may be
+ * stale, a replica reads the object from the API server before it starts another epoch.
  */
 export function createEntityController<T extends Cacheable>(
   options: EntityControllerOptions<T>,
@@ -72,7 +72,7 @@ export function createEntityController<T extends Cacheable>(
         memory.failingSince ??= now();
         if (now() - memory.failingSince >= TELL_FAILURE_MS) {
           const { reason, message } = troubleOf(error);
-          // If this write fails too, the original error is the one that counts.
+          // If this write fails too, the original error takes precedence.
           await kind.held(object, reason, message).catch(() => undefined);
         }
         throw error;
@@ -114,7 +114,7 @@ async function advance<T extends Cacheable>(
   return followEntity(context, epochs, object, { ...view, recorded });
 }
 
-/** Nothing shows that anything was begun; only Temporal knows. */
+/** The object records no epoch, but a start may have been interrupted, so check Temporal. */
 async function removeUnstarted<T extends Cacheable>(
   context: EntityContext<T>,
   epochs: Epochs<T>,

@@ -13,36 +13,38 @@ import { keyOf, refOf } from './object-ref.js';
 import type { EntityContext } from './entity-context.js';
 import type { RecordedEpoch } from './entity.js';
 
-/** Starts epochs, and shows in status which one looks after an object. */
+/** Starts epochs and records which one manages an object. */
 export interface Epochs<T extends Cacheable> {
   workflowId(object: T, epoch: number): string;
-  /** The desired state of the object as the workflow of an epoch has to know it. */
+  /** The object's desired state, sealed for the workflow of an epoch. */
   desired(object: T, epoch: number): Desired;
-  /** That the object is being deleted, as its workflow has to know it. */
+  /** The sealed notice that the object is being deleted. */
   retirement(object: T): Retirement;
   /**
-   * The first run of an epoch, if what is under its workflow id is what the bridge starts there: it may be a stranger's.
-   * Undefined where there is nothing, or a stranger.
+   * Finds the first run of an epoch, and verifies that it has the input that the bridge would give it. Undefined if
+   * there is no workflow with the ID, or if it is a foreign one.
    */
   find(object: T, epoch: number): Promise<{ firstRunId: string; isOpen: boolean } | undefined>;
-  /** Writes to status which epoch looks after the object; an older one never replaces a newer one. */
+  /** Records which epoch manages the object. An older epoch never replaces a newer one. */
   record(object: T, epoch: number, firstRunId: string): Promise<void>;
   /**
-   * Starts an epoch and records it. May be repeated: the same epoch is the same workflow. Where a stranger has its workflow id,
-   * it is the one after it the next time.
+   * Starts an epoch and records it. Idempotent, because an epoch always has the same workflow ID. If a foreign workflow
+   * has taken that ID, the next call tries the following epoch.
    *
-   * @returns after how many milliseconds to look again, if at all
+   * @returns the requeue delay in milliseconds, if any
    */
   begin(object: T, epoch: number): Promise<number | undefined>;
 }
 
-/** Between two workflow ids of which the first was taken, in milliseconds. */
+/** Delay before trying the next workflow ID when one is taken. */
 const PASS_OVER_MS = 1_000;
 
-/** Characters of namespace and name in a workflow id: Temporal on SQL keeps 255 of an id. The uid tells objects apart. */
+/**
+ * Maximum length of namespace and name in a workflow ID. Temporal on SQL limits IDs to 255 characters. The UID keeps
+ * IDs unique.
+ */
 const MAX_PLACE = 190;
 
-/** The epochs of the objects of one kind. */
 export function createEpochs<T extends Cacheable>(context: EntityContext<T>): Epochs<T> {
   const { kind, kube, log, workflows } = context;
 
@@ -74,10 +76,10 @@ export function createEpochs<T extends Cacheable>(context: EntityContext<T>): Ep
     await record(context, object, epoch, firstRunId);
     const memory = context.memoryOf(object);
     delete memory.passedOver;
-    // One that was there may have been started with an earlier generation.
+    // An existing workflow may have been started with an earlier generation.
     if (started.kind === 'started') memory.signalled = generationOf(object);
     memory.lookAt = context.now() + context.silenceMs;
-    log.info({ object: keyOf(object), workflowId, at: kube.now() }, 'epoch begun');
+    log.info({ object: keyOf(object), workflowId, at: kube.now() }, 'epoch started');
     return 0;
   }
 
@@ -132,7 +134,7 @@ async function find<T extends Cacheable>(
   const { firstRunId, state, taskQueue, type } = found;
   if (type !== kind.workflowType || taskQueue !== kind.taskQueue) return undefined;
   const input = await workflows.input(workflowId, firstRunId);
-  // Whoever has started it: with this input it does what the bridge wants.
+  // It does not matter which client started the workflow: with this input, it does what the bridge intends.
   if (!isEntityInput(input) || input.carried !== undefined) return undefined;
   const { seal: _, ...own } = identityOf(context, object, epoch);
   const { seal, ...said } = input.entity;
@@ -144,7 +146,9 @@ async function find<T extends Cacheable>(
 const isEntityInput = (input: unknown): input is EntityInput =>
   isObject(input) && isObject(input.entity) && isObject(input.desired);
 
-/** Whoever reaches Temporal can take the workflow id of an epoch that has not begun: the one after it takes over. */
+/**
+ * Any client with access to Temporal can take the workflow ID of a future epoch. The following epoch is used instead.
+ */
 async function passOver<T extends Cacheable>(
   { kind, log, memoryOf }: EntityContext<T>,
   object: T,
@@ -152,13 +156,13 @@ async function passOver<T extends Cacheable>(
 ): Promise<number> {
   const memory = memoryOf(object);
   memory.passedOver = (memory.passedOver ?? 0) + 1;
-  // The same end is seen again the next time.
+  // The next reconcile sees the same ended epoch again, and must not count it twice.
   memory.quickEnds = Math.max(0, memory.quickEnds - 1);
-  log.warn({ object: keyOf(object), workflowId }, 'a workflow that the bridge has not started has the id');
+  log.warn({ object: keyOf(object), workflowId }, 'the workflow ID is taken by a workflow that the bridge did not start');
   await kind.held(
     object,
     'WorkflowIdTaken',
-    `workflow "${workflowId}" is there already, and no bridge has started it; look who may start workflows in this namespace of Temporal`,
+    `workflow "${workflowId}" already exists and was not started by a bridge; check who may start workflows in this Temporal namespace`,
   );
   return PASS_OVER_MS;
 }

@@ -1,4 +1,4 @@
-/** An object that an epoch looks after: what its workflow is told, and what follows its end. */
+/** Tracks an object that has an epoch: signals its workflow, and handles the workflow's end. */
 import type { WorkflowDescription } from '../../client/runs/workflows.js';
 import type { Cacheable } from '../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
@@ -10,13 +10,15 @@ import type { Epochs } from './entity-epochs.js';
 import type { EntityView, RecordedEpoch } from './entity.js';
 import { isElsewhere } from './temporal-identity.js';
 
-/** An epoch that lasts less than this has achieved nothing: the next one waits. */
+/** An epoch that ends sooner than this counts as a quick failure, which delays the next one. */
 const QUICK_MS = 60_000;
-/** An idle workflow is described this many times less often. A signal that finds it gone has it described at once. */
+/**
+ * An idle workflow is described this many times less often. If a signal finds it closed, it is described immediately.
+ */
 const IDLE_SILENCES = 20;
 const PAUSE = { firstMs: 1_000, maxMs: 300_000 };
 
-/** @returns after how many milliseconds to look again, if at all */
+/** @returns the requeue delay in milliseconds, if any */
 export async function followEntity<T extends Cacheable>(
   context: EntityContext<T>,
   epochs: Epochs<T>,
@@ -36,11 +38,11 @@ export async function followEntity<T extends Cacheable>(
   const wait = memory.lookAt + idleMs - now();
   if (wait > 0) return view.deleting ? Math.min(wait, POLL_WHILE_DELETING_MS) : wait;
   const found = await workflows.describe(recorded.workflowId);
-  // Somebody else's workflow under the same id speaks for nobody.
+  // A foreign workflow with the same ID is ignored.
   const isOwn = found?.firstRunId === recorded.firstRunId;
   if (isOwn && found.state === 'Running') {
     await tellStandstill(context, object, recorded.workflowId, found);
-    // What was not observed in all that time is said again.
+    // Resend any signal that the workflow has still not observed.
     delete memory.signalled;
     delete memory.retireSent;
     memory.lookAt = now() + (view.deleting ? POLL_WHILE_DELETING_MS : silenceMs);
@@ -48,14 +50,14 @@ export async function followEntity<T extends Cacheable>(
   }
   if (isOwn && found.state === 'Completed') {
     const end = endOf(await workflows.result(recorded.workflowId));
-    // Nobody has asked it to retire while its object is wanted.
+    // A `retired` result is valid only if the object is being deleted.
     if (end !== undefined && (end.kind === 'ended' || view.deleting)) return conclude(context, object, end);
   }
   if (found === undefined && isElsewhere(recorded, await where())) return mismatch(context, object, recorded);
   return next(context, epochs, object, { recorded, found });
 }
 
-/** A workflow that cannot go on cannot say so itself. */
+/** A stalled workflow cannot report that itself. */
 async function tellStandstill<T extends Cacheable>(
   { kind }: EntityContext<T>,
   object: T,
@@ -66,11 +68,11 @@ async function tellStandstill<T extends Cacheable>(
   await kind.held(
     object,
     'WorkflowStandsStill',
-    `${standstill}. End it, and the next one takes over: temporal workflow terminate -w '${workflowId}'`,
+    `${standstill}. Terminate it so that the next one takes over: temporal workflow terminate -w '${workflowId}'`,
   );
 }
 
-/** Says what is wanted, and that the object is being deleted, until the workflow has taken it up. */
+/** Signals the desired state, and any deletion, until the workflow has observed them. */
 async function tell<T extends Cacheable>(
   { kind, log, memoryOf, now, workflows }: EntityContext<T>,
   epochs: Epochs<T>,
@@ -94,7 +96,7 @@ async function tell<T extends Cacheable>(
   log.info({ object: keyOf(object), workflowId, generation, sent }, 'new spec sent');
 }
 
-/** Says what people have asked for; also while the object is being deleted. */
+/** Delivers manual requests, even while the object is being deleted. */
 async function deliver<T extends Cacheable>(
   { log, memoryOf }: EntityContext<T>,
   object: T,
@@ -104,13 +106,13 @@ async function deliver<T extends Cacheable>(
   for (const { id, about, send } of deliveries) {
     if (delivered.has(id)) continue;
     const sent = await send(recorded.workflowId);
-    // One that is gone is followed by the next epoch, which is told.
+    // If the workflow has closed, the request is delivered to the next epoch.
     if (sent === 'accepted') delivered.add(id);
     log.info({ object: keyOf(object), ...about, sent }, 'message delivered to the workflow');
   }
 }
 
-/** The epoch was ended from outside, or is lost: another one takes over, later each time that one ends at once. */
+/** Starts the next epoch after one was terminated or lost, with backoff if epochs keep ending quickly. */
 async function next<T extends Cacheable>(
   context: EntityContext<T>,
   epochs: Epochs<T>,
@@ -134,13 +136,13 @@ async function next<T extends Cacheable>(
   log.warn(
     { object: keyOf(object), workflowId, epoch: epoch + 1 },
     found === undefined
-      ? 'Temporal no longer knows the workflow; the next epoch takes over'
-      : 'the workflow was ended from outside; the next epoch takes over',
+      ? 'the workflow no longer exists in Temporal; starting the next epoch'
+      : 'the workflow was ended externally; starting the next epoch',
   );
   return epochs.begin(live, epoch + 1);
 }
 
-/** Epochs that end soon after their start follow each other later and later. */
+/** Applies exponential backoff when epochs keep ending soon after they start. */
 async function pauseAfter<T extends Cacheable>(
   { kind, memoryOf, now }: EntityContext<T>,
   object: T,
@@ -157,12 +159,12 @@ async function pauseAfter<T extends Cacheable>(
   await kind.held(
     object,
     'EpochsEnd',
-    `workflow "${workflowId}" ended soon after its start; the next one begins after ${Math.round(pause / 1000)} s`,
+    `workflow "${workflowId}" ended soon after it started; the next one starts in ${Math.round(pause / 1000)} s`,
   );
   return wait;
 }
 
-/** The entity has chosen its end itself. */
+/** Handles a workflow that ended on its own. */
 async function conclude<T extends Cacheable>(
   context: EntityContext<T>,
   object: T,
@@ -184,12 +186,12 @@ async function mismatch<T extends Cacheable>(
   await kind.held(
     object,
     'TemporalMismatch',
-    `the workflow "${workflowId}" is in another Temporal (namespace id ${namespaceId ?? 'unknown'}) than the bridge is connected to; connect it to the recorded one`,
+    `workflow "${workflowId}" is in a different Temporal (namespace ID ${namespaceId ?? 'unknown'}) from the one the bridge is connected to; connect the bridge to the recorded Temporal`,
   );
   return silenceMs;
 }
 
-/** @returns undefined for a result that says nothing that this release knows */
+/** @returns undefined if this release does not recognize the result */
 function endOf(result: unknown): EntityEnd | undefined {
   const end = result as Partial<EntityEnd> | null | undefined;
   return end?.kind === 'retired' || end?.kind === 'ended' ? (end as EntityEnd) : undefined;

@@ -12,29 +12,30 @@ import type { MirrorRow } from './mirror-endpoint.js';
 import type { Services } from './services.js';
 import { createFirstRuns } from '../../runtime/first-runs.js';
 
-/** What a kind says about laying updates into its status. */
+/** Defines how a kind merges updates into its status. */
 export interface EntityProjection<T extends Cacheable> {
-  /** The status with an update laid into it. Pure; undefined where nothing changes. */
+  /** Merges an update into the status. Pure. Returns undefined if nothing changes. */
   merge(object: T, update: unknown): object | undefined;
-  /** Newest update that the status shows of a speaker. */
+  /** The position of the latest update from this source that the status reflects. */
   mark(object: T, speaker: string): Mark | undefined;
-  /** The status with that mark. Pure. */
+  /** Returns the status with that position recorded. Pure. */
   withMark(status: object, speaker: string, mark: Mark): object;
-  /** Labels and annotations that its workflow may write. */
+  /** Whether the workflow may write this label or annotation. */
   recordable(key: string): boolean;
-  /** Throws, to be tried again, while nothing may be written. */
+  /** Throws a retryable error while writes are not allowed. */
   admit?(): void;
-  /** An update is in status: the time for its Events. After a lost answer it is called again. */
+  /**
+   * Called once an update is in the status, to emit its Events. It is called again if the activity's response is lost.
+   */
   written?(object: T, said: MirrorEnvelope): void;
 }
 
-/** Place of an update in the order of those of one speaker. */
+/** The position of an update among the updates from one source. */
 export interface Mark {
   epoch: number;
   sequence: number;
 }
 
-/** What it is built from. */
 export interface EntityMirrorOptions<T extends Cacheable> extends Pick<
   Services,
   'kube' | 'mutex' | 'writer'
@@ -44,19 +45,19 @@ export interface EntityMirrorOptions<T extends Cacheable> extends Pick<
   cache: Informer<T>;
   workflows: Workflows;
   verify: Sealer['verify'];
-  /** The workflow that asks, as Temporal states it; undefined where none does. */
+  /** The calling workflow according to Temporal, if there is one. */
   caller: () => { workflowId: string; runId: string } | undefined;
 }
 
-/** A workflow speaks before its epoch is in status; Temporal tries again in a moment. */
+/** A workflow sent an update before its epoch was recorded. Temporal retries the activity shortly. */
 class NotRecordedError extends Error {
   override readonly name = 'NotRecordedError';
 }
 
 /**
- * How the workflows of a kind of entities get into status. The one who speaks must carry the bridge's seal, be the
- * workflow that the seal names, and belong to the chain of runs that the bridge itself has recorded: an input that was
- * copied out of a history and started again speaks for nobody.
+ * Mirrors the updates of an entity kind's workflows into status. The caller must present the bridge's seal, be the
+ * workflow that the seal names, and belong to the chain of runs that the bridge recorded. A workflow started with an
+ * input copied from a history is therefore rejected.
  */
 export function createEntityMirror<T extends Cacheable>(
   options: EntityMirrorOptions<T>,
@@ -65,7 +66,7 @@ export function createEntityMirror<T extends Cacheable>(
   const vouch = createEntityVouching(options);
   const keyOf = ({ object }: MirrorEnvelope): string => `${cache.kind} ${object.namespace}/${object.name}`;
 
-  /** A lower epoch and a sequence that status has seen are dropped; an end is final. */
+  /** Drops updates from an older epoch, updates already in the status, and all updates once the entity has ended. */
   function isOutdated(object: T, { epoch, speaker, sequence }: MirrorEnvelope): boolean {
     const { recorded, over } = kind.view(object);
     if (over || (recorded?.epoch ?? 0) > epoch) return true;
@@ -73,7 +74,7 @@ export function createEntityMirror<T extends Cacheable>(
     return mark !== undefined && (mark.epoch > epoch || (mark.epoch === epoch && mark.sequence >= sequence));
   }
 
-  /** Lays updates that are in order into status. */
+  /** Merges the updates that are not outdated into the status. */
   function project(object: T, updates: readonly MirrorEnvelope[]): object | undefined {
     let current = object;
     for (const said of updates) {
@@ -122,7 +123,7 @@ export function createEntityMirror<T extends Cacheable>(
         await writer.metadata(cache, said.object, (object) => {
           const finalizers = object.metadata.finalizers ?? [];
           const { deleting, recorded } = kind.view(object);
-          // The object may have been given to a later epoch, which has not retired it.
+          // A later epoch may have taken over the object without having retired it yet.
           if (!deleting || (recorded?.epoch ?? 0) !== said.epoch) return undefined;
           return { finalizers: finalizers.filter((name) => name !== kind.finalizer) };
         });
@@ -138,7 +139,7 @@ const contentOf = (said: MirrorEnvelope): MirrorEnvelope => ({
 const earlierOf = (said: MirrorEnvelope): MirrorEnvelope[] =>
   ((said.update as EntitySaid).earlier ?? []).map(({ sequence, update }) => ({ ...said, sequence, update }));
 
-/** Writes updates of one object, and tells the kind of them. */
+/** Writes the updates of one object and notifies the kind. */
 async function writeStatus<T extends Cacheable>(
   { cache, projection, writer }: EntityMirrorOptions<T>,
   updates: readonly MirrorEnvelope[],
@@ -151,7 +152,7 @@ async function writeStatus<T extends Cacheable>(
   if (result.kind !== 'gone') for (const said of updates) projection.written?.(result.object, said);
 }
 
-/** Keys that the kind does not let its workflow write are left as they are. */
+/** Merges label or annotation changes. Keys that the workflow may not write are left unchanged. */
 function laid(
   present: Record<string, string> | undefined,
   changes: Record<string, string | null>,
@@ -183,10 +184,10 @@ function createEntityVouching<T extends Cacheable>(
     const refuse = (why: string): never => {
       throw ApplicationFailure.nonRetryable(`${said.kind} ${said.object.name}: ${why}`, 'NotSealed');
     };
-    if (!isObject(entity)) return refuse('an update without the identity of its workflow');
+    if (!isObject(entity)) return refuse('the update does not identify its workflow');
     const checked = await options.verify('entity', sealedEntity(entity), entity.seal);
     if (checked.kind === 'unknownKey')
-      throw ApplicationFailure.retryable(`no key "${checked.keyId}" here yet`, 'SealKeyUnknown');
+      throw ApplicationFailure.retryable(`seal key "${checked.keyId}" is not loaded yet`, 'SealKeyUnknown');
     const { object, epoch } = said;
     const isOwn =
       entity.kind === said.kind &&
@@ -194,19 +195,19 @@ function createEntityVouching<T extends Cacheable>(
       entity.name === object.name &&
       entity.namespace === object.namespace &&
       entity.epoch === epoch;
-    if (checked.kind !== 'sealed' || !isOwn) return refuse('the seal is wrong');
+    if (checked.kind !== 'sealed' || !isOwn) return refuse('the seal is invalid');
     const asking = options.caller();
     if (asking?.workflowId !== entity.workflowId)
-      return refuse(`"${asking?.workflowId ?? ''}" is another workflow`);
+      return refuse(`"${asking?.workflowId ?? ''}" is not the workflow that the seal names`);
     const found = await objectOf(object);
-    // What is gone is written nowhere, whoever speaks.
+    // Nothing is written to a deleted object, so the caller needs no further checks.
     if (found === undefined) return;
     const { recorded } = kind.view(found);
     if (recorded === undefined || recorded.epoch < epoch)
       throw new NotRecordedError(`epoch ${epoch} of ${object.namespace}/${object.name} is not recorded yet`);
-    // What it says would be dropped, and what it does is no longer wanted.
-    if (recorded.epoch > epoch) return refuse(`epoch ${epoch} is over; ${recorded.epoch} looks after it`);
+    // The caller's updates would be dropped, and its work is no longer wanted.
+    if (recorded.epoch > epoch) return refuse(`epoch ${epoch} has been superseded by epoch ${recorded.epoch}`);
     if ((await firstRunOf(asking)) !== recorded.firstRunId)
-      refuse(`run ${asking.runId} does not descend from the one that the bridge has started`);
+      refuse(`run ${asking.runId} does not descend from the run that the bridge started`);
   };
 }

@@ -14,20 +14,20 @@ import { objectOf, wakeOn } from './row.js';
 import type { Row, Wake } from './row.js';
 import type { Services } from './services.js';
 
-/** A kind of which each object is looked after as long as it lives. */
+/** Options for a kind whose objects are each managed by a workflow for their whole lifetime. */
 export interface EntityRowOptions<T extends Cacheable> extends Pick<Row, 'activities' | 'review' | 'sweeps'> {
   cache: Informer<T>;
   kind: EntityKind<T>;
   projection: EntityProjection<T>;
-  /** Stands around each reconcile, for what the bridge does for an object without its workflow. */
+  /** Wraps each reconcile, for work that the bridge does for an object without its workflow. */
   around?: (object: T, reconcile: () => Promise<number | undefined>) => Promise<number | undefined>;
-  /** What brings an object up beside its own changes. */
+  /** Additional watches that enqueue an object. */
   wakes?: readonly Wake[];
-  /** What its workflow waits for: for each key it is told to look. It costs neither the object a look nor the worker a slot. */
+  /** Watches that send the refresh signal to an object's workflow. They cost neither a reconcile nor a worker slot. */
   looks?: readonly Wake[];
 }
 
-/** Makes a row of such a kind, with its controller and the search for orphans. */
+/** Creates the controller of an entity kind, with its reconciler and orphan sweep. */
 export function entityRow<T extends Cacheable>(services: Services, options: EntityRowOptions<T>): Row {
   const { config, runs, sealer, workflows } = services;
   const { cache, kind, review, activities, around = (_object, reconcile) => reconcile() } = options;
@@ -92,7 +92,7 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
   };
 }
 
-/** Tells workflows to look. An object whose workflow has ended is brought up, for its next epoch. */
+/** Sends refresh signals. If an object's workflow has ended, the object is enqueued so that its next epoch starts. */
 function createLooks<T extends Cacheable>(
   services: Services,
   { cache, looks = [] }: EntityRowOptions<T>,

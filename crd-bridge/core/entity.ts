@@ -1,76 +1,79 @@
 /**
- * A kind whose objects are looked after as long as they live. The bridge knows the steps (take over, tell what is wanted,
- * retire, take over anew) and their order; a kind knows what each means for its objects.
+ * An entity kind is one whose objects are each managed by a workflow for their whole lifetime. The bridge defines the
+ * steps (start an epoch, signal the desired state, retire, start the next epoch) and their order. The kind defines what
+ * each step means for its objects.
  */
 import type { Cacheable } from '../../kube/informer.js';
 import type { EntityEnd } from '../../workflows/core/contract-entity.js';
 import type { Delivery } from './kind.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 
-/** The workflow that looks after an object, as its status records it. */
+/** The workflow that manages an object, as recorded on the object. */
 export interface RecordedEpoch extends TemporalIdentity {
   epoch: number;
   workflowId: string;
-  /** The run that the epoch began with. */
+  /** The first run of the epoch. */
   firstRunId: string;
 }
 
-/** What an object says about its workflow. */
+/** The state of an object's workflow, as derived from the object. */
 export interface EntityView {
-  /** The newest epoch that is recorded. */
+  /** The latest recorded epoch. */
   recorded?: RecordedEpoch;
-  /** Whether it has ended by itself: there is no further epoch. */
+  /** Whether the entity has ended on its own. No further epoch is started. */
   over: boolean;
   deleting: boolean;
-  /** Whether the object carries the kind's finalizer. */
+  /** Whether the object has the kind's finalizer. */
   held: boolean;
-  /** Generation that the workflow has said it has observed. */
+  /** The generation that the workflow has reported as observed. */
   observed?: number;
-  /** Whether a person released it although its workflow cannot be reached. */
+  /** Whether a user has forced the finalizer's removal although the workflow is unreachable. */
   forceRelease: boolean;
-  /** Whether its workflow has nothing to do, so that its silence is expected. */
+  /** Whether the workflow has nothing to do, so that no updates are expected. */
   isIdle?: boolean;
-  /** Whether a person has asked for the next epoch here, although the recorded one is in another Temporal. */
+  /** Whether a user has requested the next epoch in this Temporal although the recorded epoch is in another one. */
   adopt?: boolean;
-  /** What its workflow has to be told, earlier messages included. */
+  /** Messages for the workflow, including those already delivered. */
   deliveries?: readonly Delivery[];
 }
 
-/** Whether an object may be looked after. */
+/** Whether an epoch may start. */
 export type EpochDecision =
   | { kind: 'start' }
-  /** Not yet; look again after a time, or when something it depends on changes. */
+  /** Not yet. Reconcile again after a delay, or when a dependency changes. */
   | { kind: 'wait'; ms: number }
-  /** Not as it is; the kind has written why. */
+  /** Not with the object as it is. The kind has written the reason to the status. */
   | { kind: 'refused' };
 
-/** What the bridge asks of such a kind. */
+/** The interface that an entity kind implements for the bridge. */
 export interface EntityKind<T extends Cacheable> {
-  /** What a person calls one object and several. */
+  /** The singular and plural nouns for messages. */
   readonly words: { one: string; several: string };
   readonly workflowType: string;
   /** Task queue of its workflows. */
   readonly taskQueue: string;
-  /** What the workflow ids of all its epochs in this cluster begin with: `<system>/<cluster>/`. */
+  /** The prefix of the workflow IDs of all its epochs in this cluster: `<system>/<cluster>/`. */
   readonly idPrefix: string;
-  /** Held while the object lives. Undefined: the kind has nothing to retire. */
+  /** Stays on the object for its lifetime. Undefined if the kind has nothing to clean up. */
   readonly finalizer: string | undefined;
-  /** Whether an object that is deleted before its first epoch gets one all the same: another controller may have worked for it. */
+  /**
+   * Whether an object deleted before its first epoch still gets one, because another controller may have acted on it.
+   */
   readonly retiresUnstarted?: boolean;
-  /** Whether an object that is being deleted is still told new specs (default false). */
+  /** Whether spec changes are still signaled while the object is being deleted (default false). */
   readonly actsWhileDeleting?: boolean;
   view(object: T): EntityView;
-  /** What the workflow is told of the object, with its generation. */
+  /** The desired state that is sent to the workflow together with the object's generation. */
   desired(object: T): { spec: unknown; requestedBy?: string };
-  /** Does everything that comes before the start of an epoch. May be repeated after a crash at any point. */
+  /** Prepares the start of an epoch. Must be safe to repeat after a crash at any point. */
   prepareStart(object: T): Promise<EpochDecision>;
   /**
-   * The status with the epoch that now looks after the object. Pure. Absent: status has no field for it, so it is recorded in an
-   * annotation, which `view` reads with `annotatedEpoch`.
+   * Returns the status with the current epoch recorded. Pure. Omit it if the status has no field for the epoch, which
+   * is then recorded in an annotation that `view` reads with `annotatedEpoch`.
    */
   withEpoch?(object: T, recorded: RecordedEpoch): object;
-  /** The status with the end of an entity that has ended by itself. Pure; undefined where it shows that already. */
+  /** Returns the status of an entity that has ended on its own. Pure. Undefined if the status already shows the end. */
   withEnd(object: T, end: EntityEnd): object | undefined;
-  /** Shows what keeps the object from being looked after; the step is retried. Written only where it is news. */
+  /** Reports in the status what is blocking the object, while the step is retried. Writes only on a change. */
   held(object: T, reason: string, message: string): Promise<void>;
 }

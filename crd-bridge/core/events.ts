@@ -4,7 +4,6 @@ import { isAlreadyExists } from '../../kube/error.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { OnWrite } from './status-writer.js';
 
-/** An event to record. */
 export interface EventNote {
   type: 'Normal' | 'Warning';
   /** CamelCase, stable. */
@@ -12,25 +11,25 @@ export interface EventNote {
   /** What the bridge was doing: CamelCase. */
   action: string;
   message: string;
-  /** Distinguishes events with the same reason on one object; the same key is recorded once. */
+  /** Distinguishes Events with the same reason on one object. Each key is recorded once. */
   key?: string;
 }
 
-/** Records what happened to an object. Best effort: never rejects, never makes the caller wait. */
+/** Records Kubernetes Events on a best-effort basis: it never rejects and never blocks the caller. */
 export interface EventRecorder {
   record(object: Cacheable, note: EventNote): void;
-  /** Sends at once what was put off, and waits until it is sent. */
+  /** Sends all delayed Events now and waits until they are sent. */
   flush(): Promise<void>;
 }
 
 const MAX_NOTE_LENGTH = 1000;
 const MAX_NAME_LENGTH = 230;
-/** Normal events are sent this much later, so that the steps of a run come first. */
+/** Normal Events are delayed by this much, so that the steps of a run go first. */
 const NORMAL_DELAY_MS = 1000;
 
 /**
- * A recorder that writes events.k8s.io/v1: one object per event, no counting. The name is derived from the content, so
- * that retries, restarts and other replicas meet AlreadyExists instead of writing the event twice.
+ * Writes events.k8s.io/v1 Events, one object each and without series. The name is derived from the content, so retries,
+ * restarts and other replicas get AlreadyExists instead of writing a duplicate.
  */
 export function createEventRecorder(options: {
   kube: KubeClient;

@@ -1,15 +1,15 @@
-/** What other tools leave on objects that they make. */
+/** Labels and annotations that other tools put on the objects that they create. */
 
 interface Marked {
   labels?: Record<string, string>;
   annotations?: Record<string, string>;
 }
 
-/** Labels or annotations that backup tools leave on what they restore. */
+/** Labels or annotations that backup tools put on restored objects. */
 const RESTORE_KEYS = ['velero.io/restore-name', 'velero.io/backup-name'];
 const RESTORE_PREFIXES = ['k10.kasten.io/'];
 
-/** Labels or annotations by which GitOps tools track what they apply. */
+/** Labels or annotations that GitOps tools use to track the objects they apply. */
 const TRACKING_KEYS = [
   'argocd.argoproj.io/tracking-id',
   'argocd.argoproj.io/instance',
@@ -22,14 +22,14 @@ const TRACKING_KEYS = [
   'objectset.rio.cattle.io/id',
 ];
 
-/** The label or annotation by which a GitOps tool tracks an object, if one does. */
+/** The GitOps tracking label or annotation of an object, if it has one. */
 export const trackingKey = ({ labels, annotations }: Marked): string | undefined =>
   Object.keys({ ...labels, ...annotations }).find((key) => TRACKING_KEYS.includes(key));
 
-/** Marks that Helm leaves on what a person installs with it; nothing applies that again by itself. */
+/** Keys that a plain Helm install sets. Helm does not reapply objects automatically. */
 const HELM_KEYS: ReadonlySet<string> = new Set(['meta.helm.sh/release-name', 'app.kubernetes.io/instance']);
 
-/** Whether an object is tracked by a GitOps tool, which applies what it keeps again by itself. */
+/** Whether an object is managed by a GitOps tool, which reapplies it automatically. */
 export function isGitOps(metadata: Marked): boolean {
   const keys = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter((key) =>
     TRACKING_KEYS.includes(key),
@@ -38,7 +38,7 @@ export function isGitOps(metadata: Marked): boolean {
   return keys.length > 0 && !isPlainHelm;
 }
 
-/** The label or annotation by which a restore tool marks an object, if one does. */
+/** The label or annotation that a restore tool has put on an object, if any. */
 export const restoreKey = ({ labels, annotations }: Marked): string | undefined =>
   Object.keys({ ...labels, ...annotations }).find(
     (name) => RESTORE_KEYS.includes(name) || RESTORE_PREFIXES.some((prefix) => name.startsWith(prefix)),

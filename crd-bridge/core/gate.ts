@@ -2,38 +2,39 @@ import { errorMessage } from '../../api/core/errors.js';
 import type { Log } from './log.js';
 import { pause } from './pause.js';
 
-/** What a gate is made of. */
 export interface GateOptions {
-  /** Finds what keeps the gate closed; undefined when nothing does. Rejects, saying so, when it cannot find out. */
+  /**
+   * Resolves to the reason to keep the gate closed, or to undefined. Rejects with an explanation if the check fails.
+   */
   look: () => Promise<string | undefined>;
-  /** Time between two looks while it is open, in milliseconds. */
+  /** Check interval while the gate is open. */
   openMs: number;
-  /** Time between two looks while it is closed. */
+  /** Check interval while the gate is closed. */
   closedMs: number;
   log: Log;
 }
 
-/** Keeps a bridge from beginning anything while it would do harm. */
+/** Prevents a bridge from starting anything while that would be harmful. */
 export interface Gate {
-  /** Why nothing may be begun; undefined when something may. */
+  /** The reason why nothing may start. Undefined if the gate is open. */
   closed(): string | undefined;
   /** Resolves once the gate is open, or once the signal of `run` has aborted. */
   whenOpen(): Promise<void>;
   /** Calls the handler each time it opens. */
   onOpen(handler: () => void): void;
-  /** Looks until the signal aborts. Never rejects. */
+  /** Runs the check periodically until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
 /**
- * A gate that is closed until the first look has found nothing. A failed look leaves it open or closed as it was: it
- * must neither open a gate nor stop a failover.
+ * The gate is closed until the first check passes. A check that throws leaves the gate as it was, because an error must
+ * neither open the gate nor block a failover.
  */
 export function createGate(options: GateOptions): Gate {
   const { log } = options;
   const handlers: (() => void)[] = [];
   const waiting: (() => void)[] = [];
-  let reason: string | undefined = 'not looked yet whether executions may begin';
+  let reason: string | undefined = 'the bridge has not checked yet whether executions may start';
 
   const release = (): void => {
     for (const resolve of waiting.splice(0)) resolve();
@@ -53,10 +54,10 @@ export function createGate(options: GateOptions): Gate {
     reason = found;
     if (found === before) return;
     if (found !== undefined) {
-      log.warn({}, `nothing is begun: ${found}`);
+      log.warn({}, `not starting executions: ${found}`);
       return;
     }
-    log.info({}, 'nothing is in the way: executions may begin');
+    log.info({}, 'start checks passed: executions may start');
     for (const handler of handlers) handler();
     release();
   }

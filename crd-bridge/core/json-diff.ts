@@ -17,8 +17,9 @@ export function sameJson(a: unknown, b: unknown): boolean {
 }
 
 /**
- * Operations that turn one object into another. They replace whole fields of the first level, but in lists that keep
- * their length only the items that changed. A write then costs as much as has changed, not as much as is stored.
+ * Builds the operations that turn one object into another. Top-level fields are replaced whole, except that in a list
+ * of unchanged length only the changed items are replaced. The size of a write then depends on the change, not on the
+ * object.
  */
 export function diffFields(path: string, from: object, to: object): PatchOperation[] {
   const before = from as Record<string, unknown>;
@@ -43,7 +44,7 @@ export function diffFields(path: string, from: object, to: object): PatchOperati
   return operations;
 }
 
-/** A field of the object itself: data may be named like something that every object inherits. */
+/** Reads only own properties, because a key may have the name of an Object.prototype member. */
 const own = (object: Record<string, unknown>, key: string): unknown =>
   Object.hasOwn(object, key) ? object[key] : undefined;
 

@@ -1,15 +1,15 @@
 /** At most one timer per key. */
 export interface KeyTimers {
-  /** Fires after a time in milliseconds, unless the key's timer fires sooner: the later of the two is dropped. */
+  /** Fires after a delay in milliseconds. If the key already has a timer, the earlier of the two is kept. */
   set(key: string, ms: number): void;
   clear(key: string): void;
   clearAll(): void;
 }
 
 /**
- * Timers in memory.
+ * Creates in-memory timers.
  *
- * @param fire called with a key whose time has come, once its timer is gone
+ * @param fire called with the key after its timer has expired and been removed
  */
 export function createKeyTimers(fire: (key: string) => void): KeyTimers {
   const timers = new Map<string, { due: number; timer: NodeJS.Timeout }>();

@@ -1,6 +1,6 @@
 /**
- * A kind whose objects become runs. The bridge knows the steps (prepare, start, record, follow, cancel, delete) and their
- * order; a kind knows what each means for its objects.
+ * A run kind is one whose objects each become a run. The bridge defines the steps (prepare, start, record, follow,
+ * cancel, delete) and their order. The kind defines what each step means for its objects.
  */
 import type { SignalResult, StartResult } from '../../client/runs/calls.js';
 import type { RunDescription } from '../../client/runs/runs.js';
@@ -8,65 +8,58 @@ import type { Cacheable } from '../../kube/informer.js';
 import type { CancelRequest } from '../../workflows/core/contract.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 
-/** How far an object is, told at every change of it. */
+/** The lifecycle state of an object, evaluated on every change. */
 export interface RunState {
-  /** Whether it is over: nothing is started, followed or cancelled any more. */
+  /** Whether the object has finished. Nothing is started, followed or cancelled after that. */
   ended: boolean;
   deleting: boolean;
-  /** Whether the object carries a predecessor's finalizer, which nobody else removes any more. */
+  /** Whether the object has a previous controller's finalizer, which nothing else will remove. */
   inherited: boolean;
 }
 
-/**
- * Something that is said to a run that goes on: until it has been accepted once, and maybe again after a restart.
- *
- * Seam: a request, an object or an annotation that admission takes off and records, becomes a delivery that sends one
- * Temporal Update under its own id until it is answered.
- */
+/** A message for a running workflow. It is sent until it is accepted, and may be sent again after a restart. */
 export interface Delivery {
-  /** Tells it from others of the same object. */
+  /** Unique among the deliveries of one object. */
   id: string;
-  /** What the log says of it: names, no contents. */
+  /** Log fields. They hold only names, never contents. */
   about: Record<string, string>;
   send: (workflowId: string) => Promise<SignalResult>;
 }
 
-/** What an object says about its run. */
+/** The state of an object's run, as derived from the object. */
 export interface RunView extends RunState {
-  /** The run that was started for it, if one is recorded. */
+  /** The recorded run, if any. */
   run?: { workflowId: string; runId?: string } & TemporalIdentity;
   /**
-   * Whether its start belongs to something already under way: its run may exist unrecorded, or another run waits for
+   * Whether the start continues work already in progress: the run may exist unrecorded, or another run is waiting for
    * it.
    */
   goesOn: boolean;
-  /** Whether the run has sent an update, which means that a worker has taken it up. */
+  /** Whether the run has sent an update, which means that a worker has picked it up. */
   spoken: boolean;
-  /** A cancel that is asked for. */
   cancel?: CancelRequest;
-  /** The run is to be ended without being asked, as its code cannot go on; why, as Temporal shows it. Implies a cancel. */
+  /** Terminate the run, because its code cannot make progress. Temporal shows the reason. Implies a cancel. */
   terminate?: { reason: string };
-  /** A person says that the Temporal of its run will not come back. Implies a cancel, where it is there after all. */
+  /** A user has declared the run's Temporal permanently lost. Implies a cancel if the run turns out to exist. */
   isTemporalLost?: true;
-  /** What the run has to be told, earlier messages included. */
+  /** Messages for the run, including those already delivered. */
   deliveries: Delivery[];
-  /** Whether a cancel has reached the run already, in whatever way. */
+  /** Whether the run has already received a cancel, by any route. */
   cancelKnown: boolean;
-  /** Whether the object carries the bridge's finalizer. */
+  /** Whether the object has the bridge's finalizer. */
   held: boolean;
-  /** What still needs the object although it is over: its deletion waits for that. */
+  /** Why the finished object is still needed. This blocks its deletion. */
   needed?: { reason: string; message: string };
-  /** Whether a person released it although its run cannot be reached. */
+  /** Whether a user has forced the finalizer's removal although the run is unreachable. */
   forceRelease: boolean;
 }
 
-/** A run to be started. */
 export interface PreparedRun {
-  /** Starts it; idempotent by its id. */
+  /** Idempotent by workflow ID. */
   start: () => Promise<StartResult>;
   /**
-   * Whether a workflow that is there already is this run, begun before; otherwise somebody else has taken its id, and the
-   * object has been ended.
+   * Checks whether an existing workflow is this run, started earlier. If not, a foreign workflow has taken the ID, and
+   * this call ends the object.
    */
   adopt: (found: RunDescription) => Promise<boolean>;
   /** Records the started run in the object's status. */
@@ -76,64 +69,64 @@ export interface PreparedRun {
 /** Whether an object may become a run. */
 export type StartDecision =
   | { kind: 'start'; prepared: PreparedRun }
-  /** Not yet; look again after a time, or when something it depends on changes. */
+  /** Not yet. Reconcile again after a delay, or when a dependency changes. */
   | { kind: 'wait'; ms: number }
-  /** Never; the kind has written why. */
+  /** Never. The kind has written the reason to the status. */
   | { kind: 'refused' };
 
-/** Why an object is let go. */
+/** Why the finalizer is removed. */
 export type ReleaseCause = 'ended' | 'neverStarted' | 'lost' | 'late' | 'forced';
 
-/** What the bridge asks of such a kind. */
+/** The interface that a run kind implements for the bridge. */
 export interface RunKind<T extends Cacheable> {
-  /** What a person calls one object and several: `execution`, `executions`. */
+  /** The singular and plural nouns for messages: `execution`, `executions`. */
   readonly words: { one: string; several: string };
-  /** Type of its runs in Temporal. */
   readonly workflowType: string;
-  /** What the workflow ids of all its runs in this cluster begin with. */
+  /** The prefix of the workflow IDs of all its runs in this cluster. */
   readonly idPrefix: string;
-  /** How lines of the log name an object: as the worker names it, so that one search finds both. */
+  /** Log fields that identify an object. They match the worker's, so that one search finds both logs. */
   logFields(object: T): Readonly<Record<string, string>>;
   state(object: T): RunState;
   view(object: T): RunView;
   workflowId(object: T): string;
-  /** Does everything that comes before the start. May be repeated after a crash at any point. */
+  /** Prepares the start. Must be safe to repeat after a crash at any point. */
   prepareStart(object: T): Promise<StartDecision>;
   /**
-   * Whether the object holds what every start takes first, so that another replica may be about to start its run. Asks
-   * the API server itself.
+   * Whether the object holds the lock that every start acquires first, which means that another replica may be about to
+   * start its run. Reads from the API server, not from the cache.
    */
   isStarting(object: T): Promise<boolean>;
-  /**
-   * Whether somebody vouches for the cancel that an object shows, where the view alone cannot tell. Absent: the view can.
-   */
+  /** Whether the object's cancel request is authenticated. Omit it if the view alone is enough. */
   isCancelVouched?(object: T): Promise<boolean>;
   /** Ends an object that was cancelled before anything was started. */
   cancelBeforeStart(object: T, request: CancelRequest): Promise<void>;
   /**
-   * The run is still going: takes over what its description shows.
+   * Updates the object from the description of its open run.
    *
-   * @returns after how many milliseconds to look again, where that is sooner than usual
+   * @returns the requeue delay in milliseconds, if it is shorter than usual
    */
   alive(object: T, run: RunDescription): Promise<number | undefined>;
   /**
-   * The run has closed, and the object does not show that yet.
+   * Handles a closed run whose end is not in the object's status yet.
    *
-   * @returns after how many milliseconds to look again, when parts of the run still act
+   * @returns the requeue delay in milliseconds, if parts of the run are still active
    */
   closed(object: T, run: RunDescription): Promise<number | undefined>;
-  /** Temporal knows no run of this object. */
+  /** Handles a run that is not found in Temporal. */
   lost(object: T): Promise<void>;
-  /** The run is in another Temporal than the one that is connected. */
+  /** Handles a run that is in a different Temporal from the connected one. */
   mismatch(object: T, connected: TemporalIdentity): Promise<void>;
-  /** Shows what keeps the object from being started or followed; the step is retried. Written only where it is news. */
+  /**
+   * Reports in the status why the run cannot be started or followed, while the step is retried. Writes only on a
+   * change.
+   */
   held(object: T, reason: string, message: string): Promise<void>;
-  /** Shows what an object that is being deleted has to wait for. */
+  /** Reports in the status what is blocking the object's deletion. */
   blocked(object: T, reason: string, message: string): Promise<void>;
-  /** Does what is left to do before the finalizer is removed. */
+  /** Cleans up before the finalizer is removed. */
   beforeRelease(object: T, cause: ReleaseCause): Promise<void>;
-  /** Removes a predecessor's finalizer. */
+  /** Removes a previous controller's finalizer. */
   disown(object: T): Promise<void>;
-  /** Removes the bridge's finalizer, and any that a predecessor left. */
+  /** Removes the bridge's finalizer, and any that a previous controller left. */
   release(object: T): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Structured log, as pino has it. */
+/** A structured logger with pino's interface. */
 export interface Log {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;
