@@ -5,17 +5,16 @@ import { readGauge } from './read-gauge.js';
 import type { MutexLoad } from './mutex.js';
 import type { OnWrite } from './status-writer.js';
 
-/** What the bridge counts, whatever kinds there are. A system adds its own to the same registry. */
+/** The bridge's metrics that apply to all kinds. Each system adds its own to the same registry. */
 export interface BridgeMetrics extends QueueMetrics, MirrorMetrics, AdmissionMetrics {
   registry: Registry;
   starts: Counter;
   onWrite: OnWrite;
   caches: CacheMetrics;
-  /** Temporal has answered, or has not. */
+  /** Records whether Temporal responded to the last check. */
   temporalAnswered: (answered: boolean) => void;
 }
 
-/** Metrics in a registry. */
 export function createMetrics(registry: Registry = new Registry()): BridgeMetrics {
   const registers = [registry];
   const writes = new Counter({
@@ -28,7 +27,7 @@ export function createMetrics(registry: Registry = new Registry()): BridgeMetric
     registry,
     starts: new Counter({
       name: 'drover_bridge_runs_started_total',
-      help: 'Runs that were started.',
+      help: 'Number of runs started.',
       registers,
     }),
     onWrite: (write) => {
@@ -42,15 +41,14 @@ export function createMetrics(registry: Registry = new Registry()): BridgeMetric
   };
 }
 
-/** Objects that wait and are looked at. */
 interface QueueMetrics {
   errors: Counter<'kind'>;
   reconcile: Histogram<'kind'>;
-  /** Reports how many objects wait to be started, read at each scrape. */
+  /** Reports the number of objects waiting to start, read at each scrape. */
   watchWaiting: (read: () => number) => void;
   /** Reports the depth of a queue, read at each scrape. */
   watchDepth: (kind: string, depth: () => number) => void;
-  /** Reports what the mutex has to do, read at each scrape. */
+  /** Reports the load of the mutex, read at each scrape. */
   watchLocks: (load: () => MutexLoad) => void;
 }
 
@@ -58,34 +56,34 @@ function queueMetrics(registry: Registry): QueueMetrics {
   const registers = [registry];
   const depths = readGauge(registry, {
     name: 'drover_bridge_queue_depth',
-    help: 'Objects that wait to be looked at or are being looked at.',
+    help: 'Number of objects that are queued or being reconciled.',
     labelNames: ['kind'],
   });
   const waits = readGauge(registry, {
     name: 'drover_bridge_starts_waiting',
-    help: 'Objects that wait until workers have taken up what was started before them.',
+    help: 'Number of objects waiting to start until workers have picked up earlier runs.',
     labelNames: [],
   });
   const locks = readGauge(registry, {
     name: 'drover_bridge_locks',
-    help: 'Locks on single objects inside this replica: held, and waited for (waiting).',
+    help: 'Per-object locks in this replica, by state (held, waiting).',
     labelNames: ['state'],
   });
   const longest = readGauge(registry, {
     name: 'drover_bridge_lock_longest_held_seconds',
-    help: 'How long the lock that is held longest is held already; 0 while none is.',
+    help: 'Age of the longest-held lock; 0 if no lock is held.',
     labelNames: [],
   });
   return {
     errors: new Counter({
       name: 'drover_bridge_reconcile_errors_total',
-      help: 'Looks at an object that failed and were put off.',
+      help: 'Number of reconciles that failed and were requeued.',
       labelNames: ['kind'] as const,
       registers,
     }),
     reconcile: createHistogram(registry, {
       name: 'drover_bridge_reconcile_seconds',
-      help: 'Time of one look at an object.',
+      help: 'Duration of one reconcile.',
       labelNames: ['kind'] as const,
       buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10],
     }),
@@ -108,10 +106,9 @@ function queueMetrics(registry: Registry): QueueMetrics {
   };
 }
 
-/** What runs say. */
 interface MirrorMetrics {
   updates: Counter<'kind'>;
-  /** From the moment when a run asked for an update to be written until it was, by kind of object and what was asked. */
+  /** Time from a run sending an update until it is written, by kind of object and verb. */
   mirrorLag: Histogram<'kind' | 'verb'>;
 }
 
@@ -120,7 +117,7 @@ function mirrorMetrics(registry: Registry): MirrorMetrics {
   return {
     updates: new Counter({
       name: 'drover_bridge_updates_total',
-      help: 'Updates that runs have sent, by kind (mirror, finish).',
+      help: 'Updates received from runs, by kind (mirror, finish).',
       labelNames: ['kind'] as const,
       registers,
     }),
@@ -133,7 +130,6 @@ function mirrorMetrics(registry: Registry): MirrorMetrics {
   };
 }
 
-/** Reviews, and the certificate that they are served with. */
 interface AdmissionMetrics {
   reviews: Histogram<'kind' | 'operation' | 'result'>;
   reviewFailures: Counter<'reason'>;
@@ -146,38 +142,37 @@ function admissionMetrics(registry: Registry): AdmissionMetrics {
   return {
     reviews: createHistogram(registry, {
       name: 'drover_bridge_admission_seconds',
-      help: 'Time of one admission review, by kind of object, operation and result (allowed, refused, error).',
+      help: 'Duration of one admission review, by kind of object, operation and result (allowed, refused, error).',
       labelNames: ['kind', 'operation', 'result'] as const,
       buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3],
     }),
     reviewFailures: new Counter({
       name: 'drover_bridge_admission_failures_total',
-      help: 'Admission reviews without a response: busy (too many at once), late (none in time), error (a fault), invalid (no review). The failure policy decides then.',
+      help: 'Admission reviews that got no response, by reason: busy (too many concurrent reviews), late (timeout), error (internal error), invalid (malformed request). The failure policy then applies.',
       labelNames: ['reason'] as const,
       registers,
     }),
     certificateStart: new Gauge({
       name: 'drover_bridge_webhook_certificate_start_timestamp_seconds',
-      help: 'Since when the certificate that admission is served with is valid; 0 while none is served.',
+      help: 'Start of the validity period of the webhook serving certificate; 0 if none is served.',
       registers,
     }),
     certificateExpiry: new Gauge({
       name: 'drover_bridge_webhook_certificate_expiry_timestamp_seconds',
-      help: 'When the certificate that admission is served with runs out; 0 while none is served.',
+      help: 'Expiry time of the webhook serving certificate; 0 if none is served.',
       registers,
     }),
   };
 }
 
-/** The copies of objects that a bridge keeps. */
 export interface CacheMetrics {
   /** A list or a watch failed. */
   failed: (kind: string) => void;
-  /** Changes that a watch has lost were read anew. */
+  /** Objects were read again after a watch missed their changes. */
   repaired: (kind: string, objects: number) => void;
-  /** A list is complete, or an event has come. */
+  /** A list completed or a watch event arrived. */
   heard: (kind: string, by: 'list' | 'watch') => void;
-  /** Reports how many objects there are, read at each scrape. */
+  /** Reports the number of cached objects, read at each scrape. */
   watchSize: (kind: string, size: () => number) => void;
 }
 
@@ -186,19 +181,19 @@ function cacheMetrics(registry: Registry): CacheMetrics {
   const labelNames = ['kind'] as const;
   const failures = new Counter({
     name: 'drover_bridge_cache_failures_total',
-    help: 'Lists and watches of a kind that failed; they are tried again.',
+    help: 'Failed list and watch requests, by kind; they are retried.',
     labelNames,
     registers,
   });
   const repairs = new Counter({
     name: 'drover_bridge_cache_repairs_total',
-    help: 'Objects of which a watch has lost a change; they were read anew.',
+    help: 'Objects that were read again because a watch missed a change.',
     labelNames,
     registers,
   });
   const sizes = readGauge(registry, {
     name: 'drover_bridge_cache_objects',
-    help: 'Objects of a kind that the cache has.',
+    help: 'Number of cached objects, by kind.',
     labelNames,
   });
   const last = {
@@ -212,12 +207,12 @@ function cacheMetrics(registry: Registry): CacheMetrics {
   };
   times(
     'drover_bridge_cache_last_list_timestamp_seconds',
-    'When a list of all objects of a kind was last complete.',
+    'Time of the last completed list, by kind.',
     last.list,
   );
   times(
     'drover_bridge_cache_last_event_timestamp_seconds',
-    'When the watch of a kind last reported something; a quiet API server does about once a minute.',
+    'Time of the last watch event, by kind; an idle API server sends one about once a minute.',
     last.watch,
   );
   return {
@@ -239,7 +234,7 @@ function cacheMetrics(registry: Registry): CacheMetrics {
 function temporalMetrics(registry: Registry): BridgeMetrics['temporalAnswered'] {
   const reachable = new Gauge({
     name: 'drover_bridge_temporal_reachable',
-    help: 'Whether Temporal has answered the last check, which comes every ten seconds: 1 or 0.',
+    help: '1 if Temporal responded to the last check, otherwise 0. The check runs every ten seconds.',
     registers: [registry],
   });
   return (answered) => {

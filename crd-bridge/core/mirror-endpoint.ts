@@ -2,40 +2,40 @@ import { ApplicationFailure } from '@temporalio/common';
 import { isObject } from '../../api/core/json.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 
-/** How runs of one kind get into status. All of it may be repeated; nothing of it ever fails a run. */
+/** Writes the updates of one kind's runs to status. Every method is idempotent, and none ever fails a run. */
 export interface MirrorRow {
   readonly kind: string;
-  /** Turns what runs of an earlier release send into an envelope; undefined for what is not of this kind. */
+  /** Converts an update from a run of an earlier release into an envelope. Undefined if it is for another kind. */
   former?(said: object): MirrorEnvelope | undefined;
   /**
-   * Verifies that the one who speaks may do so.
+   * Verifies that the sender may update the object.
    *
-   * @throws ApplicationFailure that is tried again only where that may help
+   * @throws ApplicationFailure, which is retryable only if a retry can help
    */
   vouch(said: MirrorEnvelope): Promise<void>;
-  /** A vouched update has come: its run is alive. */
+  /** Called for each verified update, which shows that the run is alive. */
   heard(said: MirrorEnvelope): void;
-  /** Lays an update into status. @returns what the speaker is told, for instance its pace */
+  /** Merges an update into the status. Returns the response for the sender, such as its update interval. */
   mirror(said: MirrorEnvelope): Promise<unknown>;
-  /** Writes the end. Absent: objects of this kind have no end that a run writes. */
+  /** Writes the final status. Absent if runs do not write a final status for this kind. */
   finish?(said: MirrorEnvelope): Promise<void>;
-  /** Writes metadata and status, and answers only when they are written. */
+  /** Writes metadata and status, and resolves only once they are stored. */
   record?(said: MirrorEnvelope): Promise<void>;
-  /** Takes the finalizer off. */
+  /** Removes the finalizer. */
   release?(said: MirrorEnvelope): Promise<void>;
 }
 
-/** What a run may ask of the bridge, in the words of its activities. */
+/** The names of the activities that a run can call on the bridge. */
 export type MirrorVerb = 'mirror' | 'finish' | 'record' | 'release';
 
-/** Activities by which the runs of all kinds write through the bridge. */
+/** The activities through which runs of all kinds write to their objects. */
 export type MirrorEndpoint = Record<MirrorVerb, (said: object) => Promise<unknown>>;
 
 /**
- * One endpoint for all kinds: finds the row that an envelope is for, has it vouch for the speaker, and hands it over.
+ * Creates one endpoint for all kinds. It finds the handler for an envelope, has it verify the sender, and dispatches.
  *
- * @param options.onUpdate called for every vouched update
- * @param options.onDone called with the kind of an update that was handled
+ * @param options.onUpdate called for every verified update
+ * @param options.onDone called with the object's kind after an update was handled
  */
 export function createMirrorEndpoint(options: {
   rows: readonly MirrorRow[];
@@ -47,22 +47,22 @@ export function createMirrorEndpoint(options: {
   function open(said: object): { row: MirrorRow; envelope: MirrorEnvelope } {
     if (isEnvelope(said)) {
       const row = byKind.get(said.kind);
-      // A newer worker may know a kind that this bridge learns of with its own upgrade.
-      if (row === undefined) throw ApplicationFailure.retryable(`no kind "${said.kind}" here`, 'UnknownKind');
+      // A newer worker may use a kind that this bridge only supports after its own upgrade.
+      if (row === undefined) throw ApplicationFailure.retryable(`this bridge does not handle kind "${said.kind}"`, 'UnknownKind');
       return { row, envelope: said };
     }
     for (const row of options.rows) {
       const envelope = row.former?.(said);
       if (envelope !== undefined) return { row, envelope };
     }
-    throw ApplicationFailure.nonRetryable('an update of no kind that is known here', 'UnknownKind');
+    throw ApplicationFailure.nonRetryable('the update is not for any kind that this bridge handles', 'UnknownKind');
   }
 
   async function receive(verb: MirrorVerb, said: object): Promise<unknown> {
     const { row, envelope } = open(said);
     const handle = row[verb]?.bind(row);
     if (handle === undefined)
-      throw ApplicationFailure.nonRetryable(`a ${row.kind} knows no "${verb}"`, 'UnknownUpdate');
+      throw ApplicationFailure.nonRetryable(`kind ${row.kind} does not support "${verb}"`, 'UnknownUpdate');
     await row.vouch(envelope);
     row.heard(envelope);
     options.onUpdate(verb);

@@ -1,5 +1,5 @@
 import { activityInfo } from '@temporalio/activity';
 
-/** Seconds since Temporal was asked for the activity that runs now; its clock may differ a little from ours. */
+/** Seconds since the current activity was scheduled. Temporal's clock may differ slightly from this process's. */
 export const sinceScheduled = (): number =>
   Math.max(0, (Date.now() - activityInfo().scheduledTimestampMs) / 1000);

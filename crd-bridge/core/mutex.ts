@@ -1,34 +1,33 @@
-/** Runs one piece of work at a time for each key, in the order of asking. */
+/** Runs one task at a time per key, in FIFO order. */
 export interface KeyedMutex {
   run<T>(key: string, work: () => Promise<T>): Promise<T>;
 }
 
-/** How much a mutex has to do. */
 export interface MutexLoad {
-  /** Pieces of work that run: one a key at most. */
+  /** Number of running tasks, at most one per key. */
   held: number;
-  /** Pieces of work that wait for another one of their key. */
+  /** Number of tasks waiting for another task with the same key. */
   waiting: number;
-  /** How long the piece of work that has run longest runs already, in milliseconds; 0 while none runs. */
+  /** How long the oldest running task has been running. 0 if none is running. */
   longestHeldMs: number;
 }
 
-/** A mutex that tells how much it has to do. */
+/** A mutex that reports its load. */
 export interface WatchedMutex extends KeyedMutex {
   load(): MutexLoad;
 }
 
 interface Lane {
   tail: Promise<unknown>;
-  /** Pieces of work that run or wait. */
+  /** Number of running and waiting tasks. */
   pending: number;
-  /** When the one that runs has begun, in milliseconds since the epoch. */
+  /** When the running task started, in Unix milliseconds. */
   since: number;
 }
 
 /**
- * A mutex by key. Reconciles, mirrors and finishes of one object share it, so that one process never argues with
- * itself about resource versions. Take the lock of an execution before that of its plan, never the other way round.
+ * Reconciles, mirrors and finishes of one object share this mutex, so that a process never causes resourceVersion
+ * conflicts with itself. Always lock an execution before its plan.
  */
 export function createKeyedMutex(now: () => number = Date.now): WatchedMutex {
   const lanes = new Map<string, Lane>();

@@ -6,27 +6,24 @@ import type { Log } from './log.js';
 import { pause } from './pause.js';
 import type { Services } from './services.js';
 
-/** Asks a workflow whose object is gone to end. */
+/** Asks an orphaned workflow to stop. */
 type Stop = (workflowId: string, why: CancelRequest, memo: RunMemo) => Promise<SignalResult>;
 
-/** What the sweep is made of. */
 export interface OrphanSweepOptions {
   runs: Pick<Runs, 'listOpen'> & { stop: Stop };
-  /** Type of the runs in Temporal. */
   workflowType: string;
-  /** Prefix of the ids of all runs of this cluster; no other run is ever touched. */
+  /** The ID prefix of all runs of this cluster. No other run is ever touched. */
   idPrefix: string;
-  /** Whether the cache holds the object; if so, the API server is not asked. */
+  /** Whether the object is in the cache. If it is, the API server is not queried. */
   isKnown: (memo: RunMemo) => boolean;
-  /** Asks the API server itself. Rejects when it does not answer. */
+  /** Queries the API server. Rejects if it does not respond. */
   exists: (memo: RunMemo) => Promise<boolean>;
-  /** Time between two sweeps, in milliseconds. */
   intervalMs: number;
-  /** Least time between the two looks that must both find nothing. */
+  /** Minimum time between the two checks that must both find the object missing. */
   confirmMs: number;
   /**
-   * How many objects have gone so far; for kinds whose workflows stay open, so that a sweep lists them all. While it does not
-   * rise, only every tenth sweep is made.
+   * The number of objects deleted so far. Set it for kinds whose workflows stay open, where a sweep lists all of them.
+   * While the number is unchanged, only every tenth sweep runs.
    */
   departures?: (() => number) | undefined;
   log: Log;
@@ -35,11 +32,11 @@ export interface OrphanSweepOptions {
 
 /** Cancels runs whose object is gone. */
 export interface OrphanSweep {
-  /** Looks at every open run. */
+  /** Checks every open run. */
   sweep(): Promise<void>;
-  /** Looks again at those runs whose object was not there, once the time between the two looks has passed. */
+  /** Rechecks the runs whose object was missing, once the confirmation delay has passed. */
   confirm(): Promise<void>;
-  /** Sweeps at once and then at intervals, and confirms in between, until the signal aborts. Never rejects. */
+  /** Sweeps immediately and then periodically, confirming in between, until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
@@ -47,14 +44,14 @@ const QUIET_INTERVALS = 10;
 
 interface Missing {
   memo: RunMemo;
-  /** When to look again, in milliseconds since the epoch. */
+  /** When to recheck, in Unix milliseconds. */
   confirmAt: number;
 }
 
 /**
- * A run outlives its object when the finalizer was removed by force. It is cancelled, never terminated, so that it
- * settles what it has begun; and only after two live answers, some time apart, that the object does not exist: a
- * restored API server or a stale cache must not stop a failover.
+ * A run outlives its object if the finalizer was removed by force. The run is cancelled, never terminated, so that it
+ * settles its actions. That requires two live reads, some time apart, that both find no object: a restored API server
+ * or a stale cache must not stop a failover.
  */
 export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
   const { runs, log } = options;
@@ -72,17 +69,17 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
       else if (now() >= known.confirmAt) await cancel(workflowId, known);
     } catch (error) {
       missing.delete(workflowId);
-      log.warn({ workflowId, err: error }, 'could not check whose run this is');
+      log.warn({ workflowId, err: error }, 'could not check whether the run\'s object exists');
     }
   }
 
-  /** Stays on the list until the run has closed, so that a cancel that was lost is sent again. */
+  /** The run stays on the list until it has closed, so that a lost cancel is sent again. */
   async function cancel(workflowId: string, known: Missing): Promise<void> {
     const { memo } = known;
     const object = `${memo.namespace}/${memo.name}`;
     const sent = await runs.stop(
       workflowId,
-      { via: 'Delete', reason: `${object} does not exist any more` },
+      { via: 'Delete', reason: `${object} no longer exists` },
       memo,
     );
     log.warn({ workflowId, object, uid: memo.uid, sent }, 'cancelled an orphaned run');
@@ -134,9 +131,9 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
 }
 
 /**
- * The search for orphans of the kind of a row.
+ * Creates the orphan sweep for a controller's kind.
  *
- * @param options.stop asks a workflow whose object is gone to end (default: cancels its run)
+ * @param options.stop asks an orphaned workflow to stop (default: cancels its run)
  */
 export function orphansOf(
   { config, kube, log, runs }: Pick<Services, 'config' | 'kube' | 'log' | 'runs'>,

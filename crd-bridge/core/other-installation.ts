@@ -9,10 +9,11 @@ type Deployment = KubeObject & { spec?: { replicas?: number } };
 const BRIDGES = 'app.kubernetes.io/name=drover,app.kubernetes.io/component=bridge';
 
 /**
- * Looks whether another namespace of the cluster has a bridge that was there first. Two that share a Temporal namespace
- * find out by their claims; with a Temporal each, both would begin the same executions.
+ * Checks whether an older bridge runs in another namespace of the cluster. Two installations that share a Temporal
+ * namespace detect each other through their claims. With separate Temporals, both would start the same executions.
  *
- * @returns finds why nothing may begin; undefined where nothing is found, or where Deployments may not be listed
+ * @returns a check that resolves to the reason why nothing may start, or to undefined if there is no older bridge or
+ *   listing Deployments is forbidden
  */
 export function otherInstallationLook(
   config: { namespace: string | undefined },
@@ -27,18 +28,18 @@ export function otherInstallationLook(
       bridges = items.filter(({ spec }) => (spec?.replicas ?? 1) > 0);
     } catch (error) {
       if (error instanceof KubeError && error.code === 403) return undefined;
-      throw new Error(`cannot tell whether another Drover is in this cluster: ${errorMessage(error)}`, {
+      throw new Error(`cannot check for another Drover installation in this cluster: ${errorMessage(error)}`, {
         cause: error,
       });
     }
     const [first] = bridges.sort((a, b) => bornOf(a).localeCompare(bornOf(b)));
-    // A bridge without a Deployment, as "drover up" starts one, makes room for any.
+    // A bridge without a Deployment, such as one started by "drover up", yields to any that has one.
     if (first === undefined || first.metadata.namespace === own) return undefined;
     const { namespace = '', name } = first.metadata;
-    return `another Drover is in this cluster already, Deployment ${namespace}/${name}: a cluster has one, which serves all namespaces; take this one away, or that one, then executions begin here by themselves`;
+    return `another Drover is already installed in this cluster (Deployment ${namespace}/${name}), and one installation serves all namespaces; uninstall this one, or uninstall the other and executions start here automatically`;
   };
 }
 
-/** When it was created, and a name where two were in the same second. */
+/** Sorts by creation time, with the name as a tiebreaker. */
 const bornOf = ({ metadata: { creationTimestamp, namespace, name } }: Deployment): string =>
   `${creationTimestamp ?? ''} ${namespace ?? ''}/${name}`;

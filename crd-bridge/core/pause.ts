@@ -4,5 +4,5 @@ import { setTimeout as sleep } from 'node:timers/promises';
 export const pause = (ms: number, signal: AbortSignal): Promise<void> =>
   sleep(ms, undefined, { signal }).catch(() => undefined);
 
-/** A time that is up to a tenth shorter or longer, so that replicas do not do the same at the same moment. */
+/** Adds up to 10% of jitter in either direction, so that replicas do not act in lockstep. */
 export const spread = (ms: number): number => ms * (0.9 + Math.random() / 5);

@@ -1,6 +1,6 @@
 /**
- * Which bridges serve the cluster now, by a Lease of each. It decides nothing: all of them may do everything. But what all
- * would begin at once, one begins, and the others look on for a moment: their attempts would be writes that conflict.
+ * Tracks the bridge replicas through one Lease each. This is only an optimization, and any replica may do any work.
+ * When all would start the same run, one goes first and the others wait briefly, which avoids conflicting writes.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,13 +8,13 @@ import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Log } from './log.js';
 
-/** Bridges of one cluster. */
+/** The bridge replicas of one cluster. */
 export interface Peers {
-  /** Whether this bridge is the one that begins with an object; the others wait a moment for it. */
+  /** Whether this replica handles the object first. The others wait briefly for it. */
   isFirst(uid: string): boolean;
-  /** How many there are, this one included. */
+  /** The number of replicas, including this one. */
   count(): number;
-  /** Says that this bridge is there, until the signal aborts; then that it is gone. Never rejects. */
+  /** Renews this replica's Lease until the signal aborts, and then deletes it. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
@@ -27,17 +27,15 @@ const LABELS = { 'app.kubernetes.io/name': 'drover', 'app.kubernetes.io/componen
 const SELECTOR = Object.entries(LABELS)
   .map(([key, value]) => `${key}=${value}`)
   .join(',');
-/** Time between two signs of life, in milliseconds. */
 const RENEW_MS = 5000;
-/** A bridge that has given none for so long does not count. */
+/** A replica that has not renewed its Lease for this long is not counted. */
 const GONE_MS = 15_000;
-/** Leases that nobody has renewed for so long are removed: their bridges have died. */
+/** A Lease that has not been renewed for this long belongs to a dead replica and is deleted. */
 const REMOVE_MS = 600_000;
 
-/** What peers are told by. */
 export interface PeersOptions {
   kube: Pick<KubeClient, 'create' | 'delete' | 'list' | 'patch'>;
-  /** That of the installation. */
+  /** The installation's namespace. */
   namespace: () => Promise<string>;
   log: Log;
   renewMs?: number;
@@ -45,11 +43,11 @@ export interface PeersOptions {
   now?: () => number;
 }
 
-/** Looks for the other bridges of the cluster. Without the right to, or before the first look, it is alone. */
+/** Before the first poll, or without permission to use Leases, a replica assumes that it is the only one. */
 export function createPeers(options: PeersOptions): Peers {
   const { kube, log, renewMs = RENEW_MS, goneMs = GONE_MS, now = Date.now } = options;
   const self = `drover-bridge-${randomUUID().slice(0, 8)}`;
-  /** When each was seen to be renewed, by this machine's clock: those of others may be wrong. */
+  /** When each renewal was observed, by the local clock, because the other replicas' clocks may be wrong. */
   const seen = new Map<string, { renewTime: string; at: number }>();
   let others: string[] = [];
 
@@ -100,11 +98,11 @@ export function createPeers(options: PeersOptions): Peers {
           await look(namespace);
           hasWarned = false;
         } catch (error) {
-          // Somebody has removed it, or it could not be made: it is made anew.
+          // The Lease may have been deleted or never created, so create it next time.
           isThere = false;
           others = [];
           if (!hasWarned)
-            log.warn({ err: error }, 'cannot tell which other bridges there are: it acts as if alone');
+            log.warn({ err: error }, 'cannot discover the other bridge replicas; acting as the only one');
           hasWarned = true;
         }
         await sleep(renewMs, undefined, { signal }).catch(() => undefined);
@@ -117,6 +115,9 @@ export function createPeers(options: PeersOptions): Peers {
   };
 }
 
-/** Rendezvous hashing: each object has an order of its own of the bridges, which changes little when one comes or goes. */
+/**
+ * Rendezvous hashing: each object ranks the replicas differently, and the ranking changes little when one joins or
+ * leaves.
+ */
 const weightOf = (bridge: string, uid: string): string =>
   createHash('sha256').update(`${bridge}\0${uid}`).digest('hex');

@@ -3,54 +3,52 @@ import { backoffMs } from '../../api/core/backoff.js';
 import type { Backoff } from '../../api/core/backoff.js';
 import { createKeyTimers } from './key-timers.js';
 
-/** 0: must not wait behind anything; 1: goes on with something; 2: begins something. */
+/** 0 is urgent, 1 continues existing work, and 2 starts new work. */
 export type QueueRank = 0 | 1 | 2;
 
-/** What a queue is made of. */
 export interface QueueOptions {
-  /** Keys that are handled at the same time; keys of rank 0 may exceed this by a quarter. */
+  /** Maximum number of keys handled concurrently. Keys of rank 0 may exceed it by a quarter. */
   concurrency: number;
-  /** Waits between two attempts of one key. */
+  /** Backoff between attempts for one key. */
   backoff: Backoff;
-  /** Handles a key. Returns after how many milliseconds to look at it again, if at all. */
+  /** Handles a key. Returns the requeue delay in milliseconds, if any. */
   handle: (key: string) => Promise<number | undefined>;
   /** Called for each failed attempt, before the next one is scheduled. */
   onError: (key: string, error: unknown, attempt: number) => void;
-  /** Rank of a key, asked each time it is queued; lower ranks go first. Default: all keys have the same rank. */
+  /** Evaluated each time a key is enqueued. Lower ranks go first. By default all keys have the same rank. */
   rank?: (key: string) => QueueRank;
-  /** Least wait after a failed attempt, in milliseconds: what the server has asked for. */
+  /** Minimum delay after a failed attempt, such as the server's Retry-After. */
   atLeastMs?: (error: unknown) => number | undefined;
   /** Between 0 and 1; for tests. */
   random?: () => number;
 }
 
 /**
- * Ordered work by key: a key is never handled twice at once, never lost, and one that keeps failing is put off
- * longer and longer without holding up another.
+ * A keyed work queue. A key is never handled concurrently and never lost. A key that keeps failing backs off without
+ * blocking other keys.
  */
 export interface WorkQueue {
-  /** Handles the key as soon as there is room; once more if it is being handled now. */
+  /** Enqueues the key. If it is being handled, it is handled once more afterward. */
   add(key: string): void;
-  /** Handles the key after a time, unless it comes up sooner. */
+  /** Enqueues the key after a delay, unless it is enqueued sooner. */
   addAfter(key: string, ms: number): void;
-  /** Keys that wait for room or are being handled. */
+  /** Number of keys that are queued or being handled. */
   readonly depth: number;
-  /** Accepts no more keys and waits for those that are being handled. */
+  /** Stops accepting keys and waits for those that are being handled. */
   stop(): Promise<void>;
 }
 
-/** A queue in memory. */
 export function createQueue(options: QueueOptions): WorkQueue {
   const ready: readonly Set<string>[] = [new Set(), new Set(), new Set()];
   const rankOf = options.rank ?? (() => 1);
-  // Keys that occupy all places must not hold up urgent ones.
+  // Extra slots for rank 0, so that a full queue does not block urgent keys.
   const places = [options.concurrency + Math.ceil(options.concurrency / 4)];
   const active = new Map<string, Promise<void>>();
   const again = new Set<string>();
   const attempts = new Map<string, number>();
   const timers = createKeyTimers(add);
   const random = options.random ?? Math.random;
-  // Whoever adds a key wakes the queue, and what it does then is no part of his trace.
+  // Adding a key can start a handler, which must not become part of the caller's trace.
   const apart = AsyncLocalStorage.snapshot();
   let stopped = false;
 
@@ -65,8 +63,8 @@ export function createQueue(options: QueueOptions): WorkQueue {
   }
 
   async function work(key: string): Promise<void> {
-    // Leaves the caller's stack first, so that a handler never runs inside an informer's callback. It also gives other
-    // work its turn: a pass over thousands of objects that need nothing would otherwise run in one piece.
+    // Leave the caller's stack first, so that a handler never runs inside an informer callback. This also yields to the
+    // event loop, which a resync of thousands of unchanged objects would otherwise block.
     await new Promise<void>((resolve) => setImmediate(resolve));
     try {
       const after = await options.handle(key);

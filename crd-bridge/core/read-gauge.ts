@@ -4,13 +4,13 @@ import type { LabelValues, Registry } from 'prom-client';
 /** Values of a gauge, each with its labels. */
 export type Readings<L extends string> = Iterable<readonly [labels: LabelValues<L>, value: number]>;
 
-/** A gauge that is read at each scrape, from wherever there is something to read. */
+/** A gauge whose values are collected from its readers at each scrape. */
 export interface ReadGauge<L extends string> {
-  /** Readings of the same labels are added up. */
+  /** Readings with the same labels are summed. */
   add(read: () => Readings<L>): void;
 }
 
-/** Makes such a gauge. Labels that are not read any more are gone. */
+/** Label sets that are no longer reported disappear from the gauge. */
 export function readGauge<L extends string>(
   registry: Registry,
   { name, help, labelNames }: { name: string; help: string; labelNames: readonly L[] },

@@ -1,14 +1,14 @@
 import type { Refusal } from '../../api/core/refusal.js';
 
-/** A clock may be so far ahead, in milliseconds. */
+/** Tolerated clock skew. */
 const AHEAD_MS = 5 * 60_000;
 
 /**
- * Whether what is asked for begins in time: what is kept in Git is created again where a hub is rebuilt, and must not begin
- * once more what was asked for long ago.
+ * Checks that a request starts before its deadline. Objects stored in Git are created again when a hub is rebuilt, and
+ * must not repeat an old request.
  *
- * @param asked.seconds in which it has to start after it was asked for
- * @param options.again what to do instead, for a person
+ * @param asked.seconds how long after the request it may still start
+ * @param options.again the fix to suggest to the user
  */
 export function checkRequestTime(
   { requestedAt, seconds }: { requestedAt: string; seconds: number },
@@ -18,18 +18,18 @@ export function checkRequestTime(
   if (asked - now.getTime() > AHEAD_MS) {
     return {
       reason: 'RequestedAhead',
-      message: `not started: spec.requestedAt is ${requestedAt}, and it is ${now.toISOString()} now; at most five minutes ahead are allowed`,
+      message: `not started: spec.requestedAt is ${requestedAt}, but the current time is ${now.toISOString()}; it may be at most five minutes in the future`,
     };
   }
   if (now.getTime() <= asked + seconds * 1000) return undefined;
   return requestTooOld(
-    `it was asked for at ${requestedAt} and had to start within ${seconds}s (spec.startDeadlineSeconds)`,
+    `it was requested at ${requestedAt} and had to start within ${seconds}s (spec.startDeadlineSeconds)`,
     again,
   );
 }
 
-/** What was asked for too long ago, or nobody knows when. */
+/** The refusal for a request that is too old or whose time is unknown. */
 export const requestTooOld = (why: string, again: string): Refusal => ({
   reason: 'RequestTooOld',
-  message: `not started: ${why}; ${again} with a new name and spec.requestedAt set to the time at which it is asked for`,
+  message: `not started: ${why}; ${again} with a new name and spec.requestedAt set to the time of the request`,
 });

@@ -1,13 +1,13 @@
-/** The requester of an object, kept on it: groups decide too, and are known at admission only. */
+/** Stores the requester on the object, because authorization depends on groups, which are known only at admission. */
 import { isObject, parseJson } from '../../api/core/json.js';
 import type { Subject } from './access.js';
 
-/** Longest record, in characters. Annotations of an object share 256 KiB, and caches hold them all. */
+/** Maximum length of the record. An object's annotations share 256 KiB, and the caches hold all of them. */
 const MAX_CHARACTERS = 16 * 1024;
 
 /**
- * Writes the record. If it is too long, parts are left out, extra first, then the last groups: that can only take
- * rights away, never give any.
+ * Serializes the requester. If the result is too long, `extra` is dropped first and then the last groups. That can only
+ * remove permissions, never grant any.
  */
 export function writeRequester(subject: Subject): string {
   const whole = JSON.stringify(subject);
@@ -20,7 +20,7 @@ export function writeRequester(subject: Subject): string {
   return JSON.stringify({ ...rest, groups: kept });
 }
 
-/** Reads the record; undefined where there is none that can be read. */
+/** Returns undefined if the record is missing or invalid. */
 export function readRequester(text: string | undefined): Subject | undefined {
   if (text === undefined) return undefined;
   const value = parseJson(text);

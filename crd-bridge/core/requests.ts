@@ -1,7 +1,7 @@
 /**
- * What people ask for at an object, by an annotation `<group>/<verb>: <arguments>`. Admission asks for the right, takes the
- * annotation off and records it, with who asked and when, in `<group>/requests`, which nobody else may write. Each record is
- * sealed for its object, so that one which was written past admission is none.
+ * Users make manual requests with an annotation `<group>/<verb>: <arguments>`. Admission checks the permission, removes
+ * the annotation, and records the request with its user and time in `<group>/requests`, which users cannot write. Each
+ * record is sealed for its object, so a record that bypassed admission is ignored.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { isObject, parseJson } from '../../api/core/json.js';
@@ -14,45 +14,44 @@ import type { Delivery } from './kind.js';
 import { refusedBy } from './review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from './review.js';
 
-/** A request as it was recorded. */
+/** A recorded request. */
 export interface RequestRecord {
   id: string;
   verb: string;
-  /** The annotation's value, as it was written. */
+  /** The annotation's original value. */
   text: string;
   user: string;
   groups: string[];
-  /** When admission has seen it. */
+  /** When the request was admitted. */
   at: string;
 }
 
-/** What may be asked for at objects of a kind. */
+/** The requests that a kind supports. */
 export interface RequestRules {
-  /** Annotations begin with it and a slash. */
+  /** The annotation prefix, without the slash. */
   group: string;
   verbs: readonly string[];
 }
 
-/** A person's words about a request, to be judged before it is recorded. */
+/** A user's request before it is validated and recorded. */
 export interface AskedFor {
   verb: string;
   text: string;
 }
 
-/** Newest requests that an object keeps. */
+/** An object keeps only this many of its latest requests. */
 const MAX_RECORDS = 50;
-/** Longest value of a request. */
+/** Maximum length of a request's value. */
 const MAX_TEXT = 2000;
-/** A person may be in hundreds of groups, and an object keeps fifty records. */
+/** A user can be in hundreds of groups, and an object keeps fifty records. */
 const MAX_GROUPS = 40;
 
-/** Annotation of a verb. */
 export const requestAnnotation = ({ group }: Pick<RequestRules, 'group'>, verb: string): string =>
   `${group}/${verb}`;
-/** Annotation that the records stand in. */
+/** The annotation that holds the records. */
 export const recordsAnnotation = ({ group }: Pick<RequestRules, 'group'>): string => `${group}/requests`;
 
-/** What a review makes of the annotations about requests; undefined values are removed. */
+/** The annotation changes that admission makes for requests. An undefined value removes the annotation. */
 export type RequestStamps =
   | { kind: 'stamps'; stamps: Record<string, string | undefined> }
   | { kind: 'refused'; response: ReviewResponse };
@@ -60,7 +59,7 @@ export type RequestStamps =
 /**
  * Turns new requests into records.
  *
- * @param options.check why a request cannot be meant, or may not be made; asked for each new one
+ * @param options.check called for each new request; returns a refusal if the request is invalid or not permitted
  */
 export async function stampRequests(
   request: ReviewRequest,
@@ -82,7 +81,7 @@ export async function stampRequests(
   if (uid === undefined) {
     return refuse({
       reason: 'RequestRefused',
-      message: `${requestAnnotation(rules, asked[0]?.verb ?? '')} asks for something at an object that is there: create it first, then annotate it`,
+      message: `${requestAnnotation(rules, asked[0]?.verb ?? '')} can only be set on an existing object: create the object first, then annotate it`,
     });
   }
   const subject = subjectOf(request);
@@ -93,7 +92,7 @@ export async function stampRequests(
       text.length > MAX_TEXT
         ? {
             reason: 'RequestRefused',
-            message: `${requestAnnotation(rules, verb)} has ${text.length} characters; allowed are ${MAX_TEXT}`,
+            message: `${requestAnnotation(rules, verb)} has ${text.length} characters; the maximum is ${MAX_TEXT}`,
           }
         : await check({ verb, text }, subject);
     if (refusal !== undefined) return refuse(refusal);
@@ -121,15 +120,15 @@ function askedFor(
   return rules.verbs.flatMap((verb) => {
     const key = requestAnnotation(rules, verb);
     const text = annotations[key];
-    // What stood there before was written while nobody looked, maybe by somebody else.
+    // An unchanged annotation was written without admission, possibly by a different user.
     return text === undefined || text === before[key] ? [] : [{ verb, text }];
   });
 }
 
 /**
- * The records of an object with one that the bridge makes itself; undefined where it is there already.
+ * Returns an object's annotations with a request from the bridge itself added. Undefined if it is already recorded.
  *
- * @param asked.id the same id is the same request
+ * @param asked.id identifies the request
  */
 export function withRequest(
   { uid, annotations = {} }: { uid?: string; annotations?: Record<string, string> },
@@ -163,21 +162,21 @@ const sealed = (uid: string, { id, verb, text, user, groups, at }: RequestRecord
   request: { id, verb, text, user, groups, at },
 });
 
-/** Requests of an object, and what of it nobody vouches for. */
+/** An object's verified and unverified requests. */
 export interface FoundRequests {
   /** Oldest first. */
   requests: RequestRecord[];
-  /** Annotations that ask for something and were never admitted. */
+  /** Request annotations that never went through admission. */
   unverified: AskedFor[];
 }
 
-/** Name of whoever asked for what nobody has verified. */
+/** The user name recorded for an unverified request. */
 export const UNVERIFIED_USER = '(not verified)';
 
 /**
  * Reads the requests of an object.
  *
- * @param options.allowUnverified lets an annotation count that no admission has seen
+ * @param options.allowUnverified also accepts annotations that did not go through admission
  */
 export async function readRequests(
   { uid, annotations = {} }: { uid?: string; annotations?: Record<string, string> },
@@ -195,7 +194,7 @@ export async function readRequests(
   return { requests: [...requests, ...taken], unverified: [] };
 }
 
-/** Ids of requests that stand at an object, without asking whether they are sealed: enough to tell its workflow of them. */
+/** Lists an object's requests without verifying their seals, which is enough to notify its workflow. */
 export function requestIds(
   { uid, annotations = {} }: { uid?: string; annotations?: Record<string, string> },
   options: { rules: RequestRules; allowUnverified: boolean },
@@ -206,8 +205,8 @@ export function requestIds(
 }
 
 /**
- * What annotations ask for that no admission has seen. The same annotation is the same request until it is recorded; the same
- * words after that are another one.
+ * Derives requests from annotations that did not go through admission. An annotation keeps the same request ID until it
+ * is recorded. After that, the same text is a new request.
  */
 function takenFrom(
   { uid, annotations }: { uid: string | undefined; annotations: Record<string, string> },
@@ -225,8 +224,8 @@ function takenFrom(
 }
 
 /**
- * Annotations of an object with a request recorded that no admission has seen, and taken off, as admission would: so that
- * somebody else can ask for the same. Undefined where that was done before.
+ * Records an unverified request and removes its annotation, as admission would, so that the same request can be made
+ * again. Returns the new annotations, or undefined if the request is already recorded.
  */
 export function withUnverified(
   object: { uid?: string; annotations?: Record<string, string> },
@@ -241,7 +240,7 @@ export function withUnverified(
   );
 }
 
-/** One Update for each request, under its id, until the workflow has taken it up: its history has it then. */
+/** Sends one Update per request, with the request's ID, until the workflow accepts it into its history. */
 export const requestDeliveries = (
   workflows: Pick<Workflows, 'update'>,
   update: string,

@@ -1,11 +1,11 @@
-/** AdmissionReviews of the API server: read from any JSON, answered in one form. */
+/** Parses AdmissionReviews from untrusted JSON and builds their responses. */
 import { GROUP } from '../../api/core/group.js';
 import { isObject } from '../../api/core/json.js';
 import { describeProblems, errorsOf } from '../../api/core/problem.js';
 import type { Problem } from '../../api/core/problem.js';
 import type { Refusal } from '../../api/core/refusal.js';
 
-/** An object under review: its metadata has the right shape, the rest is anyone's guess. */
+/** An object under review. Only the shape of its metadata has been validated. */
 export interface ReviewedObject {
   metadata: {
     name: string;
@@ -21,41 +21,38 @@ export interface ReviewedObject {
   [field: string]: unknown;
 }
 
-/** A request for a review. */
+/** An admission request. */
 export interface ReviewRequest {
   uid: string;
   kind: string;
   operation: string;
   user: string;
-  /** Groups of the user. */
   groups?: string[];
   userUid?: string;
-  /** Other facts that the API server's authenticators know of the user; authorizers may look at them. */
+  /** Extra user information from the API server's authenticators, which authorizers may use. */
   userExtra?: Record<string, string[]>;
   namespace: string;
   object?: ReviewedObject;
   oldObject?: ReviewedObject;
 }
 
-/** One reason among those for a refusal, as `details.causes` of a Status. */
+/** An entry of `details.causes` in the Status of a rejection. */
 export interface Cause {
   field: string;
   reason: string;
   message: string;
 }
 
-/** What a review answers. */
 export type ReviewResponse =
   | { allowed: true; warnings: string[]; patch?: JsonPatch }
   | { allowed: false; code: number; reason: string; message: string; causes: Cause[]; warnings: string[] };
 
-/** Decides about a request that came in at a path of the server; undefined when there is no such path. */
+/** Reviews a request to a path of the webhook server. Returns undefined for an unknown path. */
 export type Rules = (
   path: string,
   request: ReviewRequest,
 ) => Promise<ReviewResponse> | ReviewResponse | undefined;
 
-/** Operations of a JSON patch. */
 export type JsonPatch = (
   | { op: 'add' | 'replace'; path: string; value: unknown }
   | { op: 'remove'; path: string }
@@ -64,21 +61,21 @@ export type JsonPatch = (
 const MAX_PROBLEMS = 20;
 const MAX_MESSAGE = 4000;
 const MAX_CAUSE = 1000;
-/** The API server may cut longer warnings, and all of them when there are many. */
+/** The API server may truncate longer warnings, and may truncate all warnings if there are many. */
 const MAX_WARNING = 250;
 const MAX_WARNINGS = 15;
 
 /**
- * Reads an AdmissionReview.
+ * Parses an AdmissionReview.
  *
- * @returns the request, or as text why it cannot be read
+ * @returns the request, or an error message
  */
 export function readReview(value: unknown): ReviewRequest | string {
   if (!isObject(value) || !isObject(value.request)) return 'not an AdmissionReview: it has no request';
   const { uid, kind, operation, userInfo, namespace, object, oldObject } = value.request;
-  if (typeof uid !== 'string') return 'request.uid is not text';
-  if (!isObject(kind) || typeof kind.kind !== 'string') return 'request.kind.kind is not text';
-  if (typeof operation !== 'string') return 'request.operation is not text';
+  if (typeof uid !== 'string') return 'request.uid is not a string';
+  if (!isObject(kind) || typeof kind.kind !== 'string') return 'request.kind.kind is not a string';
+  if (typeof operation !== 'string') return 'request.operation is not a string';
   const user = isObject(userInfo) && typeof userInfo.username === 'string' ? userInfo.username : '';
   const groups =
     isObject(userInfo) && Array.isArray(userInfo.groups)
@@ -116,28 +113,28 @@ function readObject(value: unknown): ReviewedObject | string | undefined {
   if (value === undefined || value === null) return undefined;
   if (!isObject(value)) return 'is not an object';
   const { metadata = {} } = value;
-  if (!isObject(metadata)) return 'has metadata that are not an object';
+  if (!isObject(metadata)) return 'has metadata that is not an object';
   for (const field of ['name', 'generateName', 'namespace', 'uid', 'deletionTimestamp'] as const) {
     if (!['string', 'undefined'].includes(typeof metadata[field]))
-      return `has a metadata.${field} that is not text`;
+      return `has a metadata.${field} that is not a string`;
   }
   for (const field of ['labels', 'annotations'] as const) {
     if (metadata[field] !== undefined && !isTextMap(metadata[field]))
-      return `has metadata.${field} that are not a map of text`;
+      return `has metadata.${field} that is not a map of strings`;
   }
   const { finalizers } = metadata;
   if (
     finalizers !== undefined &&
     !(Array.isArray(finalizers) && finalizers.every((one) => typeof one === 'string'))
   )
-    return 'has metadata.finalizers that are not a list of text';
+    return 'has metadata.finalizers that is not a list of strings';
   return { ...value, metadata: { name: '', ...metadata } };
 }
 
 const isTextMap = (value: unknown): boolean =>
   isObject(value) && Object.values(value).every((text) => typeof text === 'string');
 
-/** Refuses an object that has errors, and warns of the rest. */
+/** Rejects an object that has errors. Other problems become warnings. */
 export function responseTo(problems: readonly Problem[]): ReviewResponse {
   const errors = errorsOf(problems);
   const warnings = warningsOf(problems);
@@ -158,7 +155,7 @@ export function responseTo(problems: readonly Problem[]): ReviewResponse {
   };
 }
 
-/** Refuses a request that the state of other objects does not allow. */
+/** Rejects a request that the state of other objects does not allow. */
 export function refusedBy(refusal: Refusal, warnings: string[] = []): ReviewResponse {
   return {
     allowed: false,
@@ -170,10 +167,9 @@ export function refusedBy(refusal: Refusal, warnings: string[] = []): ReviewResp
   };
 }
 
-/** Allows a request. */
 export const allowed = (warnings: string[] = []): ReviewResponse => ({ allowed: true, warnings });
 
-/** The patch that gives an object these annotations; an undefined value removes one. */
+/** Builds the patch that sets these annotations. An undefined value removes an annotation. */
 export function annotationPatch(
   { metadata: { annotations } }: ReviewedObject,
   wanted: Record<string, string | undefined>,
@@ -189,14 +185,14 @@ export function annotationPatch(
   return patch;
 }
 
-/** Warnings, each in one short line. */
+/** Formats each warning as one short line. */
 export function warningsOf(problems: readonly Problem[]): string[] {
   return problems
     .filter((problem) => problem.severity === 'warning')
     .map((problem) => describeProblems([problem]));
 }
 
-/** The answer to a review. */
+/** Builds the AdmissionReview to send back. */
 export function answer({ uid, kind, object, oldObject }: ReviewRequest, response: ReviewResponse): object {
   const { warnings } = response;
   const shown = warnings.slice(0, MAX_WARNINGS).map((text) => clip(oneLine(text), MAX_WARNING));
@@ -219,7 +215,7 @@ export function answer({ uid, kind, object, oldObject }: ReviewRequest, response
               code: response.code,
               reason: response.reason,
               message: response.message,
-              // Command lines list the causes one by one under the name of the object.
+              // kubectl and other clients list the causes under the object's name.
               details: {
                 group: GROUP,
                 kind,
@@ -234,5 +230,5 @@ export function answer({ uid, kind, object, oldObject }: ReviewRequest, response
 
 const clip = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
 
-// oxlint-disable-next-line no-control-regex -- headers, which warnings travel in, hold no control characters
+// oxlint-disable-next-line no-control-regex -- warnings are sent as HTTP headers, which allow no control characters
 const oneLine = (text: string): string => text.replaceAll(/[\u0000-\u001f\u007f]+/g, ' ');

@@ -6,7 +6,7 @@ import type { Services } from './services.js';
 
 const BACKOFF = { minMs: 100, maxMs: 60_000 };
 
-/** The queue of one row: objects of a kind are brought forward side by side, each of them in order. */
+/** Creates a controller's work queue. Different objects are reconciled concurrently, and each object sequentially. */
 export function createRowQueue(
   kind: string,
   work: Pick<Work, 'logFields' | 'rank' | 'reconcile'>,
@@ -30,7 +30,7 @@ export function createRowQueue(
       metrics.errors.inc({ kind });
       log.warn(
         { kind, object: key, ...work.logFields?.(key), attempt, err: error },
-        'could not bring an object forward; trying again',
+        'reconcile failed; retrying',
       );
     },
   });

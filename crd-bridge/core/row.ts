@@ -1,87 +1,75 @@
 /**
- * The rows of the bridge's table. What a system is to the bridge is said here and nowhere else: its objects, how one of
- * them is brought forward, what else brings it up, how its runs get into status, what admission asks.
+ * Controllers are the only interface between a system and the bridge. A controller defines the objects of a kind, how
+ * they are reconciled, which other changes enqueue them, how their runs update status, and how admission reviews them.
  */
 import type { Cacheable, Change, Informer } from '../../kube/informer.js';
 import type { ReviewRequest, ReviewResponse } from './review.js';
 import type { MirrorRow } from './mirror-endpoint.js';
 import type { QueueRank, WorkQueue } from './queue.js';
 
-/** Brings keys of a row up when something changes. */
+/** Enqueues a controller's keys when something changes. */
 export interface Wake {
-  /** Called once all caches are complete, with the row's queue. */
+  /** Called with the controller's queue once all caches are synced. */
   connect(queue: Pick<WorkQueue, 'add' | 'addAfter'>): void;
 }
 
-/** What a row does with its objects, by key `namespace/name`. */
+/** Reconciles a controller's objects by their `namespace/name` key. */
 export interface Work {
   /**
-   * Brings an object forward. Level-triggered: whatever state a crash has left, the same call mends it.
+   * Reconciles an object. Level-triggered: the same call repairs any state that a crash left behind.
    *
-   * @returns after how many milliseconds to look again, if at all
+   * @returns the requeue delay in milliseconds, if any
    */
   reconcile(key: string): Promise<number | undefined>;
   /** Default: all keys have the same rank. */
   rank?(key: string): QueueRank;
-  /** How lines of the log name what a key stands for, beside the key itself. */
+  /** Extra log fields for a key. */
   logFields?(key: string): Readonly<Record<string, string>>;
   wakes: readonly Wake[];
-  /** Keys that a look at all objects takes up: those that may need something although nothing has changed. */
+  /** The keys to enqueue on a resync: those that may need work although nothing has changed. */
   due(): string[];
-  /** Called once at the end, for what the row has started itself. */
+  /** Called once at shutdown, to stop anything that the controller started itself. */
   stop?(): Promise<void>;
 }
 
-/**
- * Something that is looked for from time to time.
- *
- * Seam: a sweep that has to outlive bridges is one workflow for the whole kind; it is started here, by its fixed id.
- */
+/** A periodic background task. */
 export interface Sweep {
-  /** Works until the signal aborts. Never rejects. */
+  /** Runs until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** What admission asks about objects of one kind. */
+/** The admission handlers of one kind. */
 export interface KindReview {
-  /** Decides about CREATE, UPDATE and DELETE. */
+  /** Validates CREATE, UPDATE and DELETE requests. */
   validate(request: ReviewRequest): Promise<ReviewResponse> | ReviewResponse;
-  /** Says who asked. Absent: objects of this kind are not stamped. */
+  /** Records the requester on the object. Absent if objects of this kind are not stamped. */
   stamp?(request: ReviewRequest): Promise<ReviewResponse> | ReviewResponse;
 }
 
-/**
- * One row.
- *
- * Seam: a projection of watched objects into status, without waking a workflow, is a further kind of wake: it writes
- * through the status writer instead of adding keys.
- */
+/** Everything that the bridge runs for one kind. */
 export interface Row {
-  /** Copy of all objects of the kind. */
   readonly cache: Informer;
-  /** Names its queue in logs and metrics, where another group has a kind of the same name (default: the kind). */
-  readonly name?: string;
-  /** Absent: other rows only read the objects. */
-  readonly work?: Work;
-  /** Absent: no run speaks for an object of this kind. */
-  readonly mirror?: MirrorRow;
   /**
-   * Further activities on the bridge's queue, by name.
-   *
-   * Seam: objects that a run asks the bridge to create by deterministic names are such an activity, vouched for as
-   * mirrors are.
+   * The queue's name in logs and metrics. Defaults to the kind. Set it if another API group has a kind with the same
+   * name.
    */
+  readonly name?: string;
+  /** Absent if the objects are only read by other controllers. */
+  readonly work?: Work;
+  /** Absent if no run updates objects of this kind. */
+  readonly mirror?: MirrorRow;
+  /** Additional activities on the bridge's task queue, by name. */
   readonly activities?: object;
   readonly sweeps?: readonly Sweep[];
-  /** Called once, when all caches are complete. Absent: objects of the kind are not reviewed. */
+  /** Called once, when all caches are synced. Absent if objects of the kind are not reviewed. */
   review?(): KindReview;
 }
 
 /**
- * Which changes of the objects of one kind bring up which keys of a row. The function is called for every object there
- * is, and for every change from then on.
+ * Creates a watch that maps an informer's changes to keys to enqueue. `keys` is called for every existing object, and
+ * then for every change.
  *
- * @param options.afterMs how much later they are brought up, in milliseconds (default at once)
+ * @param options.afterMs delay before the keys are enqueued (default none)
  */
 export function wakeOn<T extends Cacheable>(
   informer: Informer<T>,
@@ -101,7 +89,6 @@ export function wakeOn<T extends Cacheable>(
   };
 }
 
-/** The object of a key. */
 export function objectOf<T extends Cacheable>(cache: Informer<T>, key: string): T | undefined {
   const [namespace = '', name = ''] = key.split('/');
   return cache.get(namespace, name);

@@ -5,43 +5,45 @@ import { isElsewhere } from './temporal-identity.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 import type { RunView } from './kind.js';
 
-/** What is remembered of an object between reconciles. Losing it costs a call, never a wrong step. */
+/** In-memory state of an object between reconciles. Losing it costs an extra call but never causes a wrong step. */
 export interface Memory {
   /** When to describe the run next. */
   lookAt: number;
-  /** Kinds of cancel that were sent already. */
+  /** The kinds of cancel that were already sent. */
   cancelled: Set<string>;
-  /** Deliveries that were accepted already. The run heeds each once, so sending one again is harmless. */
+  /** Deliveries that were already accepted. The run handles each only once, so resending is harmless. */
   delivered: Set<string>;
-  /** Set when the run has closed but parts of it still act: their updates must not put off the next look. */
+  /**
+   * Set when the run has closed but parts of it are still active. Their updates must not postpone the next describe.
+   */
   isSettling?: true;
-  /** When the run has accepted the cancel of a deletion. */
+  /** When the run accepted the cancel that was sent for a deletion. */
   deleteAcceptedAt?: number;
-  /** Since when a start by another replica may be under way. */
+  /** When this replica first saw that another one may be starting the run. */
   startingSince?: number;
-  /** Since when another bridge is to start its run, and whether it had begun by then. */
+  /** When this replica began to wait for another one to start the run, and whether that start was under way. */
   left?: { since: number; goesOn: boolean };
-  /** Since when it waits for a place in the start room. */
+  /** When the object began to wait for a slot in the start limiter. */
   waitingSince?: number;
-  /** Whether the status shows already that it waits. */
+  /** Whether the status already reports the wait. */
   waitingSaid?: true;
-  /** Since when every reconcile of it has failed. */
+  /** When the current series of failed reconciles began. */
   failingSince?: number;
 }
 
-/** What the steps of a run controller share. */
+/** State shared by the steps of a run reconciler. */
 export interface RunContext<T extends Cacheable> extends RunControllerOptions<T> {
   now: () => number;
   memoryOf: (object: T) => Memory;
-  /** Forgets what is remembered of an object; its status stays as it is. */
+  /** Drops an object's in-memory state. Its status is unchanged. */
   forget: (uid: string) => void;
 }
 
-/** Time between two looks at an object that is being deleted, in milliseconds. */
+/** Reconcile interval for an object that is being deleted. */
 export const POLL_WHILE_DELETING_MS = 2_000;
-/** Time between two looks at an object whose start may be under way elsewhere. */
+/** Reconcile interval for an object that another replica may be starting. */
 export const POLL_WHILE_STARTING_MS = 1_000;
-/** Longer than a start takes from its lock on: a call to Temporal gives up after 10 s. */
+/** Longer than a start can take after it has acquired the lock, because Temporal calls time out after 10 s. */
 const START_SETTLES_MS = 15_000;
 
 /** Call this only after Temporal has reported that there is no run. */
@@ -59,8 +61,8 @@ export async function mayBeStarting<T extends Cacheable>(
 }
 
 /**
- * If the run was started in another Temporal, it proves nothing that the connected one does not know it. Only a person can
- * tell that the other one will not come back: then the object ends (S5.61).
+ * If the run was started in another Temporal, its absence from the connected one proves nothing. The object ends only
+ * when a user declares the other Temporal permanently lost (S5.61).
  */
 export async function isMismatched<T extends Cacheable>(
   { kind }: RunContext<T>,
@@ -75,8 +77,8 @@ export async function isMismatched<T extends Cacheable>(
 }
 
 /**
- * The run of an object, as Temporal has it: the recorded one, or its reset. Whoever ends a run may start something else under
- * its id, which is not followed.
+ * Describes the object's recorded run, or its reset. After a run has ended, any client can start another workflow with
+ * the same ID. Such a workflow is ignored.
  */
 export async function describeRun<T extends Cacheable>(
   { kind, log, runs }: Pick<RunContext<T>, 'kind' | 'log' | 'runs'>,
@@ -91,12 +93,12 @@ export async function describeRun<T extends Cacheable>(
   if (recorded?.firstRunId === newest.firstRunId) return newest;
   log.warn(
     { ...kind.logFields(object), workflowId, runId: newest.runId },
-    'a workflow that the bridge has not started is under the id of a run; it is not followed',
+    'a workflow that the bridge did not start has the ID of a run; ignoring it',
   );
   return recorded;
 }
 
-/** Once: whoever resets the run afterwards wants it to go on. */
+/** Terminates only once, because a user who resets the run afterward wants it to continue. */
 export async function terminateRun<T extends Cacheable>(
   { kind, log, memoryOf, runs }: RunContext<T>,
   object: T,

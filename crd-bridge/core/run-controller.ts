@@ -6,46 +6,46 @@ import { followRun } from './run-follow.js';
 import { startRun } from './run-start.js';
 import { troubleOf } from './trouble.js';
 
-/** Brings objects of one kind and their runs together. */
+/** Reconciles the objects of one kind with their runs. */
 export interface RunController<T extends Cacheable> {
   /**
-   * Looks at an object and does the next thing. Level-triggered: whatever state a crash has left, the same call mends it.
+   * Performs the next step for an object. Level-triggered: the same call repairs any state that a crash left behind.
    *
-   * @returns after how many milliseconds to look again, if at all
+   * @returns the requeue delay in milliseconds, if any
    */
   reconcile(object: T): Promise<number | undefined>;
-  /** A run has sent an update about itself. */
+  /** Called when a run has sent an update. */
   heard(uid: string): void;
-  /** Forgets what is remembered of an object; its status stays as it is. */
+  /** Drops an object's in-memory state. Its status is unchanged. */
   forget(uid: string): void;
 }
 
-/** A failure that passes within this time is not shown in the status. */
+/** A failure that clears within this time is not reported in the status. */
 const TELL_FAILURE_MS = 1_000;
 
 /**
- * The order of steps, and what a crash between two of them leaves:
+ * The order of the steps, and what a crash between two of them leaves behind:
  *
- * | crash after | leaves | mended by |
+ * | crash after | leaves | repaired by |
  * |---|---|---|
- * | prepare (metadata, lock, snapshot written) | an object without a run that holds its lock | the next reconcile: `prepareStart` finds its own lock and goes on; if it is too late to start, it refuses and frees the lock |
- * | start | a run that the status does not know | the next reconcile: `start` is idempotent by id, finds the run and records it; mirrors are retried until then |
+ * | prepare (metadata, lock and snapshot written) | an object that holds its lock but has no run | the next reconcile: `prepareStart` finds its own lock and continues; if the start deadline has passed, it rejects the object and frees the lock |
+ * | start | a run that is not in the status | the next reconcile: `start` is idempotent by ID, finds the run and records it; mirrors are retried until then |
  * | record | nothing | – |
  * | the run's end, before its last mirror | a run that waits for the mirror | Temporal hands the mirror to the next bridge |
- * | plan written, execution not | an execution that is Running, its plan free | the same mirror, retried: it is idempotent |
- * | cancel sent | nothing | the status carries the request once the run has reported it; until then, sending it again changes nothing |
- * | run terminated | a run that has closed without its last mirror | the next reconcile describes it, settles what its stages had begun and writes the end |
- * | deletion: cancel sent | an object with finalizer | the next reconcile sends it again and begins the wait anew |
- * | deletion: history written | an object with finalizer | the next reconcile writes nothing new and removes the finalizer |
+ * | writing the plan but not the execution | a Running execution whose plan is unlocked | the retry of the same mirror, which is idempotent |
+ * | sending a cancel | nothing | the status shows the request once the run has reported it; until then, resending is harmless |
+ * | terminating the run | a run that closed without its last mirror | the next reconcile describes it, settles the actions of its stages and writes the final status |
+ * | deletion: sending the cancel | an object with a finalizer | the next reconcile resends the cancel and restarts the wait |
+ * | deletion: writing the history | an object with a finalizer | the next reconcile writes nothing new and removes the finalizer |
  *
- * A cancel or a deletion seen by one replica can race with a start by another. The end of an object without a run first
- * describes the run and then looks at the lock; a start first takes the lock and then starts the run:
+ * A cancel or deletion on one replica can race with a start on another. Ending an object without a run first describes
+ * the run and then checks the lock. A start first takes the lock and then starts the run:
  *
- * | the end looks | it finds | and leaves |
+ * | the ending replica checks | it finds | result |
  * |---|---|---|
- * | before the lock | neither run nor lock | an object that has ended or is gone. If its watch is quick, the start sees this before it starts and gives the lock back; otherwise it starts, finds the end when it records, and cancels its run at once |
- * | between lock and start | a lock without a run | everything unchanged: it looks again until the run exists. After 15 s it takes the start for dead; if the start does go on, it finds the end when it records, and cancels its run |
- * | after the start | the run | the run to be cancelled; whichever side comes first records it |
+ * | before the lock is taken | neither run nor lock | the object ends or is deleted. If its watch is fast enough, the starting replica sees that and frees the lock. Otherwise it starts the run, finds the object ended when it records the run, and cancels the run immediately |
+ * | between lock and start | a lock without a run | nothing changes, and it polls until the run exists. After 15 s it assumes that the start has died. If the start does continue, it finds the object ended when it records the run, and cancels the run |
+ * | after the start | the run | the run is cancelled; whichever replica comes first records it |
  */
 export function createRunController<T extends Cacheable>(options: RunControllerOptions<T>): RunController<T> {
   const { room, times } = options;
@@ -61,7 +61,7 @@ export function createRunController<T extends Cacheable>(options: RunControllerO
     forget,
     memoryOf(object) {
       const uid = object.metadata.uid ?? '';
-      // A run older than this process is described right away: it may have ended in the meantime.
+      // A run older than this process is described immediately, because it may have ended in the meantime.
       const memory = memories.get(uid) ?? { lookAt: 0, cancelled: new Set(), delivered: new Set() };
       memories.set(uid, memory);
       return memory;
@@ -88,7 +88,7 @@ export function createRunController<T extends Cacheable>(options: RunControllerO
   };
 }
 
-/** What the bridge cannot do is shown in the status, not only in its log (S5.7). */
+/** Reports a reconcile failure in the status, not only in the log (S5.7). */
 async function tell<T extends Cacheable>(
   { kind, memoryOf, now }: RunContext<T>,
   object: T,
@@ -101,7 +101,7 @@ async function tell<T extends Cacheable>(
   const telling = kind.view(object).deleting
     ? kind.blocked(object, reason, message)
     : kind.held(object, reason, message);
-  // If this write fails too, the original error is the one that counts.
+  // If this write fails too, the original error takes precedence.
   await telling.catch(() => undefined);
 }
 

@@ -3,7 +3,7 @@ import type { RunView } from './kind.js';
 import { describeRun, isMismatched, terminateRun } from './run-context.js';
 import type { RunContext } from './run-context.js';
 
-/** Follows a run that was started: tells it what there is to tell, and describes it once it has been silent for long. */
+/** Follows a started run: delivers pending messages, and describes the run when it has sent no update for a while. */
 export async function followRun<T extends Cacheable>(
   context: RunContext<T>,
   object: T,
@@ -40,7 +40,7 @@ export async function followRun<T extends Cacheable>(
   return times.silenceMs;
 }
 
-/** Says what the run has to be told and was not yet. */
+/** Sends any pending termination, cancel and messages. */
 async function deliver<T extends Cacheable>(
   context: RunContext<T>,
   object: T,
@@ -58,7 +58,7 @@ async function deliver<T extends Cacheable>(
   await deliverMessages(context, object, { run, deliveries });
 }
 
-/** What people have asked for and the run was not told yet; also while its object is being deleted. */
+/** Delivers pending manual requests, even while the object is being deleted. */
 export async function deliverMessages<T extends Cacheable>(
   { kind, log, memoryOf }: RunContext<T>,
   object: T,
