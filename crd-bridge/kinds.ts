@@ -1,4 +1,3 @@
-/** The bridge's table: one line a system. */
 import type { Row } from './core/row.js';
 import type { Services } from './core/services.js';
 import { placementRows } from './placement/rows.js';
@@ -6,11 +5,11 @@ import { migrationRows } from './migration/rows.js';
 import { planRows } from './plan/rows.js';
 import { terraformSystem } from './terraform/rows.js';
 
-/** Makes the rows of all systems. */
+/** Creates the controllers of all systems. */
 export function createRows(services: Services): Row[] {
   const terraform = terraformSystem(services);
   return [
-    // One line a system; actions of plans make runs of workspaces.
+    // One line per system. Plan actions can create workspace runs.
     ...planRows(services, terraform.actionRuns),
     ...terraform.rows,
     ...placementRows(services),

@@ -1,4 +1,4 @@
-/** The bridge: reads its options, builds what it needs, works until it is told to stop. */
+/** Entry point of the bridge. */
 import { hostname } from 'node:os';
 import { errorMessage } from '../api/core/errors.js';
 import { aboutWorkflow } from '../api/plan/naming.js';
@@ -21,7 +21,7 @@ import { notReady, serveProbes } from './probes.js';
 import type { Health } from './probes.js';
 import type { TemporalLink } from './temporal.js';
 
-/** Time between two checks that Temporal answers. */
+/** Interval between Temporal health checks. */
 const TEMPORAL_CHECK_MS = 10_000;
 
 async function run({ config, log, stopped, tracing }: ProgramContext<BridgeConfig>): Promise<void> {
@@ -77,7 +77,7 @@ async function run({ config, log, stopped, tracing }: ProgramContext<BridgeConfi
       { cluster, server: kube.server, namespace, namespaceId, searchAttributes, ports: probes.ports },
       missing.length === 0
         ? 'bridge is ready'
-        : `bridge has read all objects; to come: ${missing.join('; ')}`,
+        : `bridge has synced its caches; waiting for: ${missing.join('; ')}`,
     );
     await Promise.race([told, bridge.done, claim.lost]);
   } finally {
@@ -86,7 +86,7 @@ async function run({ config, log, stopped, tracing }: ProgramContext<BridgeConfi
     await bridge.stop();
     await Promise.all([probes.close(), profiles.close()]);
     codec?.close();
-    // A worker that has not ended still holds the connection.
+    // A worker that has not shut down still holds the connection.
     await temporal.close().catch((error: unknown) => {
       log.warn({ err: error }, 'cannot close the connection to Temporal');
     });

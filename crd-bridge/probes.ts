@@ -4,26 +4,26 @@ import type { ProgramMetrics } from '../runtime/program-metrics.js';
 import type { Bridge } from './bridge.js';
 import type { BridgeConfig } from './config.js';
 
-/** Where probes are answered when no port is given. */
+/** The probe port if none is configured. */
 const DEFAULT_PORT = 8081;
 
-/** What probes are told. */
+/** The state that the probes report. */
 export interface Health {
-  /** Once there is one. */
+  /** Set once the bridge has been created. */
   bridge?: Bridge;
-  /** What the start waits for. */
+  /** What startup is waiting for. */
   problem?: string;
-  /** Why Temporal does not answer. */
+  /** Why Temporal is unreachable. */
   temporalError?: string;
 }
 
-/** What is missing before the bridge is ready; empty when nothing is. */
+/** The reasons why the bridge is not ready. Empty when it is ready. */
 export const notReady = ({ bridge, problem, temporalError }: Health): string[] => [
   ...(bridge?.notReady() ?? [problem ?? 'starting']),
   ...(temporalError === undefined ? [] : [`Temporal: ${temporalError}`]),
 ];
 
-/** Serves probes and metrics. What `health` says may change. */
+/** Serves probes and metrics. `health` is read on every request. */
 export async function serveProbes(
   config: BridgeConfig,
   { health, metrics }: { health: Health; metrics: Pick<ProgramMetrics, 'page'> },

@@ -18,17 +18,17 @@ export interface TemporalLink {
   client: Client;
   dataConverter: DataConverter;
   namespace: string;
-  /** Kept up to date by {@link TemporalLink.look}. */
+  /** Updated by each health check. */
   namespaceId: string;
-  /** Absent where the server does not report it. */
+  /** Absent if the server does not report it. */
   clusterId?: string;
   /** Whether every search attribute is registered. */
   searchAttributes: boolean;
   /**
-   * Checks that the server answers, and takes over its ids when it is another one than before: a new server may have
-   * been set up behind the same address.
+   * Checks that the server responds, and updates the IDs if they have changed: a new server may have been installed
+   * behind the same address.
    *
-   * @throws Error when it does not answer or does not know the namespace
+   * @throws Error if the server is unreachable or the namespace does not exist
    */
   look(timeoutMs: number): Promise<void>;
   close(): Promise<void>;
@@ -37,9 +37,10 @@ export interface TemporalLink {
 const KEYWORD = 2;
 
 /**
- * Connects by the standard `TEMPORAL_*` variables or profile, with one connection for client and worker.
+ * Connects using the standard `TEMPORAL_*` variables or profile. The client and the worker share one connection.
  *
- * @throws Error in one sentence when the configuration is wrong, the server cannot be reached, or does not know the namespace
+ * @throws Error with a one-sentence message if the configuration is invalid, the server is unreachable, or the
+ *   namespace does not exist
  */
 export async function connectTemporal(options: {
   log: Log;
@@ -74,7 +75,7 @@ export async function connectTemporal(options: {
       if (!isElsewhere(link, found)) return;
       log.warn(
         { before: toIds(link), now: found },
-        'another Temporal answers at the same address; runs that were started in the one before are left as they are',
+        'a different Temporal now responds at the same address; runs started in the previous one are left unchanged',
       );
       delete link.clusterId;
       Object.assign(link, found, {
@@ -94,7 +95,7 @@ const toIds = ({
   ...(clusterId !== undefined && { clusterId }),
 });
 
-/** Registers missing search attributes. Where that fails, runs do without them: they are found by id all the same. */
+/** Registers missing search attributes. If that fails, runs start without them and can still be found by ID. */
 async function registerAttributes(
   connection: NativeConnection,
   namespace: string,
@@ -115,8 +116,8 @@ async function registerAttributes(
     log.warn(
       { err: error, attributes: SEARCH_ATTRIBUTES },
       refused
-        ? 'may not register search attributes: runs go without them; an administrator can register them as Keyword'
-        : 'could not register search attributes: runs go without them until the next start',
+        ? 'not permitted to register search attributes, so runs start without them; an administrator can register them as Keyword'
+        : 'could not register search attributes, so runs start without them until the bridge restarts',
     );
     return false;
   }

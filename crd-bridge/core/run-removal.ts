@@ -13,7 +13,7 @@ import {
 import type { RunContext } from './run-context.js';
 import { deliverMessages } from './run-follow.js';
 
-/** Lets an object that is being deleted go, once its run has ended: it is cancelled, waited for, and never forgotten. */
+/** Handles a deleted object: cancels its run, waits for the run to end, and then removes the finalizer. */
 export async function removeRun<T extends Cacheable>(
   context: RunContext<T>,
   object: T,
@@ -27,7 +27,7 @@ export async function removeRun<T extends Cacheable>(
   const letGo = async (cause: ReleaseCause): Promise<undefined> => {
     await kind.beforeRelease(object, cause);
     await kind.release(object);
-    log.info({ ...kind.logFields(object), cause }, 'deletion released');
+    log.info({ ...kind.logFields(object), cause }, 'finalizer removed');
     return undefined;
   };
   if (view.ended) {
@@ -69,7 +69,7 @@ export async function removeRun<T extends Cacheable>(
     return (await mayBeStarting(context, object)) ? POLL_WHILE_STARTING_MS : letGo('neverStarted');
   }
   if (found.state !== 'Running') {
-    // A run that was started but not recorded has no status to project its end onto.
+    // A run that was started but never recorded has no status to write its result to.
     const again = view.run === undefined ? undefined : await kind.closed(object, found);
     return again ?? letGo('ended');
   }

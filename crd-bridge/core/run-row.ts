@@ -10,27 +10,26 @@ import { createRunController } from './run-controller.js';
 import type { Services } from './services.js';
 import { createStartRoom } from './start-room.js';
 
-/** A kind of which each object is one piece of work that ends. */
+/** Options for a kind whose objects each represent one finite piece of work. */
 export interface RunRowOptions<T extends Cacheable> extends Pick<Row, 'activities' | 'review' | 'sweeps'> {
   cache: Informer<T>;
   kind: RunKind<T>;
-  /** How runs get into status. */
   mirror: Omit<MirrorRow, 'heard'>;
-  /** How long a run sends nothing even if it is taken up at once, in milliseconds. */
+  /** How long a run sends no update even if a worker picks it up immediately. */
   quietMs: () => number;
   rank: (object: T) => QueueRank;
-  /** How long a deleted object waits for its cancelled run, in milliseconds; default `--delete-wait`. */
+  /** How long a deleted object waits for its cancelled run. Defaults to `--delete-wait`. */
   deleteWaitMs?: number;
-  /** What brings an object up beside its own changes. */
+  /** Additional watches that enqueue an object. */
   wakes?: readonly Wake[];
-  /** Stands around every reconcile of an object, and may leave it out. */
+  /** Wraps each reconcile, and may skip it. */
   around?: (object: T, reconcile: () => Promise<number | undefined>) => Promise<number | undefined>;
 }
 
-/** A run that no worker takes up keeps others from being started for at most this long. */
+/** A run that no worker picks up holds its start slot for at most this long. */
 const START_HOLD_MS = 60_000;
 
-/** Makes a row of such a kind, with its controller, its start room and the search for orphans. */
+/** Creates the controller of a run kind, with its reconciler, start limiter and orphan sweep. */
 export function runRow<T extends Cacheable>(services: Services, options: RunRowOptions<T>): Row {
   const { config, runs, log, gate, tracing } = services;
   const { cache, kind, rank, review, around = (_, reconcile) => reconcile() } = options;
@@ -65,7 +64,7 @@ export function runRow<T extends Cacheable>(services: Services, options: RunRowO
   });
   const orphans = orphansOf(services, { cache, idPrefix: kind.idPrefix, workflowType: kind.workflowType });
 
-  /** Objects that are over cost nothing here, however many are kept. */
+  /** Finished objects are never enqueued, so retaining many of them costs nothing here. */
   const needsNothing = (object: T): boolean => {
     const { ended, deleting, inherited } = kind.state(object);
     return ended && !deleting && !inherited;

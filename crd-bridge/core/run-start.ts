@@ -1,4 +1,4 @@
-/** The start of a run: its turn, what comes before it, its record. */
+/** Starts a run: waits for a slot, prepares the start, and records the run. */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { readTraceContext } from '../../api/core/trace-context.js';
 import type { Cacheable } from '../../kube/informer.js';
@@ -8,10 +8,14 @@ import { mayBeStarting, POLL_WHILE_STARTING_MS } from './run-context.js';
 import { keyOf } from './object-ref.js';
 import type { RunContext } from './run-context.js';
 
-/** After this long, the status shows what keeps a start waiting (S5.7). */
+/** After this long, the status reports why a start is waiting (S5.7). */
 const TELL_AFTER_MS = 4_000;
 
-/** Starts the run of an object that has none, or waits for its turn. @returns after how many milliseconds to look again */
+/**
+ * Starts the run of an object that has none, or waits for a slot.
+ *
+ * @returns the requeue delay in milliseconds, if any
+ */
 export async function startRun<T extends Cacheable>(
   context: RunContext<T>,
   object: T,
@@ -21,11 +25,11 @@ export async function startRun<T extends Cacheable>(
   const workflowId = kind.workflowId(object);
   let goesOn = view.goesOn;
   if (view.cancel !== undefined && (await kind.isCancelVouched?.(object)) !== false) {
-    // Status may lag behind a start that was interrupted: only Temporal knows that nothing runs.
+    // The status may lag behind an interrupted start. Only Temporal can confirm that no run exists.
     const found = await runs.describe(workflowId);
     if (found === undefined) {
       if (!(await mayBeStarting(context, object))) await kind.cancelBeforeStart(object, view.cancel);
-      // Look again in either case: an object that has ended costs nothing to look at.
+      // Requeue in either case. Reconciling a finished object costs nothing.
       return POLL_WHILE_STARTING_MS;
     }
     goesOn = true;
@@ -34,7 +38,8 @@ export async function startRun<T extends Cacheable>(
   if (context.isFirst?.(uid) === false) {
     const left = waitForOther(context, object, goesOn);
     if (left > 0) return left;
-    // In a burst the other is not gone but busy. Queued here too, the object would be started by both at the same moment.
+    // In a burst, the other replica is busy rather than dead. If the object were queued here too, both replicas would
+    // start it at the same moment.
     if (!goesOn && !room.hasRoomFor(uid)) return OTHERS_TURN_MS;
   }
   if (!goesOn && !room.enter(uid, keyOf(object))) return awaitTurn(context, object);
@@ -44,10 +49,10 @@ export async function startRun<T extends Cacheable>(
   return whileTelling(context, object, () => begin(context, object, workflowId));
 }
 
-/** How long another bridge is left alone with a start that is its turn. */
+/** How long to leave a start to the replica that goes first. */
 const OTHERS_TURN_MS = 2_000;
 
-/** @returns how many milliseconds the other one still has: to begin, and as many again to finish what it has begun */
+/** @returns the other replica's remaining time in milliseconds. It gets one period to begin and another to finish. */
 function waitForOther<T extends Cacheable>(
   { memoryOf, now }: RunContext<T>,
   object: T,
@@ -58,7 +63,7 @@ function waitForOther<T extends Cacheable>(
   return memory.left.since + OTHERS_TURN_MS - now();
 }
 
-/** The room wakes the object when its turn comes; until then its status shows what it waits for. */
+/** The start limiter enqueues the object when a slot is free. Until then, the status reports the wait. */
 async function awaitTurn<T extends Cacheable>(
   { kind, memoryOf, now, room }: RunContext<T>,
   object: T,
@@ -67,18 +72,18 @@ async function awaitTurn<T extends Cacheable>(
   memory.waitingSince ??= now();
   const left = memory.waitingSince + TELL_AFTER_MS - now();
   if (left > 0) return left;
-  // Written only once: each write brings the object up again, and the number that waits has changed by then.
+  // Write only once: each write enqueues the object again, and the number of waiting objects has changed by then.
   if (memory.waitingSaid === true) return undefined;
   await kind.held(
     object,
     'WaitingForTurn',
-    `${room.waiting} ${kind.words.several} wait for their turn: workers have not taken up yet what was started before; it starts by itself, and can be cancelled at once`,
+    `${room.waiting} ${kind.words.several} are queued because workers have not picked up earlier runs yet; this one starts automatically and can be cancelled immediately`,
   );
   memory.waitingSaid = true;
   return undefined;
 }
 
-/** Shows in the status that a step hangs, as a call to an unreachable Temporal does, before the step fails. */
+/** Reports in the status that a step is slow, such as a call to an unreachable Temporal, before the step times out. */
 async function whileTelling<T extends Cacheable, R>(
   { kind }: RunContext<T>,
   object: T,
@@ -87,7 +92,7 @@ async function whileTelling<T extends Cacheable, R>(
   let telling: Promise<void> | undefined;
   const timer = setTimeout(() => {
     telling = kind
-      .held(object, 'Starting', 'its start takes long: Temporal or the API server has not answered yet')
+      .held(object, 'Starting', 'the start is slow: Temporal or the API server has not responded yet')
       .catch(() => undefined);
   }, TELL_AFTER_MS);
   try {
@@ -116,7 +121,7 @@ async function begin<T extends Cacheable>(
       if (decision.kind !== 'start') room.leave(object.metadata.uid ?? '');
       switch (decision.kind) {
         case 'wait':
-          // It is tried again, maybe often: a trace shows the try that began the run.
+          // The start may be retried many times. Trace only the attempt that starts the run.
           span.drop();
           return decision.ms;
         case 'refused':
@@ -138,7 +143,7 @@ async function startPrepared<T extends Cacheable>(
   const started = await prepared.start();
   onStart();
   const found = started.kind === 'started' ? started : await runs.describe(workflowId);
-  if (found === undefined) throw new Error(`run ${workflowId} was there and is gone`);
+  if (found === undefined) throw new Error(`run ${workflowId} already existed but can no longer be found`);
   const { runId } = found;
   if ('workflowId' in found && !(await prepared.adopt(found))) {
     room.leave(object.metadata.uid ?? '');

@@ -23,20 +23,16 @@ import type { Peers } from './peers.js';
 import type { StatusWriter } from './status-writer.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 
-/**
- * What the bridge offers to the rows of its table.
- *
- * Seam: a kind with an account of its own gets `kube.as` that account here, in place of the bridge's own client.
- */
+/** The services that the bridge provides to its controllers. */
 export interface Services {
   kube: KubeClient;
   runs: Runs;
   workflows: Workflows;
-  /** Vouches for what passes through Temporal. */
+  /** Seals and verifies payloads that pass through Temporal. */
   sealer: Sealer;
-  /** First eight characters of the kube-system namespace's uid. */
+  /** First eight characters of the kube-system namespace's UID. */
   cluster: string;
-  /** The connected Temporal; read anew at each use. */
+  /** The connected Temporal. It can change, so read it on every use. */
   temporal: TemporalIdentity & {
     namespace: string;
     namespaceId: string;
@@ -49,39 +45,38 @@ export interface Services {
   tracing: Tracing;
   events: EventRecorder;
   writer: StatusWriter;
-  /** Orders writes by object: keys are `Kind namespace/name`. */
+  /** Serializes writes per object. Keys are `Kind namespace/name`. */
   mutex: KeyedMutex;
-  /** Closed while another controller would begin the same work, and while definitions lack what the bridge writes. */
-  gate: Gate;
-  /** The other bridges of the cluster. */
-  peers: Peers;
-  /** Whether admission looks at what is in a namespace, so that its stamps can be believed there. */
-  isAdmitted: (namespace: string) => boolean;
   /**
-   * What is missing before the webhooks review what is new; undefined where nothing is, or where there are no webhooks.
+   * Closed while another controller would start the same work, or while the CRDs lack fields that the bridge writes.
    */
+  gate: Gate;
+  /** The other bridge replicas. */
+  peers: Peers;
+  /** Whether admission covers a namespace, so that the stamps in it can be trusted. */
+  isAdmitted: (namespace: string) => boolean;
+  /** Why the webhooks are not reviewing requests yet. Undefined if they are ready or disabled. */
   admissionMissing: () => string | undefined;
-  /** A copy of all objects of a kind. Call it while rows are made: caches made later are not run. */
+  /** Creates an informer cache. Call it while the controllers are being created: later caches are not started. */
   cache: CacheMaker;
 }
 
-/** What the services are made from. */
 export interface ServiceParts extends Pick<
   Services,
   'cluster' | 'config' | 'kube' | 'log' | 'metrics' | 'runs' | 'sealer' | 'temporal' | 'tracing' | 'workflows'
 > {
-  /** Tells replicas apart in events. */
+  /** Identifies the replica in Events. */
   instance: string;
 }
 
-/** Makes what the rows share. The caches run once the bridge runs them. */
+/** Creates the services that controllers share. The bridge starts the caches later. */
 export function createServices(
   parts: ServiceParts,
   { admissionMissing, kinds }: Pick<Services, 'admissionMissing'> & { kinds: readonly KindDescriptor[] },
 ): { services: Services; caches: Caches } {
   const { kube, config, log, metrics } = parts;
   const caches = createCaches({ kube, checkMs: config['cache-check'], log, metrics: metrics.caches });
-  // Which namespaces have no admission matters only where admission is served.
+  // Namespaces that opt out of admission matter only if the webhooks are enabled.
   const unadmitted =
     config['webhook-port'] === undefined
       ? undefined

@@ -10,15 +10,12 @@ import { otherInstallationLook } from './other-installation.js';
 import type { Gate } from './gate.js';
 import type { Log } from './log.js';
 
-/** Time between two looks while the gate is closed: somebody waits for it to open. */
+/** Check interval while the gate is closed. It is short because a user is probably waiting. */
 const CLOSED_LOOK_MS = 3000;
 
 /**
- * Closed while the controller that Drover takes over from runs (S5.14), while an earlier installation of Drover is in the
- * cluster, and while the cluster's definitions lack what the bridge writes.
- *
- * Seam: a system that waits while another controller holds its Lease makes a gate of its own from `createGate`, and
- * hands it to its rows in place of this one.
+ * The gate is closed while the controller that Drover replaces is running (S5.14), while an older Drover installation
+ * exists in the cluster, and while the installed CRDs lack fields that the bridge writes.
  */
 export function startGate(parts: {
   config: BridgeConfig;
@@ -52,13 +49,13 @@ function takeoverLook(config: BridgeConfig, kube: KubeClient): () => Promise<str
       const signs = await findPreviousController(kube, options);
       return signs.length === 0
         ? undefined
-        : `the previous controller still runs: ${describeSigns(signs)}; scale it to zero, then executions begin here by themselves`;
+        : `the previous controller is still running: ${describeSigns(signs)}; scale it to zero, and executions start here automatically`;
     } catch (error) {
       const advice =
         error instanceof KubeError && error.code === 403
-          ? '; grant what deploy/rbac/bridge.yaml in the Drover package lists, or, where no other controller of these kinds was ever installed, set --previous-controller= (DROVER_PREVIOUS_CONTROLLER)'
+          ? '; grant the permissions in deploy/rbac/bridge.yaml of the Drover package or, if no other controller for these kinds was ever installed, set --previous-controller= (DROVER_PREVIOUS_CONTROLLER)'
           : '';
-      throw new Error(`cannot tell whether another controller runs: ${errorMessage(error)}${advice}`, {
+      throw new Error(`cannot check whether another controller is running: ${errorMessage(error)}${advice}`, {
         cause: error,
       });
     }

@@ -1,54 +1,51 @@
-/** What a start room is made of. */
 export interface StartRoomOptions {
-  /** Most runs that may be started and not taken up yet. */
+  /** Maximum number of runs that are started but not yet picked up. */
   places: number;
-  /**
-   * A run that nobody takes up loses its place after this long, in milliseconds, so that others need not wait for it.
-   */
+  /** A run that no worker picks up loses its slot after this long, so that it does not block others. */
   holdMs: number;
-  /** How long a run sends nothing even if it is taken up at once, in milliseconds (default 0). */
+  /** How long a run sends no update even if a worker picks it up immediately (default 0). */
   quietMs?: () => number;
-  /** Among how many bridges the places are divided: all of them feed the same workers (default 1). */
+  /** The number of replicas that share the slots, because they all feed the same workers (default 1). */
   bridges?: () => number;
-  /** Brings an object up whose turn has come. */
+  /** Enqueues an object that has been given a slot. */
   wake: (key: string) => void;
   now?: () => number;
 }
 
 /**
- * Number of places at first, and the least when runs are taken up late: as many runs as a worker on two cores begins
- * within about three seconds, which is how long a cancel then waits behind them.
+ * The initial and minimum number of slots. A two-core worker starts this many runs in about three seconds, which is how
+ * long a cancel then waits behind them.
  */
 const MIN_PLACES = 40;
-/** A run that is taken up within this time did not wait for others, in milliseconds. */
+/** A run that is picked up within this time did not queue behind others. */
 const PROMPT_MS = 2000;
 const LATE_MS = 5000;
 
 /**
- * Bounds how many runs are started and not yet taken up by a worker. A run that waits here costs nothing and is
- * cancelled at once. A run that waits in Temporal stands in its task queue, ahead of the tasks of runs already under
- * way, cancels among them, and cannot be taken out of turn. The number of places follows how soon runs are taken up:
- * each prompt one adds a place, each late one takes a twentieth away.
+ * Limits how many runs are started but not yet picked up by a worker. A run that waits here costs nothing and can be
+ * cancelled immediately. A run that waits in Temporal's task queue delays the tasks of running workflows, including
+ * their cancels, and cannot be reordered. The limit adapts to the pickup latency: each prompt pickup adds a slot, and
+ * each late one removes 5% of the slots.
  */
 export interface StartRoom {
   /**
-   * Takes a place for the run of an object, or keeps the one it has. Returns false if none is free: the object then
-   * waits, in the order of asking, and is woken once it has a place.
+   * Acquires a slot for an object's run, or keeps the one it has. Returns false if none is free. The object then waits
+   * in FIFO order and is enqueued once it has a slot.
    */
   enter(uid: string, key: string): boolean;
-  /** A worker has taken the run up: its place goes to the next object that waits. */
+  /** A worker has picked up the run. Its slot goes to the next waiting object. */
   takenUp(uid: string): void;
-  /** The run has ended or was never started: its place is passed on, too. */
+  /** Frees the slot of a run that has ended or was never started. */
   leave(uid: string): void;
-  /** The object no longer waits. It keeps a place that it already has. */
+  /** Removes the object from the waiting list. It keeps any slot that it already has. */
   giveUp(uid: string): void;
-  /** Whether an object has a place, or would get one at once. */
+  /** Whether an object has a slot or would get one immediately. */
   hasRoomFor(uid: string): boolean;
-  /** Objects that wait. */
+  /** Number of waiting objects. */
   readonly waiting: number;
 }
 
-/** A room in memory. Each replica has its own, and a bridge that restarts begins with an empty one. */
+/** The limiter is in memory. Each replica has its own, which is empty after a restart. */
 export function createStartRoom(options: StartRoomOptions): StartRoom {
   const { now = Date.now, quietMs = () => 0, bridges = () => 1 } = options;
   const taken = new Map<string, { timer: NodeJS.Timeout; since: number }>();
@@ -61,7 +58,7 @@ export function createStartRoom(options: StartRoomOptions): StartRoom {
     const timer = setTimeout(() => {
       leave(uid);
     }, options.holdMs);
-    // Must not keep a process alive that wants to end.
+    // The timer must not keep the process alive.
     timer.unref();
     taken.set(uid, { timer, since: now() + quietMs() });
   }

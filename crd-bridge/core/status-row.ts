@@ -4,18 +4,17 @@ import { objectOf, wakeOn } from './row.js';
 import type { Row, Wake } from './row.js';
 import type { Services } from './services.js';
 
-/** A kind whose objects are checked and have a status, and no runs. */
+/** Options for a kind whose objects are validated and have a status, but no runs. */
 export interface StatusRowOptions<T extends Cacheable> extends Pick<Row, 'review'> {
   cache: Informer<T>;
-  /** @returns after how many milliseconds to look again, if at all */
+  /** @returns the requeue delay in milliseconds, if any */
   reconcile: (object: T) => Promise<number | undefined>;
-  /** What brings an object up beside its own changes. */
+  /** Additional watches that enqueue an object. */
   wakes?: readonly Wake[];
-  /** The object is gone for good. */
+  /** Called after the object has been deleted. */
   gone?: (object: T) => void;
 }
 
-/** Makes a row of such a kind. */
 export function statusRow<T extends Cacheable>(
   { gate }: Pick<Services, 'gate'>,
   options: StatusRowOptions<T>,

@@ -5,25 +5,25 @@ import { diffFields } from './json-diff.js';
 import type { PatchOperation } from './json-diff.js';
 import type { ObjectRef } from './object-ref.js';
 
-/** How a projection makes a status out of an object. Pure: it is called again after a conflict. */
+/** Computes an object's status. Must be pure, because it is called again after a conflict. */
 export type Projection<T> = (object: T) => object | undefined;
 
-/** How a write ended. */
 export type WriteResult<T> =
   | { kind: 'written' | 'unchanged'; object: T }
-  /** The object no longer exists, or another one has its name. */
+  /** The object no longer exists, or was replaced by one with the same name. */
   | { kind: 'gone' };
 
-/** Writes of an object, each under its resourceVersion. */
+/** Writes objects with optimistic concurrency on their resourceVersion. */
 export interface StatusWriter {
   /**
-   * Brings the status to what the projection says. Reads from the cache, writes only what differs, and reads again
-   * when the cache was late; a newer status is never overwritten unseen.
+   * Updates the status to the projection's result. Reads from the cache, patches only the differences, and rereads from
+   * the API server if the cache was stale. A newer status is never overwritten unseen.
    *
-   * @param options.smaller makes a status that is sure to be accepted, for when one is refused for its size or content
-   * @param options.live reads from the API server at once
-   * @param options.confirm reads from the API server before it believes the cache that there is nothing to write: for a
-   * write that others build on
+   * @param options.smaller builds a fallback status that is always accepted, for when a write is rejected as too large
+   *   or invalid
+   * @param options.live reads from the API server instead of the cache
+   * @param options.confirm rereads from the API server if the cache suggests that there is nothing to write; use it for
+   *   writes that later steps depend on
    */
   status<T extends Cacheable>(
     informer: Informer<T>,
@@ -37,7 +37,7 @@ export interface StatusWriter {
     ref: ObjectRef,
     project: (object: T) => MetadataFields | undefined,
     options?: {
-      /** The whole object as the caller has just read or written it; used instead of the cache at first. */
+      /** The full object as the caller has just read or written it. The first attempt uses it instead of the cache. */
       known?: T;
     },
   ): Promise<WriteResult<T>>;
@@ -59,7 +59,6 @@ export type OnWrite = (write: {
 
 const ATTEMPTS = 8;
 
-/** A writer over a raw client. */
 export function createStatusWriter(kube: KubeClient, onWrite: OnWrite): StatusWriter {
   return {
     status: (informer, ref, project, options = {}) =>
@@ -85,7 +84,6 @@ export function createStatusWriter(kube: KubeClient, onWrite: OnWrite): StatusWr
   };
 }
 
-/** The object that a write is for, and what it goes through. */
 interface Target<T extends Cacheable> {
   kube: KubeClient;
   onWrite: OnWrite;
@@ -93,7 +91,7 @@ interface Target<T extends Cacheable> {
   ref: ObjectRef;
 }
 
-/** @param build makes the changes to an object; `isReduced` once they were refused for their size or content */
+/** @param build computes the patch; `isReduced` is true after a patch was rejected as too large or invalid */
 async function write<T extends Cacheable>(
   target: Target<T>,
   build: (object: T, isReduced: boolean) => PatchOperation[] | undefined,
@@ -134,13 +132,13 @@ async function write<T extends Cacheable>(
   }
 }
 
-/** The object as it is known, read from the API server where it is not; undefined when it is gone. */
+/** Reads the object from the cache or, failing that, from the API server. Undefined if it no longer exists. */
 async function read<T extends Cacheable>(
   { kube, informer, ref }: Target<T>,
   { isLive, known }: { isLive: boolean; known: T | undefined },
 ): Promise<{ object: T; isCached: boolean } | undefined> {
   const cached = isLive ? undefined : (known ?? informer.get(ref.namespace, ref.name));
-  // A stub lacks parts of what is stored; a write computed from it would remove them.
+  // A stub omits parts of the stored object, so a patch computed from it would remove them.
   if (cached !== undefined && cached.stub === undefined && cached.metadata.uid === ref.uid) {
     return { object: cached, isCached: true };
   }
@@ -150,7 +148,10 @@ async function read<T extends Cacheable>(
   return { object, isCached: false };
 }
 
-/** Setting the version makes the server compare it; it answers a mismatch with Conflict, not with a failed test. */
+/**
+ * Replacing the resourceVersion makes the server compare it and return Conflict on a mismatch, unlike a `test`
+ * operation.
+ */
 function patch<T extends Cacheable>(
   { kube, informer, ref }: Target<T>,
   { metadata: { resourceVersion } }: T,
@@ -197,10 +198,10 @@ function pick({ metadata }: Cacheable, fields: MetadataFields): MetadataFields {
   };
 }
 
-/** Whether a write was refused as too large or as not matching the schema. */
+/** Whether a write was rejected as too large or as violating the schema. */
 const isRefused = (error: unknown): boolean =>
   error instanceof KubeError &&
   (error.code === 413 ||
     error.code === 422 ||
-    // etcd's own limit comes back as an internal error.
+    // Exceeding etcd's size limit is reported as an internal error.
     /request is too large|too large/i.test(error.message));

@@ -3,8 +3,8 @@ import type { TemporalIdentity } from '../../client/runs/temporal-identity.js';
 export type { TemporalIdentity } from '../../client/runs/temporal-identity.js';
 
 /**
- * Whether a run that was recorded with these ids is in another Temporal than the connected one. If so, it means nothing
- * that the connected one does not know the run (S5.15).
+ * Whether a run recorded with these IDs is in a different Temporal from the connected one. If so, its absence from the
+ * connected Temporal proves nothing (S5.15).
  */
 export function isElsewhere(recorded: TemporalIdentity | undefined, connected: TemporalIdentity): boolean {
   return (

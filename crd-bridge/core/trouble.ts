@@ -1,9 +1,9 @@
-/** What keeps the bridge from bringing an object forward, in words for its status. */
+/** Turns a reconcile error into a reason and message for the object's status. */
 import { isGrpcDeadlineError, isGrpcServiceError } from '@temporalio/client';
 import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
 
-/** A stable reason, and a message that contains nothing of an object's content. */
+/** A stable reason, and a message that never includes the object's content. */
 export interface Trouble {
   reason:
     | 'TemporalUnreachable'
@@ -14,7 +14,7 @@ export interface Trouble {
   message: string;
 }
 
-/** Reasons of condition Progressing that end with the next step that succeeds. */
+/** Reasons of the Progressing condition that are cleared by the next successful step. */
 export const TROUBLES: ReadonlySet<string> = new Set<Trouble['reason'] | 'WaitingForTurn' | 'Starting'>([
   'TemporalUnreachable',
   'TemporalRefused',
@@ -26,16 +26,18 @@ export const TROUBLES: ReadonlySet<string> = new Set<Trouble['reason'] | 'Waitin
 ]);
 
 const MAX_MESSAGE = 300;
-/** gRPC status codes that say that nobody answered: DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, ABORTED, INTERNAL, UNAVAILABLE. */
+/**
+ * gRPC codes that mean Temporal is unreachable: DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, ABORTED, INTERNAL, UNAVAILABLE.
+ */
 const UNANSWERED = new Set([4, 8, 10, 13, 14]);
 
-/** Sorts an error by who could mend it. */
+/** Classifies an error by the component that needs attention. */
 export function troubleOf(error: unknown): Trouble {
   if (error instanceof KubeError) {
     const isRefused = error.code >= 400 && error.code < 500 && error.code !== 408 && error.code !== 429;
     return {
       reason: isRefused ? 'ApiServerRefused' : 'ApiServerUnavailable',
-      message: `the API server ${isRefused ? 'refused a write or a read of the bridge' : 'does not answer the bridge'}: ${cut(error.message)}; it is tried again`,
+      message: `the API server ${isRefused ? 'rejected a request from the bridge' : 'is not responding to the bridge'}: ${cut(error.message)}; retrying`,
     };
   }
   const cause = error instanceof Error ? (error.cause ?? error) : error;
@@ -45,13 +47,13 @@ export function troubleOf(error: unknown): Trouble {
     const isAway = code === undefined || UNANSWERED.has(code);
     return {
       reason: isAway ? 'TemporalUnreachable' : 'TemporalRefused',
-      message: `Temporal ${isAway ? 'does not answer' : 'refuses'}: ${cut(details === undefined || details === '' ? message : details)}; it is tried again`,
+      message: `Temporal ${isAway ? 'is not responding' : 'rejected the request'}: ${cut(details === undefined || details === '' ? message : details)}; retrying`,
     };
   }
   const message = errorMessage(error);
   return {
     reason: 'InternalError',
-    message: `the bridge could not go on: ${cut(message)}; it is tried again, and its log has the details`,
+    message: `internal error in the bridge: ${cut(message)}; retrying, see the bridge's log for details`,
   };
 }
 

@@ -6,15 +6,15 @@ import { checkAuthorities, checkPair, readPem } from '../../runtime/pem.js';
 import { renew } from './certificates.js';
 import type { Lifetimes, Material } from './certificates.js';
 
-/** What a server serves with, and which authorities its callers have to trust. */
+/** A serving certificate and key, with the CAs that clients must trust. */
 export interface Serving {
   cert: string;
   key: string;
-  /** Absent when somebody else configures whom the API server trusts. */
+  /** Absent if another tool injects the CA bundle. */
   caBundle?: string;
 }
 
-/** Where certificates come from. Asked again and again; each answer is good at that moment. */
+/** Provides certificates. It is polled, and each result is valid at that moment. */
 export interface CertificateSource {
   read(): Promise<Serving>;
 }
@@ -25,8 +25,8 @@ export const TLS_SECRET = 'drover-webhook-tls';
 const ATTEMPTS = 5;
 
 /**
- * Certificates that the bridge makes itself, kept in a Secret so that all replicas serve the same. A replica that finds
- * a part past two thirds of its life renews it; the Secret's resourceVersion decides between replicas.
+ * Certificates that the bridge generates and stores in a Secret, so that all replicas serve the same one. Any replica
+ * renews a certificate that is past two thirds of its lifetime. The Secret's resourceVersion resolves races.
  */
 export function ownCertificates(options: {
   kube: KubeClient;
@@ -39,7 +39,7 @@ export function ownCertificates(options: {
 }): CertificateSource {
   const { kube, namespace, hosts, lifetimes, now = () => new Date() } = options;
   const key = { apiVersion: 'v1', kind: 'Secret', namespace, name: options.secret ?? TLS_SECRET };
-  /** Outlives the Secret: API servers that trust it must not be cut off when somebody deletes the Secret. */
+  /** Used to restore a deleted Secret, so that API servers that trust the current CA keep working. */
   let last: Material | undefined;
 
   async function attempt(): Promise<Material | undefined> {
@@ -64,7 +64,7 @@ export function ownCertificates(options: {
       await (secret === undefined ? kube.create(wanted) : kube.replace(wanted));
       return material;
     } catch (error) {
-      // Another replica was faster: what it made is as good.
+      // Another replica won the race. Use its certificates.
       if (isAlreadyExists(error) || isConflict(error)) return undefined;
       throw error;
     }
@@ -78,32 +78,32 @@ export function ownCertificates(options: {
         last = material;
         return material;
       }
-      throw new Error(`Secret ${namespace}/${TLS_SECRET} was changed by others ${ATTEMPTS} times in a row`);
+      throw new Error(`cannot write Secret ${namespace}/${TLS_SECRET}: update conflict after ${ATTEMPTS} attempts`);
     },
   };
 }
 
 /**
- * Certificates that somebody else keeps in files, such as a mounted Secret of cert-manager.
+ * Externally managed certificate files, such as a mounted cert-manager Secret.
  *
- * @param options.host under which the API server calls the webhooks
+ * @param options.host the host name that the API server uses to call the webhooks
  */
 export function certificateFiles(
   files: { cert: string; key: string; ca?: string },
   { host, now = () => new Date() }: { host: string; now?: () => Date },
 ): CertificateSource {
-  // eslint-disable-next-line @typescript-eslint/require-await -- a look that fails is a rejection
+  // eslint-disable-next-line @typescript-eslint/require-await -- a failed read must reject, not throw
   const read = async (): Promise<Serving> => {
-    const cert = readPem(files.cert, `the certificate of the webhooks (--webhook-cert=${files.cert})`);
-    const key = readPem(files.key, `the key of the webhooks (--webhook-key=${files.key})`);
+    const cert = readPem(files.cert, `the webhook certificate (--webhook-cert=${files.cert})`);
+    const key = readPem(files.key, `the webhook key (--webhook-key=${files.key})`);
     const certificate = checkPair(cert, key, now());
     if ((isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) === undefined)
       throw new Error(
-        `${cert.called} is not for "${host}", under which the API server calls them: have one made that names it`,
+        `${cert.called} is not valid for "${host}", which the API server uses to call the webhooks; issue a certificate that includes this name`,
       );
     const serving = { cert: cert.text, key: key.text };
     if (files.ca === undefined) return serving;
-    const ca = readPem(files.ca, `the authority of the webhooks (--webhook-ca=${files.ca})`);
+    const ca = readPem(files.ca, `the webhook CA (--webhook-ca=${files.ca})`);
     checkAuthorities(ca, now());
     return { ...serving, caBundle: ca.text };
   };

@@ -1,29 +1,27 @@
 /**
- * Certificates of the webhook server: an authority of its own and a serving certificate signed by it. Pure but for the
- * keys it makes: time is passed in, and where the certificates are kept is the caller's business.
+ * Generates the webhook server's self-signed CA and serving certificate. Pure except for key generation: the caller
+ * provides the time and stores the result.
  */
 import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { issueCertificate, makeAuthority, validFor } from '../../runtime/x509.js';
 
-/** Everything that a webhook server needs, PEM. */
+/** The certificates and keys of a webhook server, in PEM. */
 export interface Material {
-  /** Authorities to trust: the current one first, then earlier ones that have not expired. */
+  /** The CAs to trust: the current one first, then earlier ones that have not expired. */
   caBundle: string;
-  /** Key of the current authority. */
+  /** The key of the current CA. */
   caKey: string;
   /** Serving certificate. */
   cert: string;
   key: string;
 }
 
-/** How long certificates live, in milliseconds. */
 export interface Lifetimes {
   authorityMs: number;
   servingMs: number;
 }
 
-/** Renewed material. */
 export interface Renewal {
   material: Material;
   /** Whether any part was renewed. */
@@ -33,9 +31,9 @@ export interface Renewal {
 const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /**
- * Material that is good at `now`: the present parts, or new ones for those past two thirds of their life, unreadable or
- * for other hosts. A new authority is only added: the serving certificate stays with the earlier one until its own time
- * has come, so that everybody knows the new authority before anything is signed by it.
+ * Returns certificates that are valid at `now`. Replaces any that are past two thirds of their lifetime, unreadable, or
+ * issued for other hosts. A new CA is only added to the bundle. The serving certificate is kept until its own renewal,
+ * so that clients trust the new CA before it signs anything.
  */
 export async function renew(
   present: Partial<Material> | undefined,
@@ -47,14 +45,14 @@ export async function renew(
   let caKey = present?.caKey ?? '';
   let bundle = trusted;
   if (newest === undefined || isDue(newest, now) || !fits(newest, caKey)) {
-    // A name of its own tells successive authorities apart where a bundle holds several.
+    // A unique name distinguishes successive CAs in a bundle.
     const name = `drover webhook authority ${randomBytes(4).toString('hex')}`;
     const made = await makeAuthority(name, validFor(now, lifetimes.authorityMs));
     caKey = made.key;
     bundle = [new X509Certificate(made.cert), ...trusted];
   }
   const [authority] = bundle;
-  if (authority === undefined) throw new Error('unreachable: an authority was made');
+  if (authority === undefined) throw new Error('unreachable: a CA was just created');
   const caBundle = bundle.map((ca) => ca.toString()).join('');
   if (isGood(present, bundle, hosts, now)) {
     const { cert = '', key = '' } = present ?? {};
@@ -72,19 +70,18 @@ export async function renew(
   return { material: { caBundle, caKey, ...serving }, changed: true };
 }
 
-/** From when until when a certificate is valid. */
 export interface Validity {
   from: Date;
   until: Date;
 }
 
-/** When a certificate is valid; undefined when it cannot be read. */
+/** Undefined if the certificate cannot be parsed. */
 export function validityOf(cert: string): Validity | undefined {
   const found = read(cert);
   return found === undefined ? undefined : { from: new Date(found.validFrom), until: endOf(found) };
 }
 
-/** When a certificate has lived two thirds of its life. */
+/** Whether a certificate is past two thirds of its lifetime. */
 const isDue = (cert: X509Certificate, now: Date): boolean => {
   const from = Date.parse(cert.validFrom);
   return now.getTime() >= from + ((endOf(cert).getTime() - from) * 2) / 3;

@@ -1,4 +1,4 @@
-/** The configuration of the webhooks in the API server (docs/plans/admission.md#what-is-asked). */
+/** The webhook configurations (docs/plans/admission.md#what-is-asked). */
 import { LABELS } from '../../api/core/group.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -8,12 +8,11 @@ export type Reach =
   | { kind: 'url'; url: string }
   | { kind: 'service'; namespace: string; name: string; port: number };
 
-/** What the configurations depend on. */
 export interface ConfigurationOptions {
   reach: Reach;
   /** User name of the bridge, whose own writes are not reviewed. */
   account: string;
-  /** Authorities, PEM. Absent: whoever keeps the configurations fills them in. */
+  /** The CA bundle in PEM. Absent if another tool injects it. */
   caBundle?: string;
 }
 
@@ -22,7 +21,7 @@ interface MatchCondition {
   expression: string;
 }
 
-/** A webhook, as far as others need to know it. */
+/** The fields of a webhook that other modules use. */
 export interface Webhook {
   name: string;
   clientConfig: { caBundle?: string };
@@ -33,7 +32,6 @@ export interface Webhook {
   admissionReviewVersions?: string[];
 }
 
-/** What a webhook needs to know of a kind. */
 type Reviewed = Pick<KindDescriptor, 'group' | 'version' | 'plural' | 'scope' | 'foreign'>;
 
 /** A ValidatingWebhookConfiguration or MutatingWebhookConfiguration. */
@@ -44,15 +42,16 @@ export interface WebhookConfiguration extends KubeObject {
 /** Name of both configurations. */
 export const CONFIGURATION = 'drover';
 
-/** Paths of the server. */
+/** The paths of the webhook server. */
 export const PATHS = { validate: '/validate', stamp: '/stamp' } as const;
 
 const TYPE = 'admissionregistration.k8s.io/v1';
 
 /**
- * Both configurations, for the kinds that are reviewed. Creates and changes fail closed, so that nothing runs unchecked
- * while no bridge answers; deletions and cancels fail open, so that a dead bridge blocks nobody. Status, metadata, the
- * bridge's own writes and what is being deleted are not reviewed; of kinds that act to their end, a new spec is even then.
+ * Builds both configurations for the reviewed kinds. Creates and updates fail closed, so that nothing runs unchecked
+ * while no bridge is available. Deletions and cancels fail open, so that an unavailable bridge does not block users.
+ * Status and metadata changes, the bridge's own writes and terminating objects are not reviewed. The exception is a
+ * spec change to a kind that stays active while terminating.
  */
 export function webhookConfigurations(
   options: ConfigurationOptions,
@@ -72,8 +71,8 @@ export function webhookConfigurations(
       apiVersion: TYPE,
       kind: 'MutatingWebhookConfiguration',
       metadata,
-      // Called again, it would take its own stamps for those of an earlier object. What another webhook changes after it
-      // is refused by the review.
+      // If reinvoked, the webhook would mistake its own stamps for those of an earlier object. Validation rejects
+      // changes that another webhook makes afterward.
       webhooks: groups
         .flatMap(([group, own]) => mutating(options, group, own))
         .map((entry) => ({ ...entry, reinvocationPolicy: 'Never' })),
@@ -81,7 +80,7 @@ export function webhookConfigurations(
   ];
 }
 
-/** Leaves out the writes of the bridge. */
+/** Excludes the bridge's own writes. */
 export const notTheBridge = ({ account }: ConfigurationOptions): MatchCondition => ({
   name: 'not-the-bridge',
   expression: `request.userInfo.username != ${JSON.stringify(account)}`,
@@ -96,7 +95,7 @@ function validating(
   group: string,
   kinds: readonly KindDescriptor[],
 ): Webhook[] {
-  // What may still be asked for something acts until it is gone, by whatever its spec says then.
+  // A kind that accepts manual requests stays active while terminating, and acts on its current spec.
   const actsToTheEnd = kinds.some(({ stamps }) => (stamps?.requests ?? []).length > 0);
   return [
     webhook(options, {
@@ -128,14 +127,17 @@ function validating(
   ];
 }
 
-/** A kind with stamps has two webhooks: what somebody could forge fails closed, a cancel fails open. */
+/**
+ * A stamped kind has two webhooks: one fails closed for annotations that could be forged, and one fails open for
+ * cancels.
+ */
 function mutating(options: ConfigurationOptions, group: string, kinds: readonly KindDescriptor[]): Webhook[] {
   return kinds.flatMap((kind) => {
     if (kind.stamps === undefined) return [];
     const { guarded, cancel, requests = [] } = kind.stamps;
     const forged = [...guarded, ...requests].map(differs).join(' || ');
     const common = { path: PATHS.stamp, kinds: [kind], timeoutSeconds: 3 };
-    // The first kind with stamps has the plain name.
+    // The first stamped kind gets the unqualified name.
     const suffix =
       kind === kinds.find(({ stamps }) => stamps !== undefined) ? group : `${kind.plural}.${group}`;
     const stamp = webhook(options, {
@@ -145,9 +147,9 @@ function mutating(options: ConfigurationOptions, group: string, kinds: readonly 
       failurePolicy: 'Fail',
       matchConditions: [
         notTheBridge(options),
-        // What is being deleted may still be asked for something.
+        // A terminating object can still receive manual requests.
         ...(requests.length > 0 ? [] : [NOT_BEING_DELETED]),
-        // On an update only answers to approvals, and forgers, touch these.
+        // On an update, only approval answers and forgery attempts change these annotations.
         { name: 'new-answered-or-forged', expression: `request.operation != "UPDATE" || ${forged}` },
       ],
     });
@@ -169,14 +171,15 @@ function mutating(options: ConfigurationOptions, group: string, kinds: readonly 
   });
 }
 
-/** CEL: whether an annotation has changed; an empty one differs from none. */
+/**
+ * Builds a CEL expression that is true if an annotation has changed. An empty annotation differs from a missing one.
+ */
 export function differs(annotation: string): string {
   const value = (object: string): string =>
     `(has(${object}.metadata.annotations) && "${annotation}" in ${object}.metadata.annotations ? "=" + ${object}.metadata.annotations["${annotation}"] : "")`;
   return `${value('object')} != ${value('oldObject')}`;
 }
 
-/** One entry of a configuration. */
 export function webhook(
   options: ConfigurationOptions,
   row: {
@@ -193,7 +196,7 @@ export function webhook(
   const { path, operations, kinds, matchConditions, ...rest } = row;
   return {
     ...rest,
-    // Another project's kinds were usable without Drover, and stay so while no bridge answers.
+    // Another project's kinds worked without Drover, and must keep working while no bridge is available.
     ...(kinds.some(({ foreign }) => foreign !== undefined) && { failurePolicy: 'Ignore' }),
     clientConfig: {
       ...(reach.kind === 'url'
@@ -212,7 +215,7 @@ export function webhook(
   };
 }
 
-/** Kinds with and without a namespace stand in rules of their own, as the scope of a rule covers all its resources. */
+/** Namespaced and cluster-scoped kinds get separate rules, because a rule's scope applies to all its resources. */
 function rulesFor(kinds: readonly Reviewed[], operations: string[]): object[] {
   return groupBy(kinds, ({ scope, version }) => `${scope} ${version}`).flatMap(([, own]) =>
     own.slice(0, 1).map(({ group, version, scope }) => ({
@@ -225,7 +228,7 @@ function rulesFor(kinds: readonly Reviewed[], operations: string[]): object[] {
   );
 }
 
-/** In the order in which each key comes first. */
+/** Groups are ordered by the first occurrence of their key. */
 function groupBy<K>(kinds: readonly K[], keyOf: (kind: K) => string): [string, K[]][] {
   const keys = [...new Set(kinds.map(keyOf))];
   return keys.map((key) => [key, kinds.filter((kind) => keyOf(kind) === key)]);

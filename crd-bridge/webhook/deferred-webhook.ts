@@ -2,16 +2,15 @@ import type { BridgeConfig } from '../config.js';
 import { setUpWebhook } from './setup.js';
 import type { AdmissionWebhook } from './webhook.js';
 
-/** The webhook of a bridge, which cannot be served before the caches are complete. */
+/** The bridge's webhook server, which cannot start until the caches are synced. */
 export interface DeferredWebhook {
-  /** What is missing before reviews are answered; undefined when nothing is, or when no webhook is configured. */
+  /** Why the webhook is not ready. Undefined if it is ready or disabled. */
   missing: () => string | undefined;
   /** Starts the webhook if one is configured. */
   start(parts: Parameters<typeof setUpWebhook>[1]): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** The webhook that the configuration asks for, not started yet. */
 export function deferWebhook(config: BridgeConfig): DeferredWebhook {
   const isConfigured = config['webhook-port'] !== undefined;
   let webhook: AdmissionWebhook | undefined;

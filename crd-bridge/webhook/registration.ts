@@ -6,27 +6,25 @@ import type { ConfigurationOptions, WebhookConfiguration } from './configuration
 /** Registers the webhooks with the API server. */
 export interface Registration {
   /**
-   * Brings the configurations up to date.
+   * Updates the webhook configurations.
    *
-   * @throws Error when it cannot be done
+   * @throws Error if the update fails
    */
   publish(caBundle: string | undefined): Promise<void>;
 }
 
-/** What a registration depends on. */
 export interface RegistrationOptions {
   reach: ConfigurationOptions['reach'];
-  /** The kinds that there are. */
   kinds: readonly KindDescriptor[];
-  /** Finds out the bridge's own user name. */
+  /** Resolves the bridge's own user name. */
   account: () => Promise<string>;
-  /** Default: those of Drover's own bridge. */
+  /** Defaults to the configurations of Drover's bridge. */
   configurations?: typeof webhookConfigurations;
 }
 
 const FIELD_MANAGER = 'drover-webhook';
 
-/** Keeps whole configurations, so that whatever is changed or removed in them comes back. */
+/** Manages the whole configurations with server-side apply, which reverts any external change or deletion. */
 export function ownRegistration(kube: KubeClient, options: RegistrationOptions): Registration {
   return {
     async publish(caBundle) {
@@ -48,7 +46,7 @@ export function ownRegistration(kube: KubeClient, options: RegistrationOptions):
   };
 }
 
-/** Fills authorities into configurations that somebody else keeps, and changes nothing else in them. */
+/** Injects the CA bundle into externally managed configurations, and changes nothing else. */
 export function foreignRegistration(kube: KubeClient, options: RegistrationOptions): Registration {
   return {
     async publish(caBundle) {
@@ -60,7 +58,7 @@ export function foreignRegistration(kube: KubeClient, options: RegistrationOptio
         const present = await kube.get<WebhookConfiguration>(key);
         if (present === undefined) {
           throw new Error(
-            `${key.kind} "${key.name}" does not exist; apply deploy/webhook from the Drover package, or let the bridge keep it (webhook-register: true)`,
+            `${key.kind} "${key.name}" does not exist; apply deploy/webhook from the Drover package, or let the bridge manage it (webhook-register: true)`,
           );
         }
         if (caBundle === undefined) continue;
@@ -69,7 +67,7 @@ export function foreignRegistration(kube: KubeClient, options: RegistrationOptio
           clientConfig.caBundle === encoded
             ? []
             : [
-                // The list of webhooks may have changed by now.
+                // The list of webhooks may have changed since it was read.
                 { op: 'test', path: `/webhooks/${index}/name`, value: name },
                 { op: 'add', path: `/webhooks/${index}/clientConfig/caBundle`, value: encoded },
               ],

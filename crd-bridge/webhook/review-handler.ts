@@ -1,4 +1,4 @@
-/** What happens to one request: it is read, decided by the rules, counted and logged. */
+/** Handles one admission request: parses it, applies the rules, records metrics and logs rejections. */
 import type { IncomingMessage } from 'node:http';
 import type { Histogram } from 'prom-client';
 import { errorMessage } from '../../api/core/errors.js';
@@ -12,23 +12,22 @@ import type { ReviewRequest, Rules, ReviewResponse } from '../core/review.js';
 import { createSlots } from './slots.js';
 import { requestUrl } from '../../runtime/request-url.js';
 
-/** What a handler is made of. */
 export interface ReviewHandlerOptions {
   rules: Rules;
-  /** Kinds that metrics name. */
+  /** The kinds that may appear as metric labels. */
   kinds: ReadonlySet<string>;
   log: Log;
   reviews: Histogram<'kind' | 'operation' | 'result'>;
   /** Default: none. */
   tracing?: Tracing;
-  /** Reviews that are read and answered at once (default 32): what bounds the memory they may take. */
+  /** Maximum number of concurrent reviews (default 32). This bounds their memory use. */
   concurrency?: number;
 }
 
 /** Why a request got no response. */
 export type ReviewFailure = 'busy' | 'late' | 'error' | 'invalid';
 
-/** An answer with another status than 200 makes the failure policy of the webhook apply. */
+/** Any status other than 200 makes the API server apply the webhook's failure policy. */
 export class HttpError extends Error {
   readonly status: number;
   readonly failure: ReviewFailure;
@@ -39,18 +38,19 @@ export class HttpError extends Error {
   }
 }
 
-/** An update carries the old object too, and the API server admits requests of 3 MiB. */
+/** An update also carries the old object, and the API server accepts requests of up to 3 MiB. */
 export const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const CONCURRENCY = 32;
-/** More than that wait in the API servers' clients already. */
+/** Any further requests are already queued in the API servers' clients. */
 const MAX_WAITING = 512;
-/** Longest wait for a turn, and longest time for a review from then on: below the 5 s that the API server waits. */
+/** Timeout for getting a slot, and separately for the review. It is below the API server's 5 s webhook timeout. */
 export const ANSWER_MS = 4500;
 
 /**
- * Makes a function that answers requests.
+ * Creates the request handler.
  *
- * @returns a function from a request to the AdmissionReview to send; rejects with {@link HttpError} for any other answer
+ * @returns a function that resolves to the AdmissionReview to send, or rejects with {@link HttpError} for any other
+ *   response
  */
 export function createReviewHandler(
   options: ReviewHandlerOptions,
@@ -63,7 +63,7 @@ export function createReviewHandler(
   return async (request) => {
     if (request.method !== 'POST') throw new HttpError(405, 'expects POST');
     const end = await slots.take();
-    if (end === undefined) throw new HttpError(503, 'too many reviews at once; try again', 'busy');
+    if (end === undefined) throw new HttpError(503, 'too many concurrent reviews; try again', 'busy');
     try {
       return await withDeadline(review(options, request));
     } finally {
@@ -83,7 +83,7 @@ async function review(options: ReviewHandlerOptions, request: IncomingMessage): 
   const about = object ?? oldObject;
   return tracing.inSpan(
     {
-      // Anybody who reaches the port may send anything: names must be few.
+      // Any client that reaches the port can send any path, so the set of span names must be bounded.
       name: `admission ${/^\/[a-z]{1,20}$/.test(path) ? path.slice(1) : 'other'}`,
       kind: 'server',
       startedAt,
@@ -129,7 +129,7 @@ async function decide(
   }
 }
 
-/** Anybody who reaches the port may send anything: labels must not grow without end. */
+/** Any client that reaches the port can send any value, so label cardinality must be bounded. */
 const operationOf = (operation: string): string =>
   ['CREATE', 'UPDATE', 'DELETE'].includes(operation) ? operation : 'other';
 
@@ -151,7 +151,7 @@ async function readBody(request: IncomingMessage): Promise<string> {
   let size = 0;
   for await (const chunk of request) {
     size += (chunk as Buffer).length;
-    if (size > MAX_BODY_BYTES) throw new HttpError(413, `a review has at most ${MAX_BODY_BYTES} bytes`);
+    if (size > MAX_BODY_BYTES) throw new HttpError(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`);
     chunks.push(chunk as Buffer);
   }
   return Buffer.concat(chunks).toString('utf8');

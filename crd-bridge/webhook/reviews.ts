@@ -6,7 +6,7 @@ import type { JsonPatch, ReviewRequest, ReviewResponse, Rules } from '../core/re
 import type { Row } from '../core/row.js';
 import { PATHS } from './configuration.js';
 
-/** Hands each request to the row of its kind; what no row reviews is let in. */
+/** Routes each request to the controller of its kind. Kinds that no controller reviews are allowed. */
 export function reviewsOf(
   rows: readonly Pick<Row, 'cache' | 'review'>[],
   tracing: Pick<Tracing, 'current'> = NO_TRACING,
@@ -32,7 +32,7 @@ export function reviewsOf(
   };
 }
 
-/** What is created takes its place in the trace along, so that what becomes of it goes on from there. */
+/** Stores the trace context on a new object, so that its later processing continues the same trace. */
 function withTrace(
   response: ReviewResponse,
   { operation, object }: ReviewRequest,

@@ -6,7 +6,6 @@ import { listen } from '../../runtime/listen.js';
 import { ANSWER_MS, createReviewHandler, HttpError } from './review-handler.js';
 import type { ReviewFailure, ReviewHandlerOptions } from './review-handler.js';
 
-/** What a server is made of. */
 export interface ServerOptions extends ReviewHandlerOptions {
   host: string;
   port: number;
@@ -15,7 +14,6 @@ export interface ServerOptions extends ReviewHandlerOptions {
   onFailure?: (reason: ReviewFailure) => void;
 }
 
-/** A server for reviews. */
 export interface WebhookServer {
   port: number;
   /** Serves new connections with another certificate. */
@@ -23,7 +21,7 @@ export interface WebhookServer {
   close(): Promise<void>;
 }
 
-/** The API server keeps idle connections for 90 s; if this side closed first, that server would meet a dead one. */
+/** The API server keeps idle connections for 90 s. If this side closed them first, it could reuse a dead connection. */
 const KEEP_ALIVE_MS = 300_000;
 
 /** Serves reviews over TLS. */
@@ -42,8 +40,8 @@ export async function serveReviews(options: ServerOptions): Promise<WebhookServe
       (error: unknown) => {
         const status = error instanceof HttpError ? error.status : 500;
         options.onFailure?.(error instanceof HttpError ? error.failure : 'error');
-        if (status >= 500) log.error({ err: error }, 'could not answer an admission review');
-        // The rest of a request that is too large or too slow is not read, so nothing can follow it.
+        if (status >= 500) log.error({ err: error }, 'could not respond to an admission review');
+        // The rest of an oversized or slow request is not read, so the connection cannot be reused.
         if (status === 413 || status === 503) response.setHeader('connection', 'close');
         send(status, 'text/plain', `${errorMessage(error)}\n`);
       },
