@@ -1,4 +1,4 @@
-/** An agent: a worker of a pool, which runs engines on its host and does nothing else. It needs no Kubernetes (T2.5). */
+/** An agent is a worker in a pool that only runs engines on its host. It needs no Kubernetes access (T2.5). */
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import type { ProgramContext } from '../runtime/run-program.js';
 import { runWorkers } from '../runtime/run-worker.js';
@@ -8,7 +8,7 @@ import type { WorkerConfig } from './config.js';
 import { createHostWorkers, keepSweeping, openIac } from './iac.js';
 import { serveProbes } from './probes.js';
 
-/** Serves a pool until it is told to stop. */
+/** Serves a pool until shutdown. */
 export async function runAgent(
   { config, log, stopped, tracing }: ProgramContext<WorkerConfig>,
   pool: string,
@@ -22,7 +22,7 @@ export async function runAgent(
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (error) => {
-      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use');
+      log.error({ err: error }, 'cannot reload the encryption keys; continuing with the previous keys');
     },
   });
   const { connection, namespace } = await connectToTemporal();

@@ -25,10 +25,10 @@ import { createHostWorkers, keepSweeping, openIac } from './iac.js';
 import { createWorkers } from './workers.js';
 
 /**
- * Puts the workers of this process together; they do nothing yet.
+ * Creates the Temporal workers of this process without starting them.
  *
  * @param parts.ports all ports that this process listens on
- * @returns them, and what ends what they have begun besides
+ * @returns the workers, and `end`, which stops their background tasks
  */
 export async function assemble(
   config: WorkerConfig,
@@ -46,7 +46,7 @@ export async function assemble(
     bundle: built,
     buildId: config['build-id'],
     deploymentName,
-    // Temporal's worker controller names a deployment, and means its workers to be pinned.
+    // Temporal's worker controller sets a deployment name and expects its workers to pin runs.
     pinsRuns: config['pin-runs'] || deploymentName !== undefined,
   });
   const iac = await openIac(config, { log, env: process.env });
@@ -93,15 +93,15 @@ export async function assemble(
       sinks: workflowSinks(tracing),
       maxCachedWorkflows: config['max-cached-workflows'],
       maxConcurrentWorkflowTaskExecutions: config['max-workflow-tasks'],
-      // The price of a worker that dies: its cached runs wait this long before another worker may take them. A stage
-      // and its run wait one after the other, and after an attempt that was lost: 10 s are promised for all of it.
+      // If a worker dies, its cached runs wait this long before another worker can take them. The waits of a stage, its
+      // run and a lost attempt add up, and the total must stay within the promised 10 s.
       stickyQueueScheduleToStartTimeout: '1500ms',
     },
     slots: { actions: config['max-activities'], waits: config['max-waits'] },
   });
   if (iac?.host === undefined) return { build, workers, end: () => undefined };
   const here = { deps: iac.deps, host: iac.host };
-  // Of no build: what a host does is the same for every run.
+  // Host workers are unversioned, because a host does the same for every run.
   const ofHost = await createHostWorkers({ cluster, pool: undefined, iac: here, common });
   return { build, workers: [...workers, ...ofHost], end: keepSweeping(here) };
 }

@@ -1,22 +1,21 @@
-/** How the workers of a process are called among the builds that poll the same task queues. */
+/** Identifies the workers of this process among the builds that poll the same task queues. */
 import type { WorkerOptions } from '@temporalio/worker';
 import { buildName } from '../runtime/build-name.js';
 import { packageVersion } from '../runtime/package-version.js';
 
-/** The build of a worker. */
 export interface Build {
-  /** Temporal's Worker Deployment that it belongs to: all builds of the workers of one cluster. */
+  /** The Temporal Worker Deployment, which contains all worker builds of one cluster. */
   deploymentName: string;
   buildId: string;
-  /** Whether a run that it begins is carried on by this build alone. */
+  /** Whether runs started on this build stay on it. */
   pinsRuns: boolean;
 }
 
 /**
- * Names a build.
+ * Derives the deployment name and build ID.
  *
- * @param options.cluster first eight characters of the kube-system namespace's uid
- * @param options.bundle the workflow code: whether a run can be carried on depends on it alone
+ * @param options.cluster first eight characters of the kube-system namespace's UID
+ * @param options.bundle the workflow code, which alone determines whether a run can be replayed
  */
 export function buildOf(options: {
   cluster: string;
@@ -33,7 +32,7 @@ export function buildOf(options: {
   };
 }
 
-/** What workers tell Temporal of their build. Without pinning it is shown, and decides nothing. */
+/** The build information that workers report to Temporal. Without pinning, it is informational only. */
 export function deploymentOptions({
   deploymentName,
   buildId,

@@ -7,16 +7,15 @@ import { aboutActivity, failureOf } from '../workflows/plan/contract-about.js';
 import type { WorkerConfig } from './config.js';
 import type { Connected } from './connect.js';
 
-/** What a worker that has been told to stop may still take beyond the grace of running actions, in milliseconds. */
+/** Extra time that a stopping worker gets after the grace period for running actions. */
 const FORCE_AFTER_MS = 10_000;
 
-/** What the workers of a process share, whatever they do. */
+/** Options shared by all workers of a process. */
 export type CommonOptions = Omit<
   WorkerOptions,
   'taskQueue' | 'activities' | 'workflowBundle' | 'workflowsPath'
 >;
 
-/** Options of every worker. */
 export function commonOptions(
   config: WorkerConfig,
   {
@@ -32,7 +31,7 @@ export function commonOptions(
     connection,
     namespace,
     dataConverter,
-    // A cancel reaches an activity only with the answer to a heartbeat; how often to send them is up to the activity.
+    // An activity learns of a cancel only from a heartbeat response. Each activity chooses its own heartbeat interval.
     maxHeartbeatThrottleInterval: '300ms',
     defaultHeartbeatThrottleInterval: '300ms',
     shutdownGraceTime: graceMs,

@@ -1,4 +1,4 @@
-/** What can be set on the worker. */
+/** The worker's settings. */
 import { readPlace } from '../activities/core/places.js';
 import { editDistance } from '../api/core/near.js';
 import { SITE_NAME } from '../api/plan/schema/actions/site.js';
@@ -26,110 +26,110 @@ const place = valueType(
   (value) => readPlace(value.trim()),
 );
 const hosts = listOf({ ...text, placeholder: 'host' });
-/** What Temporal accepts in the names of deployments and builds, and Kubernetes in a label. */
+/** Valid as a Temporal deployment name or build ID, and as a Kubernetes label value. */
 const label = matching(
   'name',
   'at most 63 letters, digits, ".", "-" and "_"',
   /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/,
 );
 
-const EGRESS = group('What actions may reach', {
-  site: optional(matching('name', 'at most 63 small letters, digits and "-"', SITE_NAME), {
-    means: 'be a worker of this site: carry out the actions that name it, and nothing else',
+const EGRESS = group('Network access of actions', {
+  site: optional(matching('name', 'at most 63 lowercase letters, digits and "-"', SITE_NAME), {
+    means: 'run as a site worker, which executes only the actions that name this site',
     see: 'actions.md#workers-near-a-site-site',
   }),
   'egress-allow': setting(hosts, '', {
-    means: 'host names, *.domain, addresses or CIDRs; when set, HTTP actions reach nothing else',
+    means: 'host names, *.domain, addresses or CIDRs; if set, HTTP actions can reach only these',
     see: 'operating.md#what-actions-reach',
   }),
-  'egress-deny': setting(hosts, '', { means: 'the same; never reached, whatever else says' }),
+  'egress-deny': setting(hosts, '', { means: 'hosts that HTTP actions can never reach, in the same format; overrides --egress-allow' }),
   'egress-never': setting(listOf(place), '', {
     means:
-      'endpoints of Drover as HOST:PORT or URL that no action reaches, whatever is allowed; HOST may be a name, *.domain, an address or a CIDR',
+      'Drover endpoints, as HOST:PORT or URL, that no action can reach even if allowed; HOST may be a name, *.domain, an address or a CIDR',
     see: 'operating.md#what-actions-reach',
   }),
   'temporal-ui': optional(place, {
-    means: "where Temporal's Web UI is, which no action reaches",
+    means: 'address of the Temporal Web UI, which no action can reach',
     otherwise: "ports 8233 and 8080 of Temporal's host",
   }),
-  'egress-allow-loopback': setting(onOff, 'false', { means: 'HTTP actions may reach loopback' }),
+  'egress-allow-loopback': setting(onOff, 'false', { means: 'allow HTTP actions to reach loopback addresses' }),
 });
 
 const CAPACITY = group('Capacity', {
   'max-activities': setting(slots, '200', {
-    means: 'actions that are carried out at once',
+    means: 'maximum number of concurrent actions',
     see: 'sizing.md',
   }),
-  'max-waits': setting(slots, '1000', { means: 'waits for objects at once; they have slots of their own' }),
+  'max-waits': setting(slots, '1000', { means: 'maximum number of concurrent waits for objects; they do not count toward --max-activities' }),
   'max-cached-workflows': setting(slots, '500', {
-    means: 'runs that are kept in memory between their tasks',
+    means: 'maximum number of workflows cached in memory between tasks',
     see: 'performance.md',
   }),
   'max-workflow-tasks': setting(slots, '40', {
-    means: 'steps of runs that are taken at once',
-    leaving: 'they all run on one core; more workers do more',
+    means: 'maximum number of concurrent workflow tasks',
+    leaving: 'workflow tasks all run on one core; add workers for more throughput',
   }),
   'shutdown-grace-seconds': setting(count({ min: 0, max: 3600 }), '30', {
-    means: 'how long running actions may go on after SIGTERM; give the pod 15 seconds more',
+    means: 'how long running actions may continue after SIGTERM; set the pod\'s grace period 15 seconds longer',
   }),
 });
 
 const BUILDS = group('Builds', {
   'build-id': optional(label, {
-    means: 'name of the build',
+    means: 'build ID of this worker',
     otherwise: 'version and digest of the workflow code',
     variables: ['DROVER_BUILD_ID', 'TEMPORAL_WORKER_BUILD_ID'],
     see: 'upgrading.md#builds',
   }),
   'pin-runs': setting(onOff, 'false', {
-    means: 'each run is carried on by the build that began it',
+    means: 'pin each run to the build that started it',
     see: 'upgrading.md#several-builds-beside-each-other',
   }),
   'deployment-name': optional(
     { ...text, placeholder: 'name' },
     {
       means:
-        "Worker Deployment, as Temporal's worker controller sets it: then runs are pinned, and something else decides which build begins them",
-      otherwise: 'one for the cluster',
+        'Worker Deployment name, as set by Temporal\'s worker controller; runs are then pinned, and the current build is chosen externally',
+      otherwise: 'one per cluster',
       variables: ['TEMPORAL_DEPLOYMENT_NAME'],
     },
   ),
   'workflow-bundle': optional(path, {
     means: 'prebuilt workflow code',
-    otherwise: 'that beside the program',
+    otherwise: 'the bundle shipped with the worker',
     hidden: true,
   }),
   'workflow-stack-frames': setting(count({ min: 0, max: 100 }), '0', {
-    means: 'most frames of a stack trace in workflow code',
+    means: 'maximum number of frames in a stack trace of workflow code',
     hidden: true,
   }),
 });
 
 const IAC = group('Terraform runs', {
   'iac-work-dir': optional(path, {
-    means: 'folder of this host for operations, and for its name; nobody else may read it',
+    means: 'directory that holds this host\'s operations and its name; must not be readable by other users',
   }),
   'iac-local-execution': setting(onOff, 'false', {
-    means: 'engines of workspaces with executionMode local run on this host, as the user of the worker',
+    means: 'run the engines of workspaces with executionMode local on this host, as the worker\'s user',
     see: 'terraform-hosts.md',
   }),
   'iac-pool': optional(label, {
     means:
-      'be an agent of this pool: run engines of workspaces that name it, and nothing else; needs no Kubernetes',
+      'run as an agent of this pool, which only runs the engines of workspaces that name it; needs no Kubernetes access',
     see: 'terraform-hosts.md#agents',
   }),
   'iac-cluster': optional(matching('id', '8 hexadecimal digits', /^[0-9a-f]{8}$/), {
-    means: "of an agent: first eight characters of the uid of the cluster's namespace kube-system",
+    means: 'for an agent: first eight characters of the UID of the cluster\'s kube-system namespace',
   }),
   'iac-max-operations': optional(count({ max: 1000 }), {
-    means: 'engines that this host runs at once',
-    otherwise: '2 for each processor, at least 4',
+    means: 'maximum number of concurrent engines on this host',
+    otherwise: '2 per CPU, at least 4',
   }),
   'iac-pass-env': setting(listOf({ ...text, placeholder: 'name' }), '', {
-    means: "variables of the worker that engines get, such as a proxy's; * is all of them",
+    means: 'environment variables of the worker to pass to engines, such as proxy settings; * passes all',
   }),
   'iac-cli-config': optional(path, {
-    means: 'configuration file that engines get, such as one that names a mirror of providers',
+    means: 'CLI configuration file for engines, for example to set a provider mirror',
   }),
 });
 
@@ -147,13 +147,12 @@ const OPTIONS = {
   ...KEYS,
 };
 
-/** What the worker was told, by name of the option. */
+/** The values of the worker's settings, by name. */
 export type WorkerConfig = OptionValues<typeof OPTIONS>;
 
-/** The worker. */
 export const WORKER: Program<typeof OPTIONS> = {
   name: 'worker',
-  summary: 'Carries runs out. Temporal itself is configured by the standard TEMPORAL_* variables.',
+  summary: 'Executes runs. Configure the Temporal connection with the standard TEMPORAL_* variables.',
   options: OPTIONS,
   check: (values) => [...iacProblems(values), ...siteProblems(values), ...portClashes(portsOf(values))],
   editDistance,
@@ -166,16 +165,16 @@ function iacProblems(values: WorkerConfig): string[] {
   return [
     ...((url === undefined) === (token === undefined)
       ? []
-      : ['--iac-server-url and --iac-server-token are given together or not at all']),
+      : ['--iac-server-url and --iac-server-token must be set together']),
     ...(runs && (url === undefined || workDir === undefined)
       ? ['--iac-local-execution and --iac-pool need --iac-server-url, --iac-server-token and --iac-work-dir']
       : []),
     ...(isLocal && pool !== undefined
-      ? ['--iac-local-execution and --iac-pool exclude each other: an agent serves its pool alone']
+      ? ['--iac-local-execution and --iac-pool are mutually exclusive: an agent serves only its pool']
       : []),
     ...((pool === undefined) === (cluster === undefined)
       ? []
-      : ['--iac-pool and --iac-cluster are given together or not at all']),
+      : ['--iac-pool and --iac-cluster must be set together']),
   ];
 }
 
@@ -184,6 +183,6 @@ function siteProblems(values: WorkerConfig): string[] {
   return (['pin-runs', 'deployment-name', 'iac-local-execution', 'iac-pool'] as const)
     .filter((name) => (values[name] ?? false) !== false)
     .map(
-      (name) => `--site and --${name} exclude each other: a worker of a site carries out its actions only`,
+      (name) => `--site and --${name} are mutually exclusive: a site worker executes only the actions of its site`,
     );
 }

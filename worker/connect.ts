@@ -1,4 +1,4 @@
-/** What the worker stands on: the cluster, Temporal, the keys, and the claim that both belong together. */
+/** Connects the worker to the cluster and Temporal, loads the keys, and checks the claim that pairs the two. */
 import { Client } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
 import type { NativeConnection } from '@temporalio/worker';
@@ -24,14 +24,13 @@ import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import type { WorkerConfig } from './config.js';
 
-/** What the worker is connected to. */
 export interface Connected {
   kube: KubeClient;
-  /** First eight characters of the kube-system namespace's uid. */
+  /** First eight characters of the kube-system namespace's UID. */
   cluster: string;
   /** `HOST:PORT` of Temporal's frontend. */
   temporal: string;
-  /** Temporal's namespace. */
+  /** The Temporal namespace. */
   namespace: string;
   connection: NativeConnection;
   client: Client;
@@ -41,10 +40,10 @@ export interface Connected {
 }
 
 /**
- * Connects to everything, and waits until the claim is held and the keys of seals can be read.
+ * Opens all connections, and waits until the claim is held and the seal keys are readable.
  *
- * @param options.onWait called with what is missing meanwhile
- * @param options.signal ends the looks at the claim
+ * @param options.onWait called with the reason while waiting
+ * @param options.signal stops the periodic check of the claim
  */
 export async function connect(
   config: WorkerConfig,
@@ -60,7 +59,7 @@ export async function connect(
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (error) => {
-      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use');
+      log.error({ err: error }, 'cannot reload the encryption keys; continuing with the previous keys');
     },
   });
   const kube = createKubeClient(loadKubeConfig({ file: config.kubeconfig }), {
@@ -75,7 +74,7 @@ export async function connect(
     words: createClaimWords({ kube, namespace: installation }),
     note: createClaimNote(client, cluster),
     renews: false,
-    where: { cluster, temporal: `namespace ${namespace} of Temporal` },
+    where: { cluster, temporal: `Temporal namespace ${namespace}` },
     isRefusedByCluster: mayNotKeepWords,
     log,
     onWait,

@@ -4,9 +4,9 @@ import { isGrpcServiceError } from '@temporalio/client';
 import type { Logger } from 'pino';
 import type { Build } from './build.js';
 
-/** Time between two tries: Temporal knows a build a moment after its workers have asked for tasks. */
+/** Temporal learns of a build only shortly after its workers start polling. */
 const AGAIN_MS = 1_000;
-/** After this many tries without success the log says so. */
+/** A warning is logged after this many failed attempts. */
 const QUIET_TRIES = 10;
 
 type Service = Pick<
@@ -15,10 +15,10 @@ type Service = Pick<
 >;
 
 /**
- * Lets a build that has never begun runs begin them from now on, in place of the one before. A build that did so earlier is
- * left as it is: it was replaced, or an operator has chosen another one. So workers may be started again in any order.
+ * Makes this build the current version, so that it starts new runs, unless it has been current before. In that case it
+ * was replaced or an administrator chose another build. Workers can therefore be restarted in any order.
  *
- * @param options.signal ends the tries
+ * @param options.signal stops the retries
  */
 export async function becomeCurrent(
   service: Service,
@@ -40,15 +40,15 @@ export async function becomeCurrent(
     if (own === undefined) return false;
     const current = known?.routingConfig?.currentDeploymentVersion?.buildId ?? undefined;
     if (current === buildId) return true;
-    // Which of these a server tells depends on its release.
+    // Which of these fields is set depends on the server version.
     if (own.lastCurrentTime ?? own.firstActivationTime ?? own.lastDeactivationTime) {
       log.info(
         { ...build, current },
-        'another build begins runs now; this one carries on those that it has begun',
+        'another build now starts new runs; this build only continues its existing runs',
       );
       return true;
     }
-    // Another build that starts at the same moment has changed the token: then all is looked at anew.
+    // If another build starts at the same moment, the conflict token is stale and the whole attempt is repeated.
     await service.setWorkerDeploymentCurrentVersion({
       namespace,
       deploymentName,
@@ -56,18 +56,18 @@ export async function becomeCurrent(
       conflictToken,
       identity,
     });
-    log.info({ ...build, before: current }, 'this build begins runs from now on');
+    log.info({ ...build, before: current }, 'this build now starts new runs');
     return true;
   }
 
   for (let tries = 1; !signal.aborted; tries += 1) {
     try {
       if (await attempt()) return;
-      if (tries === QUIET_TRIES) log.warn(build, 'Temporal does not know this build yet; trying again');
+      if (tries === QUIET_TRIES) log.warn(build, 'this build is not registered in Temporal yet; retrying');
     } catch (error) {
       if (!isGrpcServiceError(error)) throw error;
       if (tries === QUIET_TRIES)
-        log.warn({ ...build, err: error }, 'this build cannot begin runs yet; trying again');
+        log.warn({ ...build, err: error }, 'cannot make this build current yet; retrying');
     }
     await sleep(AGAIN_MS, undefined, { signal }).catch(() => undefined);
   }

@@ -1,4 +1,4 @@
-/** What a worker does for Terraform runs: speaks to drover-server, and runs engines where it may (T2.5). */
+/** A worker's part in Terraform runs: it calls drover-server, and runs engines if it is configured to (T2.5). */
 import { availableParallelism } from 'node:os';
 import { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
@@ -11,23 +11,23 @@ import { iacQueues } from '../workflows/terraform/contract.js';
 import type { CommonOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
 
-/** What a worker has for Terraform runs. */
+/** A worker's dependencies for Terraform runs. */
 export interface Iac {
   deps: TerraformDeps;
-  /** This machine, where it runs engines. */
+  /** This machine, if it runs engines. */
   host?: Host;
 }
 
 const SWEEP_MS = 60_000;
-/** On a full host a start waits in line. */
+/** On a full host, start activities wait in a queue. */
 const STARTS_AT_ONCE = 1000;
-/** A watch is a request that waits: there are some for each operation that is not over. */
+/** A watch is a long poll, and each unfinished operation has several. */
 const WATCHES_AT_ONCE = 1000;
 
-/** Engines at once: they wait for networks more than they work. */
+/** Engines spend more time waiting for the network than using the CPU. */
 const operationsHere = (): number => Math.max(4, 2 * availableParallelism());
 
-/** Opens what there is; undefined for a worker that serves no Terraform runs. */
+/** Returns undefined if the worker does not serve Terraform runs. */
 export async function openIac(
   config: WorkerConfig,
   { log, env }: { log: Logger; env: NodeJS.ProcessEnv },
@@ -50,10 +50,12 @@ export async function openIac(
   return { deps, host };
 }
 
-/** The workers of a host: one takes what anybody of its kind may start, one watches what runs here. */
+/**
+ * Creates a host's two workers. One starts operations from a shared queue, and one watches the operations on this host.
+ */
 export async function createHostWorkers(options: {
   cluster: string;
-  /** Of an agent; else what it takes is for executionMode local. */
+  /** The agent's pool. If undefined, the host serves executionMode local. */
   pool: string | undefined;
   iac: Required<Iac>;
   common: CommonOptions;
@@ -77,7 +79,7 @@ export async function createHostWorkers(options: {
   ]);
 }
 
-/** Looks through the folders of a host now and each minute. @returns ends that */
+/** Sweeps the host's work directories now and every minute. Returns a function that stops the sweeps. */
 export function keepSweeping({ deps, host }: Required<Iac>): () => void {
   let isSweeping = false;
   const sweep = async (): Promise<void> => {
@@ -85,7 +87,7 @@ export function keepSweeping({ deps, host }: Required<Iac>): () => void {
     isSweeping = true;
     await sweepHost({ ...deps, host })
       .catch((error: unknown) =>
-        deps.log.warn({ err: error }, 'the folders of this host are not looked through'),
+        deps.log.warn({ err: error }, 'cannot sweep the work directories of this host'),
       )
       .finally(() => (isSweeping = false));
   };

@@ -1,4 +1,4 @@
-/** The worker: carries runs out. Reads its options, builds what it needs, works until it is told to stop. */
+/** Entry point of the worker, which executes runs. */
 import type { Client } from '@temporalio/client';
 import type { Logger } from 'pino';
 import { authorizePaths } from '../kube/caller.js';
@@ -50,7 +50,7 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
   void stopped().then(() => {
     shutDown('stopping');
   });
-  // Nothing that another cluster's runs ask for may begin here; what is under way may end.
+  // Once the claim is lost, no work from another cluster's runs may start here. Running work may finish.
   let lost: Error | undefined;
   claim.lost.catch((error: Error) => {
     lost = error;
@@ -67,21 +67,21 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
     ending.abort();
     end();
     await Promise.all([probes.close(), profiles.close()]);
-    // A worker that has not ended still holds the connection.
+    // A worker that has not shut down still holds the connection.
     await connected.connection.close().catch((error: unknown) => {
       log.warn({ err: error }, 'cannot close the connection to Temporal');
     });
   }
 }
 
-/** Where builds are pinned, the newest begins runs unless somebody has chosen another one. */
+/** With pinned builds, the newest build starts new runs unless an administrator has chosen another. */
 function beginRuns(
   { workflowService, options: { identity } }: Client,
   build: Build,
   options: { namespace: string; log: Logger; signal: AbortSignal },
 ): void {
   becomeCurrent(workflowService, build, { ...options, identity }).catch((error: unknown) => {
-    options.log.error({ err: error }, 'this build begins no runs');
+    options.log.error({ err: error }, 'cannot make this build current, so it starts no runs');
   });
 }
 

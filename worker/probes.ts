@@ -9,18 +9,17 @@ import { exemplarsOf } from '../runtime/tracing/trace-fields.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import type { WorkerConfig } from './config.js';
 
-/** The worker as probes see it. */
+/** The worker's probe and metrics server. */
 export interface Probes {
-  /** Why the worker is not ready; empty when it is. */
+  /** Sets the reasons why the worker is not ready. An empty list means ready. */
   notReady: (reasons: string[]) => void;
-  /** What this process counts of itself. */
   metrics: ProgramMetrics;
   /** All ports that this process listens on. */
   ports: number[];
   close(): Promise<void>;
 }
 
-/** Serves probes and metrics, and sets up the SDK, whose metrics are among these. */
+/** Serves probes and metrics, and sets up the Temporal SDK, whose metrics are included. */
 export async function serveProbes(
   config: WorkerConfig,
   { log, tracing }: { log: Logger; tracing: Tracing },

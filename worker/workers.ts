@@ -4,15 +4,14 @@ import { WAIT_ACTIVITIES } from '../api/plan/actions/activities.js';
 import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
 import { siteQueues, taskQueues } from '../workflows/core/contract.js';
 
-/** What the workers of a process are made with. */
 export interface WorkersOptions {
   cluster: string;
-  /** They take the actions of this site only, and run no workflows. */
+  /** If set, the workers execute only this site's actions and run no workflows. */
   site?: string;
   activities: WorkerActivities;
-  /** What all of them share: connection, namespace, converter, times of a shutdown. */
+  /** Shared options: connection, namespace, data converter and shutdown timeouts. */
   common: Omit<WorkerOptions, 'taskQueue' | 'activities' | 'workflowBundle' | 'workflowsPath'>;
-  /** Options that only the worker that runs workflows gets. */
+  /** Options for the one worker that runs workflows. */
   workflows: Pick<
     WorkerOptions,
     | 'workflowBundle'
@@ -21,17 +20,14 @@ export interface WorkersOptions {
     | 'maxConcurrentWorkflowTaskExecutions'
     | 'stickyQueueScheduleToStartTimeout'
   >;
-  /** Most actions, and most waits, that are carried out at once. */
+  /** Maximum numbers of concurrent actions and waits. */
   slots: { actions: number; waits: number };
 }
 
-/** Urgent activities are short; a machine cannot do this many at once. */
+/** Urgent activities are short, so a machine never reaches this limit. */
 const URGENT_SLOTS = 100;
 
-/**
- * The workers of a process, one for each task queue: waits never hold up actions, and actions never hold up what is
- * urgent.
- */
+/** Creates one worker per task queue, so that waits never block actions and actions never block urgent activities. */
 export async function createWorkers(options: WorkersOptions): Promise<Worker[]> {
   const { common, activities, slots, cluster, site } = options;
   const queues = site === undefined ? taskQueues(cluster) : siteQueues(cluster, site);
@@ -40,7 +36,7 @@ export async function createWorkers(options: WorkersOptions): Promise<Worker[]> 
       ...common,
       ...(site === undefined && options.workflows),
       taskQueue: queues.worker,
-      // This queue also gets the waits of runs that an earlier release has begun.
+      // This queue also receives the waits of runs that an earlier release started.
       activities: { ...activities },
       maxConcurrentActivityTaskExecutions: slots.actions,
     }),
@@ -49,7 +45,7 @@ export async function createWorkers(options: WorkersOptions): Promise<Worker[]> 
       taskQueue: queues.waits,
       activities: Object.fromEntries(WAIT_ACTIVITIES.map((name) => [name, activities[name]])),
       maxConcurrentActivityTaskExecutions: slots.waits,
-      // A wait's cancel waits for nobody: the SDK's own, rarer heartbeats do.
+      // Nothing waits for a wait to be cancelled, so the SDK's less frequent heartbeats are enough.
       maxHeartbeatThrottleInterval: '30s',
       defaultHeartbeatThrottleInterval: '30s',
     }),

@@ -16,16 +16,15 @@ import type { AdmissionWebhook } from './webhook.js';
 
 type WebhookConfig = Pick<BridgeConfig, 'namespace' | Extract<keyof BridgeConfig, `webhook-${string}`>>;
 
-/** Authorities outlive many serving certificates: about ten years by default. */
+/** The CA's lifetime as a multiple of the serving certificate's: about ten years by default. */
 const AUTHORITY_LIVES = 40;
 const MAX_SPREAD_MS = 5000;
 
 /**
- * Starts the webhook that the configuration asks for.
+ * Starts the webhook server according to the settings.
  *
- * @param parts.kinds the kinds that there are
- * @param parts.rules called only where there is a webhook
- * @returns undefined when the configuration asks for none
+ * @param parts.rules called only if the webhooks are enabled
+ * @returns undefined if the webhooks are disabled
  */
 export async function setUpWebhook(
   config: WebhookConfig,
@@ -36,7 +35,7 @@ export async function setUpWebhook(
     rules: () => Rules;
     metrics: BridgeMetrics;
     tracing: Tracing;
-    /** Of an operator: the Secret of its certificates, and its own configurations. */
+    /** For an operator: the name of its certificate Secret, and its own webhook configurations. */
     secret?: string;
     configurations?: RegistrationOptions['configurations'];
   },
@@ -110,7 +109,7 @@ function hostsOf(reach: Reach): string[] {
   return [host, `${host}.cluster.local`, `${reach.name}.${reach.namespace}`];
 }
 
-/** User name under which the API server knows the bridge. */
+/** Resolves the bridge's user name with a SelfSubjectReview. */
 async function whoAmI(kube: KubeClient): Promise<string> {
   const review = await kube.raw<{ status?: { userInfo?: { username?: string } } }>({
     method: 'POST',
@@ -118,11 +117,11 @@ async function whoAmI(kube: KubeClient): Promise<string> {
     body: { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' },
   });
   const name = review.status?.userInfo?.username;
-  if (name === undefined || name === '') throw new Error('the API server does not say who the bridge is');
+  if (name === undefined || name === '') throw new Error('the API server did not return the bridge\'s user name');
   return name;
 }
 
-/** Asks until there is an answer, then never again. */
+/** Caches the first successful result. A failure is retried on the next call. */
 function memoize<T>(ask: () => Promise<T>): () => Promise<T> {
   let known: Promise<T> | undefined;
   return () => {

@@ -1,14 +1,14 @@
-/** A bounded number of things at once, and a bounded number that wait for their turn. */
+/** A semaphore with a bounded waiting list. */
 export interface Slots {
   /**
-   * Waits for a turn.
+   * Waits for a slot.
    *
-   * @returns a function that ends the turn; undefined when too many wait already, or the turn has not come in time
+   * @returns a function that releases the slot, or undefined if the waiting list is full or the wait timed out
    */
   take(): Promise<(() => void) | undefined>;
 }
 
-/** Turns are given in the order they were asked for. */
+/** Slots are granted in FIFO order. */
 export function createSlots(options: { atOnce: number; waiting: number; timeoutMs: number }): Slots {
   const queue = new Set<() => void>();
   let free = options.atOnce;

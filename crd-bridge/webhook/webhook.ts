@@ -8,23 +8,22 @@ import type { Registration } from './registration.js';
 import { serveReviews } from './server.js';
 import type { ServerOptions, WebhookServer } from './server.js';
 
-/** What the webhook is made of. */
 export interface WebhookOptions {
   server: Omit<ServerOptions, 'certificate'>;
   certificates: CertificateSource;
   registration: Registration;
-  /** Time between two looks at certificates and configurations, in milliseconds. */
+  /** Interval between checks of the certificates and webhook configurations. */
   checkMs: number;
-  /** How long API servers are given to learn new authorities before a certificate signed by them is served. */
+  /** How long API servers get to pick up a new CA before a certificate signed by it is served. */
   spreadMs: number;
   log: Log;
-  /** Called with the validity of the certificate that is served; undefined where it cannot be read. */
+  /** Called with the validity period of the serving certificate, or undefined if it cannot be parsed. */
   onCertificate?: (validity: Validity | undefined) => void;
 }
 
-/** A webhook server that looks after itself. */
+/** A webhook server that maintains its own certificate and registration. */
 export interface AdmissionWebhook {
-  /** What is missing before reviews are answered; undefined when nothing is. */
+  /** Why the webhook is not ready. Undefined if it is ready. */
   missing(): string | undefined;
   stop(): Promise<void>;
 }
@@ -32,8 +31,8 @@ export interface AdmissionWebhook {
 const RETRY_MS = 1000;
 
 /**
- * Serves reviews, keeps the certificate fresh and the configurations as they should be. A step that fails is logged and
- * tried again: a bridge without admission still brings executions forward.
+ * Serves reviews, renews the certificate and keeps the configurations up to date. A failed step is logged and retried,
+ * because a bridge without admission still reconciles executions.
  */
 export function startWebhook(options: WebhookOptions): AdmissionWebhook {
   const { certificates, registration, log } = options;
@@ -70,10 +69,10 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
         if (abort.signal.aborted) return;
         const message = errorMessage(error);
         pause = Math.min(RETRY_MS, pause);
-        // Once it serves, only the upkeep can fail: reviews are answered all the same, until the certificate has expired.
+        // Once the server is up, only maintenance can fail. Reviews are still served until the certificate expires.
         const isServed = server !== undefined && problem === undefined && !isExpired(served?.cert);
         problem = isServed ? undefined : `admission webhook: ${message}`;
-        log.warn({ err: error }, `admission webhook cannot be brought up to date: ${message}`);
+        log.warn({ err: error }, `cannot update the admission webhook: ${message}`);
       }
       await sleep(pause, undefined, { signal: abort.signal }).catch(() => undefined);
     }
