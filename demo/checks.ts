@@ -6,24 +6,24 @@ import type { KubeClient } from '../kube/client.js';
 import { readEffects, readExecution, readJobs, readPlan, readShop } from './shop.js';
 import type { Shop } from './shop.js';
 
-/** One thing that was looked at. */
+/** The result of one verification in a demo. */
 export interface Check {
   what: string;
   ok: boolean;
-  /** What was wrong. */
+  /** Why the check failed. */
   problem?: string;
 }
 
-/** Where to look. */
+/** The systems that the checks read from. */
 export interface Places {
   kube: KubeClient;
   trafficManager: string;
 }
 
-/** Clusternet takes what is no longer wanted away in its own time. */
+/** How long to wait for effects, because Clusternet removes obsolete objects asynchronously. */
 const EFFECTS_MS = 5000;
 
-/** Reads every effect of the switchover back. */
+/** Verifies every effect of the switchover. */
 export async function checkSwitchover(places: Places, name: string): Promise<Check[]> {
   const { kube, trafficManager } = places;
   const shop = await shopOnce(places, (found) => Object.keys(found.deployed).length === 1);
@@ -53,7 +53,7 @@ export async function checkSwitchover(places: Places, name: string): Promise<Che
       (actions.find((action) => action.name === 'wait-drained')?.retryCount ?? 0) > 0,
       'it was not retried',
     ),
-    equal('plan Executed and free', { phase: 'Executed', current: undefined }, planOf(plan)),
+    equal('plan Executed, with no current execution', { phase: 'Executed', current: undefined }, planOf(plan)),
     equal('traffic: all to site-b, maintenance off', trafficTo('site-b'), shop.traffic),
     ...checkEffects(effects, execution, { forward: 4, undo: 0 }),
     equal(
@@ -62,7 +62,7 @@ export async function checkSwitchover(places: Places, name: string): Promise<Che
       jobs.map(({ complete }) => complete),
     ),
     equal(
-      'ConfigMaps name site-b; the notice is there',
+      'ConfigMaps point to site-b; the notice exists',
       {
         'shop-config': { 'active-site': 'site-b', currency: 'EUR' },
         'shop-endpoints': {
@@ -73,9 +73,9 @@ export async function checkSwitchover(places: Places, name: string): Promise<Che
       },
       shop.configuration,
     ),
-    equal('Subscription names site-b alone', ['site-b'], shop.subscribed),
-    equal('Subscription is bound to site-b alone', ['clusternet-site-b/site-b'], shop.bound),
-    equal('Localization of site-b applies now', 'ApplyNow', localization?.overridePolicy),
+    equal('Subscription lists only site-b', ['site-b'], shop.subscribed),
+    equal('Subscription is bound only to site-b', ['clusternet-site-b/site-b'], shop.bound),
+    equal('Localization of site-b is set to ApplyNow', 'ApplyNow', localization?.overridePolicy),
     equal(
       'Description: site-b runs 4 localized replicas, site-a nothing',
       { 'clusternet-site-b': { phase: 'Success', site: 'site-b', replicas: 4 } },
@@ -84,7 +84,7 @@ export async function checkSwitchover(places: Places, name: string): Promise<Che
   ];
 }
 
-/** Compares everything with what it was before the switchover. */
+/** Verifies that the revert restored the state from before the switchover. */
 export async function checkRevert(
   places: Places,
   names: { execution: string; revert: string },
@@ -106,24 +106,24 @@ export async function checkRevert(
       outcomeOf(revert),
     ),
     equal('condition FullyReverted=True', 'True', conditionOf(revert, 'FullyReverted')),
-    equal('the execution names its revert', names.revert, execution.status?.revertedBy?.name),
-    equal('plan Ready again and free', { phase: 'Ready', current: undefined }, planOf(plan)),
+    equal('the execution references its revert', names.revert, execution.status?.revertedBy?.name),
+    equal('plan Ready again, with no current execution', { phase: 'Ready', current: undefined }, planOf(plan)),
     equal('history: the revert, then the execution', [names.revert, names.execution], historyOf(plan)),
     ...checkEffects(effects, execution, { forward: 4, undo: 4 }),
     equal(
-      '4 Jobs, the undoing ones too, all Complete',
+      '4 Jobs, including the undo Jobs, all Complete',
       Array<boolean>(4).fill(true),
       jobs.map(({ complete }) => complete),
     ),
-    equal('traffic as before', before.traffic, shop.traffic),
-    equal('ConfigMaps as before, the notice is gone', before.configuration, shop.configuration),
-    equal('Subscription as before', [before.subscribed, before.bound], [shop.subscribed, shop.bound]),
-    equal('Localizations as before', before.localizations, shop.localizations),
-    equal('Descriptions as before', before.deployed, shop.deployed),
+    equal('traffic restored', before.traffic, shop.traffic),
+    equal('ConfigMaps restored, the notice deleted', before.configuration, shop.configuration),
+    equal('Subscription restored', [before.subscribed, before.bound], [shop.subscribed, shop.bound]),
+    equal('Localizations restored', before.localizations, shop.localizations),
+    equal('Descriptions restored', before.deployed, shop.deployed),
   ];
 }
 
-/** The example must begin from what its set-up says, or the later comparison would prove nothing. */
+/** Verifies the initial state of the example. Without this, the later comparison would prove nothing. */
 export async function checkSetUp(places: Places): Promise<{ checks: Check[]; shop: Shop }> {
   const shop = await shopOnce(places, (found) => found.deployed['clusternet-site-a']?.phase === 'Success');
   return {
@@ -168,7 +168,7 @@ function checkEffects(
         unkeyed,
       },
     ),
-    equal('traffic manager: each was asked for once', [], duplicates),
+    equal('traffic manager: each effect was requested once', [], duplicates),
   ];
 }
 

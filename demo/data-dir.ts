@@ -18,7 +18,7 @@ export async function refuseForeignData({ root, state }: DataPaths): Promise<voi
     throw new Error(`${root} holds data that no demo created; choose another directory with --data-dir`);
 }
 
-/** Empties the data directory, so that the objects of an earlier demo cannot pass for effects of this one. */
+/** Empties the data directory, so that objects from an earlier demo are not mistaken for effects of this one. */
 export async function resetDataDir({ root }: DataPaths): Promise<void> {
   try {
     await rm(root, { recursive: true, force: true });

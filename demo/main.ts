@@ -147,7 +147,7 @@ async function main(): Promise<number> {
   if (request.keep && !interrupt.signal.aborted) await printHowToExplore(demo);
   else {
     heading('Stop everything');
-    if ((await takeDown()) !== EXIT.ok) problem ??= 'not everything could be stopped';
+    if ((await takeDown()) !== EXIT.ok) problem ??= 'some processes could not be stopped';
   }
   if (printResult(problem)) return EXIT.ok;
   return interrupt.signal.aborted ? EXIT.interrupted : EXIT.runFailed;

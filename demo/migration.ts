@@ -5,7 +5,7 @@ import type { Check } from './checks.js';
 const CLUSTERS = [1, 2, 3, 4, 5, 6].map((number) => `cluster${number}`);
 const STRAGGLER = 'cluster6';
 
-/** Moves six clusters of which one never reaches the target, and reads every hub back. */
+/** Migrates six clusters, one of which never reaches the target hub, and verifies the state of every hub. */
 export async function demoMigration(demo: {
   paths: { root: string };
   heading: (text: string) => void;
@@ -15,11 +15,11 @@ export async function demoMigration(demo: {
   const { paths, heading, report, mustEnd } = demo;
   const drover = (line: string, code = 0): Promise<void> => mustEnd(code, ...line.split(' '));
 
-  heading(`2. Give hub-a six simulated clusters. ${STRAGGLER} cannot reach any other hub`);
+  heading(`2. Add six simulated clusters to hub-a. ${STRAGGLER} cannot reach any other hub`);
   await drover(`hubs add hub-a ${CLUSTERS.join(' ')}`);
   await drover(`hubs set ${STRAGGLER} reconnect=never`);
 
-  heading(`3. Move them to hub-b. ${STRAGGLER} gets 10 s, and a last attempt of 60 s`);
+  heading(`3. Migrate them to hub-b. ${STRAGGLER} gets 10 s, then a final attempt of 60 s`);
   await drover(
     `migration run ${CLUSTERS.join(' ')} --from hub-a --to hub-b --name move-six --stage-timeout 10s --watch --yes`,
     1,
@@ -27,10 +27,10 @@ export async function demoMigration(demo: {
   await drover('migration clusters move-six');
   await drover('migration explain move-six');
 
-  heading('4. Read every hub back');
+  heading('4. Verify the state of every hub');
   report(await readBack(paths.root));
 
-  heading('5. Ask for the rollback again');
+  heading('5. Request the rollback again');
   await drover('migration rollback move-six --watch --yes');
 }
 
@@ -71,7 +71,7 @@ async function readBack(dataDir: string): Promise<Check[]> {
     .filter((name) => /move-six|hub-b/.test(name));
   return [
     ...checks,
-    same('no credential, configuration or right is left', left, []),
-    same('every klusterlet had a hub to turn to at every moment', Object.keys(violations), []),
+    same('no credentials, configuration or permissions are left behind', left, []),
+    same('every klusterlet had a usable hub at all times', Object.keys(violations), []),
   ];
 }

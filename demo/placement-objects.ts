@@ -1,4 +1,4 @@
-/** The applications of the example of placements, as the demo reads them back from the hub and from the clusters' disks. */
+/** Reads the state of the placement example's applications from the hub and from the clusters' disks. */
 import { conditionOf, isAtRest } from '../api/placement/control.js';
 import { DRPC } from '../api/placement/names.js';
 import type { DRPlacementControl, VolumeReplicationGroup } from '../api/placement/types.js';
@@ -8,22 +8,21 @@ import { openSite, type SiteHandle, type SiteName } from '../local/placement/sit
 import type { Check } from './checks.js';
 import { check, until, type DemoTools } from './tools.js';
 
-/** Namespace of the example. */
 export const NAMESPACE = 'retail';
 
-/** Applications go by their names. */
+/** Access to the example's clusters and applications. Applications are identified by name. */
 export interface Retail extends Record<SiteName, SiteHandle> {
   control(name: string): Promise<DRPlacementControl | undefined>;
   remove(name: string): Promise<unknown>;
-  /** Such as `east primary, west secondary`. */
+  /** Describes the replication state in each cluster's manifest, such as `east primary, west secondary`. */
   manifests(name: string): Promise<string>;
-  /** What its volume holds on a cluster. */
+  /** Returns the current content of the application's volume on a cluster. */
   lines(name: string, site: SiteName): Promise<string[]>;
-  /** Every line that it has ever written there. */
+  /** Returns every line that the application has ever written on a cluster. */
   written(name: string, site: SiteName): Promise<string[]>;
-  /** Waits for another line. @returns that line */
+  /** Waits for the application to write another line, and returns that line. */
   writesOn(name: string, site: SiteName): Promise<string>;
-  /** Waits until it is protected, and a line that it writes reaches the peer. */
+  /** Waits until the application is protected and a newly written line reaches the peer cluster. */
   restsOn(name: string, site: SiteName): Promise<Check[]>;
 }
 
@@ -31,7 +30,7 @@ interface Work {
   spec: { workload: { manifests: VolumeReplicationGroup[] } };
 }
 
-/** Opens the hub's two clusters. */
+/** Connects to the hub's two clusters. */
 export async function openRetail({ kube, paths }: DemoTools): Promise<Retail> {
   const sites = { east: await openSite(paths.root, 'east'), west: await openSite(paths.root, 'west') };
   const reading =

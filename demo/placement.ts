@@ -1,16 +1,19 @@
-/** The life of a protected application: deploy, the loss of its cluster, the way back, a test, a plan, the end. Each step is read back. */
+/**
+ * The lifecycle of a protected application: deployment, failover, relocation, a test failover, a DRPlan, and the
+ * removal of protection. Each step is verified.
+ */
 import { conditionOf } from '../api/placement/control.js';
 import { lost } from '../local/placement/site-handle.js';
 import { NAMESPACE, openRetail, type Retail } from './placement-objects.js';
 import { applyExample, check, until, type DemoTools } from './tools.js';
 
-/** The storage's minute takes three seconds. */
+/** One minute of simulated storage time takes three seconds. */
 const KNOBS = { timeScale: 1 / 20 };
 const APPLICATIONS = ['db', 'shop', 'mail'];
 
 type Demo = DemoTools & { retail: Retail };
 
-/** Carries the demo out on a hub with simulated clusters. */
+/** Runs the demo on a hub with simulated clusters. */
 export async function demoPlacement(tools: DemoTools): Promise<void> {
   const demo = { ...tools, retail: await openRetail(tools) };
   await deploy(demo);
@@ -32,7 +35,7 @@ function stopwatch(): () => string {
 async function deploy(demo: Demo): Promise<void> {
   const { retail, heading, report } = demo;
   heading(
-    '2. Protect shop, and deploy it to east. It writes ten lines a second; they are synced every three seconds',
+    '2. Protect shop and deploy it to east. It writes ten lines per second, which are synced every three seconds',
   );
   for (const site of [retail.east, retail.west]) await site.knobs(KNOBS);
   for (const file of ['00-policy.yaml', '10-shop.yaml']) await applyExample(demo, `placement/${file}`);
@@ -50,17 +53,17 @@ async function loseEast(demo: Demo): Promise<void> {
   const available = since();
   await retail.writesOn('shop', 'west');
   const peer = conditionOf(await retail.control('shop'), 'PeerReady');
-  report([check('shop writes on west, and says that it has no peer', peer?.status === 'False', peer)]);
+  report([check('shop writes on west and reports that its peer is not ready', peer?.status === 'False', peer)]);
   await placement(demo, 'describe', 'shop');
 
-  heading('4. East returns, and is cleaned up');
+  heading('4. East recovers and is cleaned up');
   await demo.mustEnd(0, 'up', '--ephemeral', '--placement');
   await retail.east.knobs(KNOBS);
   await placement(demo, 'watch', 'shop', '--until', 'Completed');
   report(await retail.restsOn('shop', 'west'));
   const now = await retail.lines('shop', 'west');
   const missing = lost(replicated, now);
-  report([check('every replicated line is there', missing.length === 0, missing)]);
+  report([check('every replicated line is present', missing.length === 0, missing)]);
   out(`  failover: available after ${available}, protected after ${since()}`);
   out(
     `  lines: ${written.length} written until east died, ${replicated.length} replicated, ${lost(written, now).length} lost`,
@@ -76,7 +79,7 @@ async function goBack(demo: Demo): Promise<void> {
   report(await retail.restsOn('shop', 'east'));
   const written = await retail.written('shop', 'west');
   const missing = lost(written, await retail.lines('shop', 'east'));
-  report([check('every line that west has written is on east', missing.length === 0, missing)]);
+  report([check('every line written on west is on east', missing.length === 0, missing)]);
   const whole = since();
   await placement(demo, 'describe', 'shop');
   out(`  relocate: available after ${available}, protected after ${whole}`);
@@ -98,12 +101,12 @@ async function rehearse(demo: Demo): Promise<void> {
   const copy = await retail.lines('shop', 'west');
   report([
     check(
-      `the ${ofTest.length} lines of the test are discarded`,
+      `the ${ofTest.length} lines written by the test are discarded`,
       lost(ofTest, copy).length === ofTest.length,
       ofTest,
     ),
     check(
-      'what east wrote meanwhile is kept, and replicated',
+      'the lines written on east during the test are kept and replicated',
       lost(atHome, copy).length === 0,
       lost(atHome, copy),
     ),
@@ -112,7 +115,7 @@ async function rehearse(demo: Demo): Promise<void> {
 
 async function moveThree(demo: Demo): Promise<void> {
   const { retail, heading, report } = demo;
-  heading('7. A DRPlan fails three applications over: the database first');
+  heading('7. A DRPlan fails over three applications, the database first');
   for (const file of ['20-more.yaml', '30-plan.yaml']) await applyExample(demo, `placement/${file}`);
   await Promise.all(APPLICATIONS.map((name) => retail.restsOn(name, 'east')));
   await demo.mustEnd(0, 'run', 'leave-east', '-n', NAMESPACE, '--watch', '--yes');
@@ -122,7 +125,7 @@ async function moveThree(demo: Demo): Promise<void> {
   const starts = others.map((control) => control?.status?.actionStartTime ?? '');
   report([
     check(
-      'shop and mail began when db was available',
+      'shop and mail started after db was available',
       starts.every((start) => Date.parse(start) >= ready),
       starts,
     ),
@@ -131,11 +134,11 @@ async function moveThree(demo: Demo): Promise<void> {
 }
 
 async function unprotect({ retail, heading, report }: Demo): Promise<void> {
-  heading('8. Delete the DRPlacementControl of shop: protection ends, the application stays');
+  heading('8. Delete the DRPlacementControl of shop: protection ends and the application keeps running');
   const before = await retail.lines('shop', 'west');
   await retail.remove('shop');
   await until(
-    'shop to be gone',
+    'shop to be deleted',
     () => retail.control('shop'),
     (control) => control === undefined,
   );

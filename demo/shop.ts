@@ -1,33 +1,30 @@
-/** What the switchover example changes, as it can be read back. */
+/** Reads the state that the switchover example changes. */
 import { API_VERSION, PLURALS } from '../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../api/plan/types.js';
 import type { Effects, TrafficState } from '../examples/traffic-manager/server.js';
 import type { KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
 
-/** Namespace of the example. */
 export const NAMESPACE = 'shop';
-/** Plan of the example. */
 export const PLAN = 'shop-switchover';
 
-/** State of the shop everywhere. Two readings of the same state are deeply equal. */
+/** The state of the shop across all systems. Two reads of the same state are deeply equal. */
 export interface Shop {
   traffic: { weights: Record<string, number>; maintenance: boolean };
   /** Data of the ConfigMaps, by name. */
   configuration: Record<string, unknown>;
-  /** Clusters that the Subscription names, and those that it is bound to. */
+  /** The clusters that the Subscription lists, and the clusters that it is bound to. */
   subscribed: string[];
   bound: string[];
   /** Specs of the Localizations of the member clusters, by `namespace/name`. */
   localizations: Record<string, unknown>;
-  /** What each member cluster was given to run, by namespace. */
+  /** The workload deployed to each member cluster, by namespace. */
   deployed: Record<string, { phase: string; site: string; replicas: number }>;
 }
 
 const CLUSTER_NAME = 'clusters.clusternet.io/cluster-name';
 const CLUSTERNET = 'apps.clusternet.io/v1alpha1';
 
-/** Reads everything. */
 export async function readShop(kube: KubeClient, trafficManager: string): Promise<Shop> {
   const inShop = { namespace: NAMESPACE };
   const [traffic, configMaps, subscription, localizations, descriptions] = await Promise.all([
@@ -62,7 +59,7 @@ export async function readShop(kube: KubeClient, trafficManager: string): Promis
   };
 }
 
-/** Jobs of the example and whether each is Complete. */
+/** Lists the example's Jobs and whether each is Complete. */
 export async function readJobs(kube: KubeClient): Promise<{ name: string; complete: boolean }[]> {
   const jobs = await kube.list<KubeObject & { status?: { conditions?: { type: string; status: string }[] } }>(
     { apiVersion: 'batch/v1', kind: 'Job' },
@@ -75,15 +72,13 @@ export async function readJobs(kube: KubeClient): Promise<{ name: string; comple
   }));
 }
 
-/** The traffic manager's ledger. */
+/** Reads the traffic manager's ledger. */
 export const readEffects = (trafficManager: string): Promise<Effects> =>
   getJson<Effects>(`${trafficManager}/effects`);
 
-/** An execution of the example. */
 export const readExecution = (kube: KubeClient, name: string): Promise<DRPlanExecution> =>
   kube.raw({ method: 'GET', path: `${ROOT}/${PLURALS.DRPlanExecution}/${name}` });
 
-/** The plan of the example. */
 export const readPlan = (kube: KubeClient): Promise<DRPlan> =>
   kube.raw({ method: 'GET', path: `${ROOT}/${PLURALS.DRPlan}/${PLAN}` });
 
@@ -99,7 +94,9 @@ interface Description extends KubeObject {
   status?: { phase?: string };
 }
 
-/** What a member cluster really gets is what the Description holds after all Localizations. */
+/**
+ * Reads the Deployment that a member cluster receives: the content of the Description, with all Localizations applied.
+ */
 function deploymentOf({ spec, status }: Description): { phase: string; site: string; replicas: number } {
   const objects = (spec.raw ?? []).map(
     (raw) =>
@@ -119,7 +116,7 @@ function deploymentOf({ spec, status }: Description): { phase: string; site: str
 
 async function getJson<T>(url: string): Promise<T> {
   const response = await fetch(url, { signal: AbortSignal.timeout(5000) });
-  if (!response.ok) throw new Error(`GET ${url} answered ${response.status}`);
+  if (!response.ok) throw new Error(`GET ${url} returned ${response.status}`);
   return (await response.json()) as T;
 }
 

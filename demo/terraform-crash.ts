@@ -1,4 +1,4 @@
-/** What strikes runs in the demo: always SIGKILL, so that nothing says goodbye. */
+/** Fault injection for the Terraform demo. It always uses SIGKILL, so that no process can shut down gracefully. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,18 +6,18 @@ import { readEndpoints } from '../local/endpoints.js';
 import type { DataPaths } from '../local/paths.js';
 import { processesOfSession } from '../components/terraform/runner/process-session.js';
 
-/** Kills the worker of a data dir. */
+/** Kills the worker of a data directory and returns its PID. */
 export async function killWorker(paths: DataPaths): Promise<number> {
   const pid = (await readEndpoints(paths.endpoints))?.pids.worker;
-  if (typeof pid !== 'number') throw new Error('no worker runs');
+  if (typeof pid !== 'number') throw new Error('no worker is running');
   process.kill(pid, 'SIGKILL');
   return pid;
 }
 
 /**
- * Kills the runner of an apply, and its engine with all that it has started.
+ * Kills the runner of an apply, its engine, and all of the engine's child processes.
  *
- * @returns the pids
+ * @returns the PIDs
  */
 export async function killApply(paths: DataPaths, run: string): Promise<number[]> {
   const folder = join(paths.server.work, 'ops', `${run}-apply`);
@@ -33,12 +33,12 @@ export async function killApply(paths: DataPaths, run: string): Promise<number[]
   return [...new Set(pids)];
 }
 
-/** Waits until an apply is in its folder; for what a demo wants to strike. */
+/** Waits until the working directory of a run's apply exists, so that the demo can inject a fault. */
 export async function applyFolder(paths: DataPaths, run: string): Promise<void> {
   for (let tries = 0; tries < 300; tries += 1) {
     const names: string[] = await readdir(join(paths.server.work, 'ops')).catch(() => []);
     if (names.includes(`${run}-apply`)) return;
     await sleep(100);
   }
-  throw new Error(`no apply of run ${run} was begun on this machine`);
+  throw new Error(`the apply of run ${run} did not start on this machine`);
 }

@@ -1,25 +1,24 @@
-/** Objects of the example of Terraform runs, as the demo reads them back. */
+/** Reads and updates the objects of the Terraform example. */
 import type { TerraformRun } from '../api/terraform/schema/run.js';
 import type { Workspace } from '../api/terraform/schema/workspace.js';
 import type { KubeClient } from '../kube/client.js';
 
-/** Namespace of the example. */
 export const NAMESPACE = 'iac';
 const apiVersion = 'iac.drover.dev/v1alpha1';
 
 export async function readRun(kube: KubeClient, name: string): Promise<TerraformRun> {
   const run = await kube.get<TerraformRun>({ apiVersion, kind: 'TerraformRun', namespace: NAMESPACE, name });
-  if (run === undefined) throw new Error(`there is no run ${name}`);
+  if (run === undefined) throw new Error(`run ${name} not found`);
   return run;
 }
 
 export async function readWorkspace(kube: KubeClient, name: string): Promise<Workspace> {
   const found = await kube.get<Workspace>({ apiVersion, kind: 'Workspace', namespace: NAMESPACE, name });
-  if (found === undefined) throw new Error(`there is no workspace ${name}`);
+  if (found === undefined) throw new Error(`workspace ${name} not found`);
   return found;
 }
 
-/** Gives a workspace other variables. */
+/** Replaces the variables of a workspace. */
 export async function setVariables(
   kube: KubeClient,
   name: string,

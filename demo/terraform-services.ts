@@ -1,22 +1,21 @@
-/** The services of the example of Terraform runs, as processes beside the demo. */
+/** Runs the Terraform example's services as child processes of the demo. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { packageRoot } from '../runtime/package-root.js';
 
-/** A service that listens. */
 export interface DemoService {
   url: string;
-  /** What it has written since. */
+  /** The lines that the service has printed since it started listening. */
   lines: string[];
   stop(): void;
 }
 
-/** Key that the example signs with. */
+/** The example's signing key. */
 const KEY = 'key-of-the-example';
 
-/** Starts the gate and the receiver of notifications, each on a free port of loopback. */
+/** Starts the gate and the notification receiver, each on a free loopback port. */
 export async function startDemoServices(): Promise<{ gate: DemoService; hook: DemoService; stop(): void }> {
   const [gate, hook] = await Promise.all([
     startService('run-task.mjs', { HMAC_KEY: KEY, MAX_DESTROYED: '0', HOST: '127.0.0.1' }),
@@ -41,7 +40,7 @@ async function startService(file: string, env: Record<string, string>): Promise<
   const output = createInterface({ input: child.stdout });
   const lines: string[] = [];
   const ended = once(child, 'exit').then(() => {
-    throw new Error(`${file} ended before it listened`);
+    throw new Error(`${file} exited before it started listening`);
   });
   const [first] = (await Promise.race([once(output, 'line'), ended])) as [string];
   ended.catch(() => undefined);

@@ -1,6 +1,6 @@
 /**
- * The life of Terraform runs: a plan, a gate that fails and is overridden, an approval, an apply, a run that follows, drift, a
- * worker that is killed in the middle of an apply, an apply of unknown end and how it is settled. Each step is read back.
+ * The lifecycle of Terraform runs: plan, approval, apply, a triggered run, a failed gate that is overridden, drift, a
+ * worker that is killed during an apply, and the recovery from an apply with an unknown result. Each step is verified.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { NAMESPACE, readRun, readWorkspace, setVariables } from './terraform-obj
 import { startDemoServices, type DemoService } from './terraform-services.js';
 import { applyExample, check, until, type DemoTools } from './tools.js';
 
-/** Seconds that an apply is held up, to be struck. */
+/** How many seconds an apply pauses, so that a fault can be injected. */
 const PAUSE = 12;
 const FILES = ['00-setup.yaml', '10-workspaces.yaml', '20-around.yaml'];
 
@@ -73,36 +73,36 @@ async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
   ]);
   report([
     check(
-      '4 resources were made, under one approval',
+      '4 resources were created with one approval',
       first.status?.changesAdd === 4 && first.status.answers?.length === 1,
       first.status,
     ),
     check(
-      'the gate has passed',
+      'the gate passed',
       first.status?.taskResults?.[0]?.status === 'passed',
       first.status?.taskResults,
     ),
-    check('app was applied by itself', app.status?.phase === 'applied', app.status),
+    check('app was applied automatically', app.status?.phase === 'applied', app.status),
     check('app has the subnets of network', app.status?.resources?.length === 3, app.status?.resources),
     check(
-      'the state is free again, and has 4 resources',
+      'the state is unlocked and has 4 resources',
       network.status?.lock === undefined && network.status?.stateVersion?.resourceCount === 4,
       network.status,
     ),
   ]);
   await until(
-    'the hook to be told',
+    'the webhook to be notified',
     () => Promise.resolve(hook.lines),
     (lines) => lines.some((line) => line.startsWith('task_completed')),
   );
-  report([check('the hook was told, signed', true, hook.lines)]);
+  report([check('the webhook received a signed notification', true, hook.lines)]);
   await tf(tools, 0, 'deliveries', 'first');
 }
 
-/** Waits until the run of app has ended that follows a run of network. @returns its name */
+/** Waits for the run of app that a run of network triggers to finish, and returns its name. */
 async function followRun(tools: DemoTools, name: string): Promise<string> {
   const followed = await until(
-    'the run of app that follows',
+    'the triggered run of app',
     () => readRun(tools.kube, name),
     ({ status }) => status?.triggers?.[0]?.targetRun !== undefined,
   );
@@ -113,7 +113,7 @@ async function followRun(tools: DemoTools, name: string): Promise<string> {
 
 async function passGate(tools: DemoTools): Promise<void> {
   const { kube, heading, report } = tools;
-  heading('4. A plan that destroys: the gate fails, and another user overrides it');
+  heading('4. A plan that destroys resources: the gate fails, and another user overrides it');
   const run: KubeObject = {
     apiVersion: 'iac.drover.dev/v1alpha1',
     kind: 'TerraformRun',
@@ -121,26 +121,26 @@ async function passGate(tools: DemoTools): Promise<void> {
     spec: { workspaceRef: { name: 'network' } },
   };
   await setVariables(kube, 'network', { site: 'south' });
-  // Who asks for a run may not override its gates.
+  // The user who requests a run may not override its gates.
   await kube.as({ user: 'alice', groups: ['system:masters'] }).create(run);
   await tf(tools, 5, 'watch', 'south');
   const stopped = await readRun(kube, 'south');
   report([
-    check('the gate has failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status),
+    check('the gate failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status),
   ]);
   await tf(tools, 0, 'override', 'south', 'few-destroyed', '--comment', 'the move is agreed', '--yes');
   await tf(tools, 5, 'watch', 'south');
   await tf(tools, 0, 'approve', 'south', '--watch', '--yes');
-  // A workspace that is changed while its plan waits is not applied by itself.
+  // A run is not applied automatically if its workspace changes while the plan is waiting.
   await followRun(tools, 'south');
   const { status } = await readRun(kube, 'south');
   report([
     check(
-      'it was let through by somebody, who is named',
+      'the status records who overrode the gate',
       status?.taskResults?.[0]?.overrideBy !== undefined,
       status?.taskResults,
     ),
-    check('it was applied', status?.phase === 'applied', status),
+    check('the run was applied', status?.phase === 'applied', status),
   ]);
 }
 
@@ -157,25 +157,28 @@ async function findDrift(tools: DemoTools): Promise<void> {
   await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'looked-again', '--yes');
   const after = await readRun(kube, 'looked-again');
   const app = await until(
-    'the drift to be shown at the workspace',
+    'the workspace to report the drift',
     () => readWorkspace(kube, 'app'),
     ({ status }) => status?.drift?.hasDrift === true,
   );
   report([
-    check('there was none before', before.status?.reason === 'NoDrift', before.status),
-    check('there is now', after.status?.reason === 'Drifted', after.status),
-    check('the workspace shows it', app.status?.drift?.hasDrift === true, app.status?.drift),
+    check('no drift before the change', before.status?.reason === 'NoDrift', before.status),
+    check('drift detected after the change', after.status?.reason === 'Drifted', after.status),
+    check('the workspace reports the drift', app.status?.drift?.hasDrift === true, app.status?.drift),
   ]);
 }
 
-/** An apply that is held up for some seconds, approved, up to the moment in which its link is made. */
+/**
+ * Starts and approves an apply that pauses for a few seconds. Returns the run's UID once the link resource is being
+ * created.
+ */
 async function beginSlowApply(tools: DemoTools, name: string, links: number): Promise<string> {
   const { kube, paths } = tools;
   await setVariables(kube, 'network', { site: 'south', links: String(links), pause: String(PAUSE) });
   await tf(tools, 5, 'run', 'network', '--name', name, '--yes');
   await tf(tools, 0, 'approve', name, '--yes');
   const run = await until(
-    'the link to be made',
+    'the creation of the link to start',
     () => readRun(kube, name),
     ({ status }) => status?.resources?.some(({ applyStatus }) => applyStatus === 'applying') === true,
   );
@@ -195,9 +198,9 @@ async function loseWorker(tools: DemoTools): Promise<void> {
   await tf(tools, 0, 'watch', 'adopted');
   const { status } = await readRun(kube, 'adopted');
   report([
-    check('it was applied, by the engine that was there', status?.phase === 'applied', status),
+    check('the original engine process completed the apply', status?.phase === 'applied', status),
     check(
-      'its state was saved',
+      'the state was saved',
       status?.conditions?.some(({ type, status: is }) => type === 'StateSaved' && is === 'True') === true,
       status?.conditions,
     ),
@@ -206,18 +209,18 @@ async function loseWorker(tools: DemoTools): Promise<void> {
 
 async function loseEngine(tools: DemoTools): Promise<void> {
   const { kube, paths, out, heading, report } = tools;
-  heading('7. Runner and engine are killed: the result is unknown until a reconcile run finds it');
+  heading('7. The runner and the engine are killed: the result is unknown until a reconcile run determines it');
   const uid = await beginSlowApply(tools, 'lost', 2);
   out(`  killed processes ${(await killApply(paths, uid)).join(', ')}`);
   await tf(tools, 1, 'watch', 'lost');
   const lost = await readRun(kube, 'lost');
   await tf(tools, 0, 'describe', 'workspace/network');
   report([
-    check('its end is not known', lost.status?.phase === 'apply_unknown', lost.status),
-    check('what is in doubt is named', (lost.status?.inDoubt?.length ?? 0) > 0, lost.status?.inDoubt),
+    check('the result of the apply is unknown', lost.status?.phase === 'apply_unknown', lost.status),
+    check('the status lists the resources in doubt', (lost.status?.inDoubt?.length ?? 0) > 0, lost.status?.inDoubt),
   ]);
   await until(
-    'the run that finds out',
+    'the reconcile run',
     () => readRun(kube, 'lost-reconcile').catch(() => undefined),
     (run) => run !== undefined,
   );
@@ -230,25 +233,25 @@ async function loseEngine(tools: DemoTools): Promise<void> {
     '--ack',
     'InDoubt',
     '--comment',
-    'looked: nothing is there',
+    'checked: the resource does not exist',
     '--watch',
     '--yes',
   );
   const [reconciled, network] = await Promise.all([
     readRun(kube, 'lost-reconcile'),
     until(
-      'the slot to be free, and the workspace to go on',
+      'the workspace to be unlocked and reconciled',
       () => readWorkspace(kube, 'network'),
       ({ status }) => status?.lock === undefined && status?.state !== 'needs_reconcile',
     ),
   ]);
   report([
     check(
-      'the run has found out, and done the rest',
+      'the reconcile run applied the remaining changes',
       reconciled.status?.phase === 'applied',
       reconciled.status,
     ),
-    check('the workspace goes on', network.status?.state !== 'needs_reconcile', network.status),
+    check('the workspace accepts runs again', network.status?.state !== 'needs_reconcile', network.status),
   ]);
   await tf(tools, 0, 'state', 'versions', 'network');
 }

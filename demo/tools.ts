@@ -1,4 +1,4 @@
-/** What the demos of all systems work with. */
+/** Helpers shared by all demos. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { packageRoot } from '../runtime/package-root.js';
 import { shippedPath } from '../runtime/shipped-path.js';
 import type { Check } from './checks.js';
 
-/** What a demo uses to act and to report. */
+/** The clients and functions that a demo uses to run commands and report results. */
 export interface DemoTools {
   kube: KubeClient;
   paths: DataPaths;
@@ -21,14 +21,17 @@ export interface DemoTools {
   out: (line: string) => void;
   heading: (text: string) => void;
   report: (checks: Check[]) => void;
-  /** Runs the command line. @throws Error unless it ends with the code */
+  /**
+   * Runs a CLI command.
+   * @throws Error if it exits with a different code
+   */
   mustEnd: (code: number, ...args: string[]) => Promise<void>;
 }
 
-/** As long as anything of a demo takes on a busy machine. */
+/** Long enough for any demo step on a busy machine. */
 const PATIENCE_MS = 120_000;
 
-/** Applies the documents of a file below `examples/`, after `edit` has had its text. */
+/** Applies the documents in a file under `examples/`, after passing its text through `edit`. */
 export async function applyExample(
   { kube, out }: Pick<DemoTools, 'kube' | 'out'>,
   file: string,
@@ -42,7 +45,10 @@ export async function applyExample(
   out(`  applied ${shippedPath(`examples/${file}`)} (${documents.length} objects)`);
 }
 
-/** Reads again and again. @throws Error with what was seen last */
+/**
+ * Polls until the value satisfies the predicate.
+ * @throws Error on timeout, with the last value read
+ */
 export async function until<T>(
   what: string,
   read: () => Promise<T>,
@@ -53,12 +59,12 @@ export async function until<T>(
     const value = await read();
     if (isThere(value)) return value;
     if (Date.now() > deadline)
-      throw new Error(`waited for ${what} in vain; last seen: ${JSON.stringify(value).slice(0, 500)}`);
+      throw new Error(`timed out waiting for ${what}; last seen: ${JSON.stringify(value).slice(0, 500)}`);
     await sleep(200);
   }
 }
 
-/** Something that is as it should be, or not. */
+/** Builds a check result. A failed check includes the value that was found. */
 export const check = (what: string, isSo: boolean, found: unknown): Check => ({
   what,
   ok: isSo,

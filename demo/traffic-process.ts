@@ -1,4 +1,4 @@
-/** The traffic manager as a process of its own, so that it stays when the demo is told to keep everything. */
+/** Runs the traffic manager as a detached process, so that it outlives a demo started with `--keep`. */
 import { spawn } from 'node:child_process';
 import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +7,6 @@ import { packageRoot } from '../runtime/package-root.js';
 import { choosePorts } from '../local/ports.js';
 import { processIdentity } from '../runtime/process-identity.js';
 
-/** A traffic manager that runs. */
 export interface TrafficProcess {
   url: string;
   pid: number;
@@ -21,7 +20,10 @@ interface Started extends TrafficProcess {
 const READY_MS = 10_000;
 const recordFile = (dataDir: string): string => join(dataDir, 'traffic-manager.json');
 
-/** Starts it on a free port. @throws Error when it does not answer within 10 s. */
+/**
+ * Starts the traffic manager on a free port.
+ * @throws Error if it does not respond within 10 s
+ */
 export async function startTrafficProcess(dataDir: string): Promise<TrafficProcess> {
   const logs = join(dataDir, 'logs');
   await mkdir(logs, { recursive: true });
@@ -46,18 +48,18 @@ export async function startTrafficProcess(dataDir: string): Promise<TrafficProce
   const deadline = Date.now() + READY_MS;
   while (!(await answers(url))) {
     if (Date.now() > deadline)
-      throw new Error(`the traffic manager does not answer at ${url}; its log is ${log}`);
+      throw new Error(`the traffic manager is not responding at ${url}; see its log, ${log}`);
     await sleep(50);
   }
   return record;
 }
 
-/** Stops the one that was started for a data dir, if it still runs. */
+/** Stops the traffic manager of a data directory, if it is still running. */
 export async function stopTrafficProcess(dataDir: string): Promise<void> {
   const text = await readFile(recordFile(dataDir), 'utf8').catch(() => undefined);
   if (text === undefined) return;
   const { pid, identity } = JSON.parse(text) as Started;
-  // A pid is used again; only the very process that was started may be stopped.
+  // PIDs are reused, so verify that this is the process that was started.
   if (identity !== undefined && (await processIdentity(pid)) === identity) process.kill(pid, 'SIGTERM');
   await rm(recordFile(dataDir), { force: true });
 }

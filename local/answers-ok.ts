@@ -3,10 +3,10 @@ import { fetch, type Dispatcher } from 'undici';
 const TIMEOUT_MS = 2000;
 
 /**
- * Whether a URL answers 200.
+ * Returns whether a URL responds with 200.
  *
- * @param dispatcher for a server that wants a client certificate
- * @throws Error that says why nothing answers within 2 s
+ * @param dispatcher for a server that requires a client certificate
+ * @throws Error with the cause if there is no response within 2 s
  */
 export async function answersOk(url: string, dispatcher?: Dispatcher): Promise<boolean> {
   try {
@@ -16,7 +16,7 @@ export async function answersOk(url: string, dispatcher?: Dispatcher): Promise<b
     return response.status === 200;
   } catch (error) {
     const { cause, message, name } = error as Error & { cause?: { code?: string; message?: string } };
-    const why = name === 'TimeoutError' ? 'no answer in time' : cause?.message || cause?.code || message;
+    const why = name === 'TimeoutError' ? 'timed out' : cause?.message || cause?.code || message;
     throw new Error(`${url} cannot be reached: ${why}`, { cause: error });
   }
 }

@@ -7,7 +7,7 @@ import type { KubeClient } from '../kube/client.js';
 import { KubeError } from '../kube/error.js';
 import type { ObjectKey, TypedObject } from '../kube/object.js';
 
-/** Field manager of what this program applies itself. */
+/** The field manager for objects that the local environment applies. */
 export const fieldManager = 'drover-local';
 
 /**
@@ -34,18 +34,18 @@ export async function readObjects(folder: string): Promise<TypedObject[]> {
 }
 
 /**
- * Applies an object by server-side apply, taking over fields others own.
+ * Applies an object with server-side apply, taking over fields that other managers own.
  *
- * @throws Error naming the object and the server's answer.
+ * @throws Error with the object and the server's response
  */
 export const applyObject = (kube: KubeClient, object: TypedObject): Promise<TypedObject> =>
   named(`applying ${describe(object)}`, () => send(kube, object, {}));
 
 /**
- * Asks what applying an object would do, changing nothing: `forbidden` when it
- * is there but may not be changed.
+ * Uses a dry run to determine whether applying an object would change it. Returns `forbidden` if the object exists but
+ * the user may not change it.
  *
- * @throws Error naming the object and the server's answer.
+ * @throws Error with the object and the server's response
  */
 export async function wouldChange(
   kube: KubeClient,
@@ -64,9 +64,9 @@ export async function wouldChange(
 }
 
 /**
- * Applies CustomResourceDefinitions and waits until they are served.
+ * Applies CRDs and waits until they are served.
  *
- * @throws Error naming what is not served after 30 s, with the server's reason.
+ * @throws Error if a CRD is not served after 30 s, with the server's reason
  */
 export async function applyDefinitions(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
   await Promise.all(objects.map((object) => applyObject(kube, object)));
@@ -74,7 +74,7 @@ export async function applyDefinitions(kube: KubeClient, objects: readonly Typed
   await Promise.all(definitions.map((definition) => waitServed(kube, definition)));
 }
 
-/** Applies those CustomResourceDefinitions that the cluster lacks: another project's are never replaced. */
+/** Applies only the CRDs that the cluster lacks, so that another project's CRDs are never replaced. */
 export async function applyMissingDefinitions(
   kube: KubeClient,
   objects: readonly TypedObject[],
@@ -107,7 +107,7 @@ async function waitServed(kube: KubeClient, definition: TypedObject): Promise<vo
 
 const describe = ({ kind, metadata }: TypedObject): string => `${kind} ${metadata.name}`;
 
-/** Like kubectl: what names no namespace goes to `default`, where its kind has namespaces. */
+/** As with kubectl, a namespaced object without a namespace goes to `default`. */
 const placeOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
   apiVersion,
   kind,
@@ -118,7 +118,7 @@ const placeOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
 const send = (kube: KubeClient, object: TypedObject, options: { dryRun?: boolean }): Promise<TypedObject> =>
   kube.patch<TypedObject>(placeOf(object), object, { kind: 'apply', force: true, fieldManager, ...options });
 
-/** Puts what was being done before the message of an error. */
+/** Prefixes an error's message with the operation that failed. */
 async function named<T>(what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -1,4 +1,4 @@
-/** What a request is answered with; the body is sent as JSON. */
+/** An HTTP response. The body is sent as JSON. */
 export interface Answer {
   status: number;
   body: unknown;
@@ -7,4 +7,4 @@ export interface Answer {
 
 export const ok = (body: unknown): Answer => ({ status: 200, body });
 export const badRequest = (error: string): Answer => ({ status: 400, body: { error } });
-export const notFound = (path: string): Answer => ({ status: 404, body: { error: `there is no ${path}` } });
+export const notFound = (path: string): Answer => ({ status: 404, body: { error: `${path} not found` } });

@@ -1,8 +1,8 @@
-/** Which effects were made, each once by its key. */
+/** Records the effects that were applied, once per idempotency key. */
 import { createHash } from 'node:crypto';
 import type { Answer } from './answer.js';
 
-/** One effect: all requests that carried its key. */
+/** One effect, shared by all requests that carried its key. */
 export interface Effect {
   key: string;
   method: string;
@@ -10,39 +10,38 @@ export interface Effect {
   body: unknown;
   /** How many requests carried the key. */
   requests: number;
-  /** How often the effect was made: 1. */
+  /** How many times the effect was applied. Always 1. */
   applied: number;
-  /** When the effect was made, RFC 3339. */
+  /** When the effect was applied, in RFC 3339 format. */
   time: string;
 }
 
-/** The ledger. */
+/** The content of the ledger. */
 export interface Effects {
-  /** In the order they were made. */
+  /** In the order in which they were applied. */
   effects: Effect[];
-  /** Keys that came more than once. */
+  /** The keys that were received more than once. */
   duplicates: string[];
-  /** Effects of requests without a key: nobody can tell whether two of them are one. */
+  /** The number of effects from requests without a key. Duplicates among them cannot be detected. */
   unkeyed: number;
 }
 
-/** A request that changes something. */
+/** A mutating request. */
 export interface Change {
-  /** Absent: the request carried none. */
+  /** Undefined if the request carried no key. */
   key: string | undefined;
   method: string;
   path: string;
   body: unknown;
 }
 
-/** Keeps the promise of an `Idempotency-Key`. */
+/** Implements the `Idempotency-Key` guarantee. */
 export interface Ledger {
-  /** Makes a change, or gives the answer of the first request that carried its key. */
+  /** Applies a change, or replays the response to the first request that carried its key. */
   once(change: Change, make: () => Answer): Answer;
   effects(): Effects;
 }
 
-/** An empty ledger. */
 export function createLedger(): Ledger {
   const entries = new Map<string, { effect: Effect; fingerprint: string; answer: Answer }>();
   let unkeyed = 0;
@@ -58,7 +57,7 @@ export function createLedger(): Ledger {
         return { ...known.answer, headers: { 'idempotency-replayed': 'true' } };
       }
       const answer = make();
-      // A refused request had no effect: it may be sent again, corrected, under its key.
+      // A rejected request had no effect, so the client may correct it and resend it with the same key.
       if (answer.status >= 300) return answer;
       if (key === undefined) {
         unkeyed += 1;

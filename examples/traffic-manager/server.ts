@@ -1,9 +1,9 @@
 /**
- * A small traffic manager for the examples and the tests: sites with weights, a maintenance switch, and a ledger of
- * every effect by its `Idempotency-Key`. All state is in memory; it listens on loopback only.
+ * A small traffic manager for the examples and tests. It has weighted sites, a maintenance switch, and a ledger of
+ * every effect by `Idempotency-Key`. All state is in memory, and it listens only on loopback.
  *
- * It stands for the global load balancer or DNS service of a real installation and keeps their one useful promise: a
- * request that is sent again with the same key has its effect once and gets the first answer.
+ * It stands in for the global load balancer or DNS service of a real installation and gives the same guarantee: a
+ * request that is resent with the same key takes effect once and receives the first response.
  */
 import { realpathSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -22,7 +22,6 @@ import { createTroubles, milliseconds } from './trouble.js';
 export type { Effect, Effects } from './ledger.js';
 export type { TrafficState } from './traffic.js';
 
-/** How to run it. */
 export interface TrafficManagerOptions {
   /** Port on 127.0.0.1; 0 (default) chooses a free one. */
   port?: number;
@@ -30,21 +29,21 @@ export interface TrafficManagerOptions {
   sites?: Record<string, number>;
   /** How long the sessions of a site stay open after its weight went to 0, in milliseconds (default 1500). */
   drainMs?: number;
-  /** Gets a line for each request. */
+  /** Called with one line per request. */
   log?: (line: string) => void;
 }
 
-/** A traffic manager that runs. */
+/** A running traffic manager. */
 export interface TrafficManager {
   url: string;
   port: number;
   state(): TrafficState;
   effects(): Effects;
-  /** Stops listening and breaks off open requests. */
+  /** Stops listening and aborts open requests. */
   close(): Promise<void>;
 }
 
-/** Answers a request; `drop` breaks the connection. Rejects when the client goes away. */
+/** Computes the response to a request. `drop` closes the connection. Rejects if the client disconnects. */
 type Answerer = (request: IncomingMessage, url: URL, gone: AbortSignal) => Promise<Answer | 'drop'>;
 
 const MAX_BODY_BYTES = 64 * 1024;
@@ -91,7 +90,7 @@ function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
     }
   }
 
-  /** What a request does; or the answer to one that cannot be read. */
+  /** Returns the function that executes a request, or an error response if the request is invalid. */
   function workOf(request: IncomingMessage, path: string, text: string): (() => Answer) | Answer {
     const { method = 'GET' } = request;
     if (method === 'GET' || method === 'HEAD') return () => read(path);
@@ -107,7 +106,7 @@ function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
   return async (request, url, gone) => {
     const text = await readBody(request);
     if (text === undefined)
-      return { status: 413, body: { error: `a body may have ${MAX_BODY_BYTES} bytes` } };
+      return { status: 413, body: { error: `the body must not exceed ${MAX_BODY_BYTES} bytes` } };
     const trouble = troubleOf(request.method ?? 'GET', url);
     await trouble.delay(gone);
     if (trouble.before !== undefined) return trouble.before;
@@ -141,7 +140,7 @@ async function handle(
     response.writeHead(result.status, { 'content-type': 'application/json', ...result.headers });
     response.end(`${JSON.stringify(result.body)}\n`);
   } catch (error) {
-    if (gone.signal.aborted) return line('client went away');
+    if (gone.signal.aborted) return line('client disconnected');
     throw error;
   }
 }
@@ -154,7 +153,7 @@ async function listen(server: Server, port: number): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Undefined where a request has none, or an empty one. */
+/** Returns the request's idempotency key, or undefined if it is missing or empty. */
 function keyOf(request: IncomingMessage): string | undefined {
   const key = request.headers['idempotency-key'];
   return typeof key === 'string' && key !== '' ? key : undefined;
@@ -179,7 +178,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-// By its real place: it may be started through a link.
+// Compare real paths, because the script may be started through a symlink.
 if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(realpathSync(process.argv[1])).href) {
   const { values } = parseArgs({
     options: { port: { type: 'string', default: '8088' }, drain: { type: 'string', default: '1500ms' } },

@@ -1,19 +1,17 @@
-/** The traffic itself: the weights of the sites, how their sessions drain, and the maintenance switch. */
+/** The traffic model: site weights, session draining and the maintenance switch. */
 import { badRequest, notFound, ok } from './answer.js';
 import type { Answer } from './answer.js';
 
-/** What requests have made of it. */
 export interface TrafficState {
   sites: Record<string, { weight: number; sessions: number }>;
   maintenance: boolean;
 }
 
-/** Traffic that can be looked at and steered. */
 export interface Traffic {
   state(): TrafficState;
-  /** Answers a GET of a site, or of whether it is drained. */
+  /** Handles a GET of a site or of its drain status. */
   read(path: string): Answer;
-  /** Changes a weight or the maintenance switch. An answer of 300 or above has changed nothing. */
+  /** Changes a weight or the maintenance switch. A status of 300 or above means that nothing changed. */
   write(path: string, body: unknown): Answer;
 }
 
@@ -23,14 +21,14 @@ interface Site {
 }
 
 const SESSIONS_PER_WEIGHT = 12;
-/** Sessions that a site has at the moment when its weight goes to 0. */
+/** The number of sessions that a site has when its weight is set to 0. */
 const DRAINING_SESSIONS = 100;
 
 /**
- * Traffic of sites.
+ * Creates the traffic model.
  *
- * @param weights of the sites, 0 to 100
- * @param drainMs how long the sessions of a site stay open after its weight went to 0
+ * @param weights the weight of each site, 0 to 100
+ * @param drainMs how long a site's sessions stay open after its weight is set to 0
  */
 export function createTraffic(weights: Record<string, number>, drainMs: number): Traffic {
   const sites = new Map<string, Site>(

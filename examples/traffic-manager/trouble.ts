@@ -1,22 +1,22 @@
-/** Trouble that a request asks for in its URL, so that plans and tests can meet it on purpose. */
+/** Fault injection through URL query parameters, so that plans and tests can trigger failures on purpose. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Answer } from './answer.js';
 
-/** What goes wrong with one request. */
+/** The faults to inject into one request. */
 export interface Trouble {
-  /** `?fail=503` or `?fail=drop`: the request fails without having had its effect. */
+  /** `?fail=503` or `?fail=drop`: the request fails before it takes effect. */
   before: Answer | 'drop' | undefined;
-  /** With `&when=after`: the effect is made, and its answer is lost. */
+  /** With `&when=after`: the request takes effect, but its response is lost. */
   after: Answer | 'drop' | undefined;
-  /** `?delay=2s`: waits before anything is done. */
+  /** `?delay=2s`: waits before processing the request. */
   delay(gone: AbortSignal): Promise<void>;
-  /** `?hold=2s`: waits between the effect and the answer. */
+  /** `?hold=2s`: waits between the effect and the response. */
   hold(gone: AbortSignal): Promise<void>;
 }
 
 /**
- * Reads the trouble that URLs ask for. It counts requests: `?fail=503` fails always, `?fail=503&times=2` the first two
- * requests of that method and URL.
+ * Returns a function that reads the faults requested in a URL. It counts requests: `?fail=503` always fails, and
+ * `?fail=503&times=2` fails the first two requests with that method and URL.
  */
 export function createTroubles(): (method: string, url: URL) => Trouble {
   const seen = new Map<string, number>();
@@ -31,7 +31,7 @@ export function createTroubles(): (method: string, url: URL) => Trouble {
     if (times !== null && before >= Number(times)) return undefined;
     return fail === 'drop'
       ? 'drop'
-      : { status: Number(fail) || 500, body: { error: 'failure asked for by the URL' } };
+      : { status: Number(fail) || 500, body: { error: 'failure requested in the URL' } };
   }
 
   return (method, url) => {
@@ -48,7 +48,7 @@ export function createTroubles(): (method: string, url: URL) => Trouble {
   };
 }
 
-/** `2s`, `150ms` or a number of milliseconds; nothing is 0. */
+/** Parses `2s`, `150ms` or a number of milliseconds. Anything else is 0. */
 export function milliseconds(text: string | null): number {
   const [, number, unit] = /^(\d+(?:\.\d+)?)(ms|s)?$/.exec(text ?? '') ?? [];
   return number === undefined ? 0 : Number(number) * (unit === 's' ? 1000 : 1);
