@@ -5,12 +5,12 @@ import type { Rendering } from './render.js';
 import { resources, type Base, type ManagedCluster, type Subscription } from './world.js';
 
 const controller = 'clusternet-controller-manager';
-/** Longest name of a Subscription that its Bases still carry as a label. */
+/** The longest Subscription name that its Bases still carry as a label. */
 const maxLabelledName = 57;
 
 /**
- * Bases for a cluster that a Subscription has just been bound to: one, or two where the race of the real controllers is
- * asked for. Their names end in five characters that mean nothing.
+ * Builds the Bases for a cluster that a Subscription has just been bound to: one, or two if the cluster's annotation
+ * requests the race of the real controllers. Their names end in five arbitrary characters.
  */
 export function newBases(subscription: Subscription, cluster: ManagedCluster): TypedObject[] {
   const { name, uid = '', generation = 0 } = subscription.metadata;
@@ -38,13 +38,13 @@ export function newBases(subscription: Subscription, cluster: ManagedCluster): T
   }));
 }
 
-/** The Base of several for one cluster that a change of the Subscription reaches; the others keep what they have. */
+/** Picks the one Base of a cluster that receives a Subscription's changes. Any others keep their old spec. */
 export function currentBase(bases: readonly Base[]): Base | undefined {
   const secondOf = ({ metadata }: Base): number => new Date(metadata.creationTimestamp ?? 0).getUTCSeconds();
   return [...bases].sort((a, b) => secondOf(b) - secondOf(a))[0];
 }
 
-/** A new Description of a Base. It belongs to the Base, so that it goes when the Base has gone. */
+/** Builds a Description for a Base. The Base owns it, so it is garbage collected with the Base. */
 export function newDescription(
   base: Base,
   cluster: ManagedCluster,
@@ -93,7 +93,6 @@ function clusterLabels({ metadata, spec }: ManagedCluster): Record<string, strin
   return { [names.cluster.id]: spec.clusterId, [names.cluster.name]: metadata.name };
 }
 
-/** A short name for any content. */
 export function digest(value: unknown): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex');
 }

@@ -3,18 +3,21 @@ import { createEndpointClient, type KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { names } from './labels.js';
 
-/** Real child clusters. */
+/** Clients for real child clusters. */
 export interface ChildClusters {
-  /** The cluster of a namespace, by the Secret in it; undefined where there is none. */
+  /**
+   * Returns a client built from the deployer Secret in a cluster's namespace, or undefined if the Secret does not
+   * exist.
+   */
   open(namespace: string): Promise<KubeClient | undefined>;
-  /** Breaks off the connections to all of them. */
+  /** Closes all connections. */
   close(): Promise<void>;
 }
 
-/** Child clusters whose credentials are in Secrets of the parent. */
+/** Reads the credentials of child clusters from Secrets in the parent cluster. */
 export function createChildClusters(parent: KubeClient): ChildClusters {
   const agents: Agent[] = [];
-  /** By address and token: a Secret that changes leads to another client. */
+  /** Keyed by address and token, so a changed Secret gets a new client. */
   const known = new Map<string, KubeClient>();
   return {
     async open(namespace) {

@@ -1,4 +1,4 @@
-/** Objects in a child cluster, as Clusternet's deployer applies and removes them. */
+/** Applies and removes objects in a child cluster the way Clusternet's deployer does. */
 import { errorMessage } from '../../api/core/errors.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
@@ -6,15 +6,15 @@ import type { TypedObject } from '../../kube/object.js';
 import { fieldManager } from './field-manager.js';
 import { names } from './labels.js';
 
-/** What one object of a Description is known by. */
+/** Identifies an object within a Description. */
 export const identityOf = ({ kind, metadata }: TypedObject): string =>
   `${kind}/${metadata.namespace ?? ''}/${metadata.name}`;
 
 /**
- * Creates an object, or changes it by what is new and what is gone since the last time.
+ * Creates an object, or patches it with the fields that were added, changed or removed since the last apply.
  *
- * @param owner the Description that it comes with, as `namespace.name`
- * @returns what went wrong
+ * @param owner the Description that contains the object, as `namespace.name`
+ * @returns the error message, if it failed
  */
 export async function applyObject(
   child: KubeClient,
@@ -33,16 +33,16 @@ export async function applyObject(
   }
 }
 
-/** Removes an object; one that is not there, or of a kind that is not served, is removed. */
+/** Deletes an object. It is not an error if the object does not exist or its kind is not served. */
 export async function removeObject(child: KubeClient, object: TypedObject): Promise<void> {
   const placed = await place(child, object);
   if (placed !== undefined) await child.delete(keyOf(placed), { propagationPolicy: 'Background' });
 }
 
-/** An object in the namespace that it goes to; undefined when the cluster does not serve its kind. */
+/** Defaults the namespace of a namespaced object. Returns undefined if the cluster does not serve its kind. */
 async function place(child: KubeClient, object: TypedObject): Promise<TypedObject | undefined> {
   try {
-    // The kind may have been defined a moment ago.
+    // The CRD may have just been installed.
     const { namespaced } = await child.resolve(object.apiVersion, object.kind, { anew: true });
     if (!namespaced) return object;
     const { namespace = 'default' } = object.metadata;
@@ -83,7 +83,7 @@ interface Tree {
 const isTree = (value: unknown): value is Tree =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Null at every place that was there before and is not there now. */
+/** Builds a patch that sets every removed field to null. */
 function removedSince(before: Tree, now: Tree): Tree {
   const gone: Tree = {};
   for (const [key, value] of Object.entries(before)) {
@@ -106,7 +106,7 @@ function merged(a: Tree, b: Tree): Tree {
   return result;
 }
 
-/** Kinds of Kubernetes itself know how their lists are merged. */
+/** Only built-in kinds support strategic merge patches. */
 function isBuiltIn(apiVersion: string): boolean {
   const [group = ''] = apiVersion.includes('/') ? apiVersion.split('/') : [''];
   return !group.includes('.') || group.endsWith('.k8s.io');

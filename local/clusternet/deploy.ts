@@ -8,32 +8,31 @@ import { names } from './labels.js';
 import { lagOf } from './reconcile.js';
 import type { Description, ManagedCluster } from './world.js';
 
-/** How a deployment or removal went. */
 export interface DeployResult {
-  /** Whether to try again without a further change. */
+  /** Whether to retry even if nothing changes. */
   later: boolean;
   warnings: { reason: string; message: string }[];
 }
 
 /**
- * Brings what Descriptions hold into real child clusters, as Clusternet's deployers do: each is dealt with once per
- * change, the phase of the former change stays until the new one is through, and nothing is looked at afterwards.
+ * Deploys the contents of Descriptions to real child clusters, as Clusternet's deployers do. Each change is processed
+ * once, the previous phase stays until the new change completes, and nothing is checked afterward.
  */
 export interface Deployer {
-  /** Generation that each Description was last dealt with at. */
+  /** The last processed generation of each Description. */
   readonly handled: ReadonlyMap<string, number>;
   deploy(description: Description, cluster: ManagedCluster): Promise<DeployResult>;
   undeploy(description: Description, cluster: ManagedCluster): Promise<DeployResult>;
   close(): Promise<void>;
 }
 
-/** Waits between tries of a failed deployment: each is twice the one before, from 5 ms up to 1000 s. */
+/** The retry delay of a failed deployment doubles from 5 ms up to 1000 s. */
 const minRetryMs = 5;
 const maxRetryMs = 1_000_000;
 const done: DeployResult = { later: false, warnings: [] };
 const later: DeployResult = { later: true, warnings: [] };
 
-/** A deployer that reads the credentials of each child from the Secret in its namespace. */
+/** Creates a deployer that reads each child cluster's credentials from the Secret in its namespace. */
 export function createDeployer(options: {
   kube: KubeClient;
   log: (line: string) => void;
@@ -43,10 +42,10 @@ export function createDeployer(options: {
   const children = createChildClusters(kube);
   const timetable = createTimetable(now);
   const handled = new Map<string, number>();
-  /** What was deployed last, by uid of the Description. */
+  /** The objects deployed last, by Description UID. */
   const deployed = new Map<string, TypedObject[]>();
 
-  /** Applies what a Description holds, after what it holds no longer has been removed. Returns what went wrong. */
+  /** Removes the objects that a Description no longer contains, then applies the rest. Returns the errors. */
   async function bring(child: KubeClient, description: Description): Promise<string[]> {
     const { uid = '', name, namespace = '' } = description.metadata;
     const objects = objectsOf(description);
@@ -76,7 +75,7 @@ export function createDeployer(options: {
       if (!timetable.isDue(change, lagOf(cluster))) return later;
       const child = await children.open(namespace);
       if (child === undefined) {
-        // One Event, and then never again until the Description changes: as the real one was seen to do.
+        // Emit one Event and do not retry until the Description changes, which is how the real deployer behaves.
         handled.set(uid, generation);
         const text = `secret "${names.deployerSecret}" not found`;
         return { later: false, warnings: [{ reason: 'FailedSynced', message: text }] };
@@ -110,9 +109,9 @@ export function createDeployer(options: {
   };
 }
 
-/** When each change of a Description is due. */
+/** Tracks when each change of a Description is due. */
 interface Timetable {
-  /** @param lagMs how long after it was first seen a change is due */
+  /** @param lagMs the delay from when a change is first seen until it is due */
   isDue(change: string, lagMs: number): boolean;
   failed(change: string): void;
   done(change: string): void;
@@ -152,12 +151,12 @@ async function patchDescription(
       ...(subresource && { subresource }),
     });
   } catch (error) {
-    // Lost a race against someone else's write: the next pass sees what came of it.
+    // Lost a race with another writer. The next pass sees the result.
     if (!(error instanceof KubeError) || error.code === 0) throw error;
   }
 }
 
-/** Charts are not installed: what their Descriptions hold are values. */
+/** Helm charts are not installed, because their Descriptions contain only values. */
 function objectsOf({ spec }: Description): TypedObject[] {
   if (spec.deployer === 'Helm') return [];
   return (spec.raw ?? []).map((raw) => JSON.parse(Buffer.from(raw, 'base64').toString()) as TypedObject);

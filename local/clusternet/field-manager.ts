@@ -1,2 +1,4 @@
-/** Field manager of all that the simulator writes: none of Drover's own, which tests look for. */
+/**
+ * The field manager of all the simulator's writes. It differs from Drover's own field managers, which tests check for.
+ */
 export const fieldManager = 'clusternet-simulator';

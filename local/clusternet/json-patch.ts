@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 
-/** Any JSON value. */
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 
 /** One operation of an RFC 6902 JSON patch. */
@@ -11,7 +10,7 @@ export interface PatchOperation {
   value?: Json;
 }
 
-/** Merges a patch into a document as RFC 7386 says: null removes, lists are replaced whole. */
+/** Applies an RFC 7386 merge patch: null removes a key, and lists are replaced as a whole. */
 export function mergePatch(target: Json | undefined, patch: Json): Json {
   if (!isObject(patch)) return patch;
   const result: { [key: string]: Json } = isObject(target) ? { ...target } : {};
@@ -23,11 +22,11 @@ export function mergePatch(target: Json | undefined, patch: Json): Json {
 }
 
 /**
- * Applies a JSON patch to a copy of a document, as Clusternet v0.18 does, which is not all as RFC 6902 says: `replace` of
- * a key that an object does not have adds it; an operation whose parent, or whose key to remove, does not exist ends the
- * patch and leaves the document as it was, silently.
+ * Applies a JSON patch to a copy of a document as Clusternet v0.18 does, which deviates from RFC 6902. `replace` adds a
+ * key that is missing. If an operation's parent, or the key that it removes, does not exist, the whole patch is
+ * silently ignored.
  *
- * @throws Error for an unknown operation, a failed `test`, or a place in a list that there is not.
+ * @throws Error for an unknown operation, a failed `test` or a list index that is out of range.
  */
 export function jsonPatch(document: Json, operations: PatchOperation[]): Json {
   const holder: { root: Json } = { root: structuredClone(document) };
@@ -37,7 +36,7 @@ export function jsonPatch(document: Json, operations: PatchOperation[]): Json {
   return holder.root;
 }
 
-/** The value at a JSON pointer; undefined when there is none. */
+/** Returns the value at a JSON pointer, or undefined if there is none. */
 export function readPath(document: Json, path: string): Json | undefined {
   return read({ root: document }, path);
 }
@@ -75,7 +74,7 @@ function applyOperation(holder: { root: Json }, operation: PatchOperation): bool
 }
 
 function segments(path: string): string[] {
-  // The document itself sits under one artificial name, so that every path has a parent.
+  // The document is wrapped under an artificial key, so that every path has a parent.
   return ['root', ...path.split('/').slice(1)].map((s) => s.replaceAll('~1', '/').replaceAll('~0', '~'));
 }
 
@@ -126,7 +125,7 @@ function remove(holder: { root: Json }, path: string): boolean {
 
 function placeIn(list: Json[], name: string, path: string, limit: number): number {
   if (/^\d+$/.test(name) && Number(name) <= limit) return Number(name);
-  throw new Error(`JSON patch path ${path}: there is no place ${name} in a list of ${list.length}`);
+  throw new Error(`JSON patch path ${path}: index ${name} is out of range for a list of ${list.length}`);
 }
 
 function isObject(value: Json | undefined): value is { [key: string]: Json } {

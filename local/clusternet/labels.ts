@@ -1,4 +1,7 @@
-/** Names that Clusternet gives its labels and finalizers, so that what reads them works with the real one too. */
+/**
+ * Clusternet's own label, annotation and finalizer names, so that code that reads them also works with the real
+ * Clusternet.
+ */
 export const names = {
   finalizer: 'apps.clusternet.io/finalizer',
   feedProtection: 'apps.clusternet.io/feed-protection',
@@ -12,13 +15,13 @@ export const names = {
     id: 'clusters.clusternet.io/cluster-id',
     name: 'clusters.clusternet.io/cluster-name',
   },
-  /** On an object in a child cluster: the Description that it came with, as `namespace.name`. */
+  /** On an object in a child cluster: the Description that deployed it, as `namespace.name`. */
   ownedBy: 'apps.clusternet.io/owned-by-description',
-  /** On an object in a child cluster: what was applied last, as JSON. */
+  /** On an object in a child cluster: the last applied configuration, as JSON. */
   lastApplied: 'clusternet.io/last-applied-configuration',
-  /** Secret in the namespace of a cluster: credentials of the deployer in that cluster. */
+  /** The Secret in a cluster's namespace that holds the deployer's credentials for that cluster. */
   deployerSecret: 'child-cluster-deployer',
-  /** On Manifests what they hold, on Bases and Descriptions what they come from. */
+  /** On a Manifest, these identify its content. On a Base or Description, they identify its origin. */
   config: {
     group: 'apps.clusternet.io/config.group',
     version: 'apps.clusternet.io/config.version',
@@ -29,18 +32,25 @@ export const names = {
   },
 } as const;
 
-/** Annotations that steer the simulator. */
+/** Annotations that control the simulator. */
 export const simulatorAnnotations = {
-  /** On a ManagedCluster, any value: the cluster is out of reach (Ready is Unknown, nothing is deployed to it). */
+  /**
+   * On a ManagedCluster, with any value: the cluster is unreachable. Ready is Unknown, and nothing is deployed to it.
+   */
   notReady: 'sim.drover.dev/not-ready',
-  /** On a ManagedCluster: deployments to it fail with this text as their reason. On a HelmChart: it is NotFound. */
+  /**
+   * On a ManagedCluster: deployments to it fail with this text as the reason. On a HelmChart: its phase is NotFound.
+   */
   fail: 'sim.drover.dev/fail',
-  /** On a ManagedCluster: address of a real API server, which the simulator then deploys to (see `deploy.ts`). */
+  /** On a ManagedCluster: the address of a real API server for the simulator to deploy to (see `deploy.ts`). */
   child: 'sim.drover.dev/child',
-  /** On a ManagedCluster: seconds that deployments and removals there lag behind. */
+  /** On a ManagedCluster: the delay of deployments and removals, in seconds. */
   lag: 'sim.drover.dev/lag',
-  /** On a ManagedCluster, any value: a new Subscription gets two Bases there, as happens by a race of the real one. */
+  /**
+   * On a ManagedCluster, with any value: a new Subscription gets two Bases there, as a race in the real Clusternet can
+   * cause.
+   */
   twoBases: 'sim.drover.dev/two-bases',
-  /** On a Description, written by the simulator: a digest of what it was rendered from. */
+  /** On a Description, written by the simulator: a digest of the inputs that it was rendered from. */
   renderedFrom: 'sim.drover.dev/rendered-from',
 } as const;

@@ -6,7 +6,7 @@ if (file === undefined) {
   process.stderr.write('usage: node clusternet.js KUBECONFIG\n');
   process.exit(2);
 }
-// On a full disk lines are lost, and nothing else.
+// If the disk is full, drop log lines instead of crashing.
 process.stdout.on('error', () => undefined);
 const controller = new AbortController();
 for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => controller.abort());

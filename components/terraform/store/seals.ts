@@ -1,48 +1,53 @@
 /**
- * How contents are kept: encrypted, and bound to where they belong, so that nothing can be changed, cut or put elsewhere
- * unnoticed (T9.1). Each content has a key of its own, made from one of the ring and random bytes beside it, so no
- * pair of key and nonce comes twice.
+ * Encrypts stored content and binds it to its location, so that any modification, truncation or relocation is detected
+ * (T9.1). Each item has its own key, derived from a keyring key and a random salt that is stored with it, so no key and
+ * nonce pair is ever reused.
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 import type { EncryptionKey, KeyRing } from '../../../runtime/encryption/key-ring.js';
 import { StoreDamaged } from './backend.js';
 import { blocksOf } from './blocks.js';
 
-/** Bytes of a blob that are encrypted as one. */
+/** The size of the chunks in which a blob is encrypted. */
 export const CHUNK_BYTES = 1024 ** 2;
 
 const ALGORITHM = 'aes-256-gcm';
 const SALT_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-/** First byte of a content: what it is, and in which form. */
+/** The first byte of encrypted content, which identifies its type and format. */
 const RECORD = 1;
 const BLOB = 2;
-/** Whether a chunk is the last one is part of what it is bound to: one that lacks chunks does not open. */
+/** A chunk's authenticated data says whether it is the last, so a truncated blob fails to decrypt. */
 const MORE = Buffer.from([0]);
 const LAST = Buffer.from([1]);
 
-/** Seals contents and opens them. Places are texts that are never given to two contents. */
+/**
+ * Encrypts and decrypts stored content. `location` identifies where the content belongs, and decryption fails for any
+ * other location.
+ */
 export interface Seals {
   sealRecord(place: string, content: Uint8Array): Promise<Buffer>;
   /** @throws StoreDamaged */
   openRecord(place: string, sealed: Uint8Array): Promise<Buffer>;
   sealBlob(place: string, source: AsyncIterable<Uint8Array>): AsyncIterable<Buffer>;
-  /** Gives out only what is genuine; throws StoreDamaged where something is not, at the latest at the end. */
+  /**
+   * Yields only authenticated chunks. Throws StoreDamaged if one fails authentication, at the latest at the end of the
+   * stream.
+   */
   openBlob(place: string, sealed: AsyncIterable<Uint8Array>): AsyncIterable<Buffer>;
-  /** A digest under a key: who does not have the key cannot find out by it what the content is. */
+  /** Computes a keyed digest, which reveals nothing about the content without the key. */
   keyedDigest(place: string, digest: string): Promise<string>;
-  /** Whether a keyed digest is that of a digest. */
+  /** Whether `keyed` is the keyed form of `digest`. */
   isKeyedDigest(keyed: string, place: string, digest: string): Promise<boolean>;
 }
 
-/** Seals under the keys of a ring. */
 export function createSeals(ring: KeyRing): Seals {
   async function keyOf(id: string, what: string): Promise<EncryptionKey> {
     const key = await ring.find(id);
     if (key === undefined) {
       throw new StoreDamaged(
-        `${what} was encrypted with the key "${id}", which is not in the ring: put it back`,
+        `${what} was encrypted with the key "${id}", which is not in the keyring; restore the key`,
       );
     }
     return key;
@@ -105,7 +110,7 @@ const derive = (secret: Buffer, salt: Uint8Array, purpose: string): Buffer =>
 
 const bindingOf = (place: string, end: Buffer): Buffer => Buffer.concat([Buffer.from(`${place}\0`), end]);
 
-/** The position of a chunk is its nonce. */
+/** A chunk's nonce is its index. */
 function nonceOf(index: number): Buffer {
   const nonce = Buffer.alloc(NONCE_BYTES);
   nonce.writeUInt32BE(index, NONCE_BYTES - 4);
@@ -119,7 +124,7 @@ function seal(key: Buffer, index: number, binding: Buffer, content: Uint8Array):
 
 function open(key: Buffer, index: number, binding: Buffer, sealed: Uint8Array, place: string): Buffer {
   try {
-    if (sealed.length < TAG_BYTES) throw new Error('it is cut short');
+    if (sealed.length < TAG_BYTES) throw new Error('the data is truncated');
     const decipher = createDecipheriv(ALGORITHM, key, nonceOf(index), { authTagLength: TAG_BYTES })
       .setAAD(binding)
       .setAuthTag(sealed.subarray(-TAG_BYTES));
@@ -131,7 +136,7 @@ function open(key: Buffer, index: number, binding: Buffer, sealed: Uint8Array, p
 
 const damaged = (place: string, cause?: unknown): StoreDamaged =>
   new StoreDamaged(
-    `what the store keeps as ${place} does not open: it was changed, cut or put there from elsewhere`,
+    `cannot decrypt ${place} in the store: it was modified, truncated or copied from elsewhere`,
     {
       cause,
     },
@@ -140,7 +145,7 @@ const damaged = (place: string, cause?: unknown): StoreDamaged =>
 interface Header {
   keyId: string;
   salt: Buffer;
-  /** Of the header itself. */
+  /** The length of the header itself. */
   bytes: number;
 }
 

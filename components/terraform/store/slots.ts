@@ -1,76 +1,77 @@
-/** The slot of a workspace: who may change it (T3.2 to T3.4, T8.8, T9.2). */
+/** A workspace's slot, which is the exclusive right to change the workspace (T3.2 to T3.4, T8.8, T9.2). */
 import type { Documents, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
 import { operationsOf } from './operation-rows.js';
 import type { Holding, OperationRow, PinRow, RecoveryHolding, WorkspaceRow } from './rows.js';
 
-/** Where a slot goes that a run gives back. */
+/** What happens to a slot that a run releases. */
 export type SlotEnd =
   | { kind: 'free' }
   | { kind: 'recovery'; reason: string }
-  /** It took the slot over from a recovery, which has it again. */
+  /** The slot returns to the recovery from which the run took it over. */
   | { kind: 'back'; to: RecoveryHolding }
-  /** The run has it still. */
+  /** The run keeps the slot. */
   | { kind: 'kept'; message: string };
 
-/** Decides that by what is recorded of the run. */
+/** Decides a {@link SlotEnd} from the run's recorded operations. */
 export type JudgeSlot = (operations: readonly OperationRow[], over: RecoveryHolding | undefined) => SlotEnd;
 
-/** What is done with slots. Each may be asked again, and has the same answer. */
+/** All methods are idempotent. */
 export interface Slots {
   slot(workspace: string): Promise<WorkspaceRow>;
-  /** Where its object is, if that is not known yet. Creates the row. */
+  /** Records the Workspace's namespace and name if they are not known yet. Creates the record if needed. */
   locate(workspace: string, object: { namespace: string; name: string }): Promise<WorkspaceRow>;
-  /** Where its object is, and whether a person has locked it. Creates the row. */
+  /** Records the Workspace's namespace and name, and whether a user has locked it. Creates the record if needed. */
   describe(
     workspace: string,
     what: { object: { namespace: string; name: string }; locked?: { reason: string } },
   ): Promise<WorkspaceRow>;
-  /** Notes that it does without the state of a former workspace of its name. */
+  /** Records that the workspace declines the state of a former workspace of the same name. */
   startEmpty(workspace: string): Promise<WorkspaceRow>;
   /**
-   * Gives the slot to a run: raises the turn by one.
+   * Grants the slot to a run and increments the turn.
    *
-   * @param grant.turn that was read before: no other grant has come between
-   * @throws StoreRefused `OtherTurn`, `Locked`, `Ended` for a run that is over, `NotHolder` where another has it
+   * @param grant.turn the turn that the caller last read, which proves that no other grant came in between
+   * @throws StoreRefused `OtherTurn`, `Locked`, `Ended` if the run has ended, `NotHolder` if the slot has another
+   *   holder
    */
   grant(workspace: string, grant: { run: string; turn: number; reconcile: boolean }): Promise<WorkspaceRow>;
   /**
-   * The run gives it back. Of a run that has it no more: nothing.
+   * Releases a run's slot. Does nothing if the run no longer holds it.
    *
-   * @param release.judge decides in the same transaction where it goes
-   * @throws StoreRefused `OtherTurn`, `Begun` where the run has to keep it
+   * @param release.decide decides the next holder, in the same transaction
+   * @throws StoreRefused `OtherTurn`, `Begun` if the run must keep the slot
    */
   release(workspace: string, release: { run: string; turn: number; judge: JudgeSlot }): Promise<WorkspaceRow>;
   /**
-   * A person frees it from whoever has it in this turn. A run's goes where `judge` says, and a recovery is over.
+   * Frees the slot from its holder in this turn, at a user's request. If a run holds it, `decide` picks the next
+   * holder. If a recovery holds it, the recovery ends.
    *
-   * @throws StoreRefused `OtherTurn`, `Begun` where the run has to keep it
+   * @throws StoreRefused `OtherTurn`, `Begun` if the run must keep the slot
    */
   free(workspace: string, free: { turn: number; judge: JudgeSlot }): Promise<WorkspaceRow>;
   /**
-   * A person's engine takes it.
+   * Takes the slot for a user's engine.
    *
-   * @param lock.mayMend takes over a recovery row too
-   * @returns the holder where that is another
+   * @param lock.mayRepair allows taking the slot over from a recovery
+   * @returns the workspace's record if the slot has another holder
    */
   lock(
     workspace: string,
     lock: { id: string; info: string; user: string; mayMend: boolean },
   ): Promise<{ kind: 'locked' } | { kind: 'held'; row: WorkspaceRow }>;
   /**
-   * Gives it back.
+   * Releases a user's lock.
    *
-   * @param id absent: whoever's it is, unless it is a run's
+   * @param id if undefined, releases any user's lock, but never a run's slot
    * @throws StoreRefused `NotHolder`
    */
   unlock(workspace: string, id: string | undefined): Promise<void>;
 }
 
-/** Slots of a store. */
 export function createSlots(transact: Transact, now: () => Date): Slots {
   const since = (): string => now().toISOString();
-  /** Reads the row, and writes what comes of it. */
+  /** Updates the workspace's record in one transaction. */
   const change = (
     workspace: string,
     next: (row: WorkspaceRow, documents: Documents) => WorkspaceRow | Promise<WorkspaceRow>,
@@ -97,9 +98,9 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
       change(workspace, async (row, documents) => {
         const { held, locked } = row;
         if (held?.kind === 'run' && held.holder === run) return row;
-        // Nobody would give it back for it.
+        // A run that has ended would never release the slot.
         if ((await documents.get<PinRow>(`pin/${run}`))?.endedAt !== undefined)
-          throw new StoreRefused('Ended', `run ${run} is over`);
+          throw new StoreRefused('Ended', `run ${run} has ended`);
         if (row.turn !== turn) throw otherTurn(row, turn);
         if (locked !== undefined)
           throw new StoreRefused('Locked', `the workspace is locked: ${locked.reason}`);
@@ -148,7 +149,7 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
   };
 }
 
-/** The row once a run does not have the slot any more. @throws StoreRefused `Begun` */
+/** Returns the workspace's record after a run releases the slot. @throws StoreRefused `Begun` */
 async function givenBack(
   documents: Documents,
   { held, ...rest }: WorkspaceRow,
@@ -171,13 +172,13 @@ async function givenBack(
 }
 
 const otherTurn = ({ turn }: WorkspaceRow, asked: number): StoreRefused =>
-  new StoreRefused('OtherTurn', `the slot is in turn ${turn}, not ${asked}: read it again`);
+  new StoreRefused('OtherTurn', `the slot is in turn ${turn}, not ${asked}; read it again`);
 
 function notFree(held: Holding): StoreRefused {
   return new StoreRefused('NotHolder', `the slot is held ${heldBy(held)}`);
 }
 
-/** Who has a slot, for a person. */
+/** Describes a slot's holder, completing the phrase "held …". */
 export function heldBy(held: Holding): string {
   switch (held.kind) {
     case 'run':
@@ -189,6 +190,6 @@ export function heldBy(held: Holding): string {
   }
 }
 
-/** Whether an operation's run still has the slot in its turn. */
+/** Whether an operation's run still holds the slot, in the operation's turn. */
 export const holdsSlot = ({ held, turn }: WorkspaceRow, operation: { run: string; turn?: number }): boolean =>
   held?.kind === 'run' && held.holder === operation.run && operation.turn === turn;

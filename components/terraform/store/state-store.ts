@@ -1,4 +1,4 @@
-/** The store of states, plans and records of operations: its rules are here, written once for every place it may be in. */
+/** The store for states, plans and operation records. Its rules are implemented once, for all backends. */
 import { EventEmitter } from 'node:events';
 import { LRUCache } from 'lru-cache';
 import { KeyRingError, type KeyRing } from '../../../runtime/encryption/key-ring.js';
@@ -14,7 +14,7 @@ import { createSlots, type Slots } from './slots.js';
 import { createTasks, type Tasks } from './tasks.js';
 import { createVersions, type Versions } from './versions.js';
 
-/** A store. What it refuses it throws as `StoreRefused`; while it is away, everything throws `StoreUnavailable`. */
+/** Methods throw `StoreRefused` when they reject a request, and `StoreUnavailable` while the backend is unreachable. */
 export interface StateStore {
   slots: Slots;
   namesakes: Namesakes;
@@ -23,32 +23,35 @@ export interface StateStore {
   operations: Operations;
   tasks: Tasks;
   contents: Contents;
-  /** Calls back after this process has changed an operation, or the tasks of a run. @returns ends that */
+  /**
+   * Calls the listener after this process changes an operation or the tasks of a run. @returns a function that
+   * unsubscribes
+   */
   onChange(id: string, listener: () => void): () => void;
-  /** Whether it can be reached: throws StoreUnavailable where it cannot. */
+  /** Throws StoreUnavailable if the backend is unreachable. */
   look(): Promise<void>;
-  /** Removes what is kept no longer, and notes a key that the ring has got. */
+  /** Removes expired data, and registers the keyring's active key if it is new. */
   sweep(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Records that are of no workspace. */
+/** Used in place of a workspace UID for records that belong to no workspace. */
 const ITSELF = 'store';
 const MAX_KNOWN_RUNS = 10_000;
 const WORKSPACE = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /**
- * Opens a store. The backend is closed with it, and also where it cannot be opened.
+ * Opens a store. The backend is closed when the store is closed, and also if opening fails.
  *
- * @param options.ring keys that contents are encrypted with. One that was ever used must be in it
- * @param options.streams of the logs of operations
- * @throws KeyRingError where a key that contents are encrypted with is lost or another one
+ * @param options.keyring the encryption keys; must contain every key that was ever used
+ * @param options.streams the log streams of an operation
+ * @throws KeyRingError if a key that encrypts stored content is missing or has changed
  */
 export async function openStateStore(options: {
   backend: Backend;
   ring: KeyRing;
   streams: readonly string[];
-  /** Of one stream of the log of an operation. */
+  /** The size limit of each log stream of an operation. */
   maxLogBytes: number;
   now?: () => Date;
 }): Promise<StateStore> {
@@ -95,7 +98,7 @@ export async function openStateStore(options: {
   };
 }
 
-/** Which workspace a run is of never changes: it is read once. */
+/** Caches the workspace of each run, which never changes. */
 function rememberRuns(backend: Backend): Backend {
   const known = new LRUCache<string, string>({ max: MAX_KNOWN_RUNS });
   return {
@@ -108,7 +111,7 @@ function rememberRuns(backend: Backend): Backend {
   };
 }
 
-/** Every key that was ever used has left something that only it opens. */
+/** Verifies the keyring. Every key that was ever used has left a marker record that only it can decrypt. */
 async function checkKeys(backend: Backend, ring: KeyRing): Promise<void> {
   const seals = createSeals(ring);
   await backend.transact(ITSELF, async (records) => {
@@ -118,11 +121,11 @@ async function checkKeys(backend: Backend, ring: KeyRing): Promise<void> {
       known.add(id);
       if ((await ring.find(id)) === undefined) {
         throw new KeyRingError(
-          `contents of the store are encrypted with the key "${id}", which is not in the ring: put it back; without it they are lost`,
+          `the store has content encrypted with the key "${id}", which is not in the keyring; restore the key, or that content is lost`,
         );
       }
       await seals.openRecord(key, value).catch((error: unknown) => {
-        throw new KeyRingError(`the key "${id}" is another one than that which the store was written with`, {
+        throw new KeyRingError(`the key "${id}" differs from the key that the store was written with`, {
           cause: error,
         });
       });

@@ -1,6 +1,6 @@
 /**
- * Results of tasks (T10.3 to T10.6): each has its row before it is called, which becomes final once. What is over time
- * ends when it is next looked at, as of the moment at which its time was over.
+ * The results of run tasks (T10.3 to T10.6). A task's record is created before the task is called, and becomes final
+ * once. Timeouts are applied lazily on the next read, and are dated to the moment the deadline passed.
  */
 import type { Backend } from './backend.js';
 import type { Contents } from './contents.js';
@@ -8,25 +8,24 @@ import type { Documents, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
 import type { Content, TaskEnd, TaskRow } from './rows.js';
 
-/** A task of a run. */
 export interface TaskKey {
   run: string;
   id: string;
 }
 
-/** A task that something else waits for. */
+/** A task that must pass before the run proceeds. */
 export interface Gate extends TaskKey {
   stage: string;
   task: string;
 }
 
-/** A task that is to be called. */
+/** A task that is about to be called. */
 export interface NewTask extends Gate {
   timeoutMs: number;
   maxRunMs: number;
 }
 
-/** What a task says. */
+/** The result that a task reports. */
 export interface Callback {
   status: 'running' | 'passed' | 'failed';
   message?: string;
@@ -34,38 +33,45 @@ export interface Callback {
   outcomes?: Content;
 }
 
-/** What is done with tasks. Each may be asked again. All throw StoreRefused `UnknownRun` where the run is not known. */
+/** All methods are idempotent, and throw StoreRefused `UnknownRun` for an unknown run. */
 export interface Tasks {
-  /** The row of a task, where there is one. */
   task(key: TaskKey): Promise<TaskRow | undefined>;
-  /** All of a run. */
+  /** Lists the tasks of a run. */
   ofRun(run: string): Promise<TaskRow[]>;
   /**
-   * A request is about to leave: the row is there before it. What has answered already gets none, nor what was called
-   * often enough: that has ended then.
+   * Records that a request is about to be sent, so that the record exists before the request does. No request is
+   * allowed for a task that has already responded. A task that has used up its attempts ends instead.
    *
-   * @returns `mayLeave`: whether it may
+   * @returns `maySend`: whether the request may be sent
    */
   call(task: NewTask): Promise<{ row: TaskRow; mayLeave: boolean }>;
-  /** The request was acknowledged: a sign of life, and nothing where the task has said more since. */
+  /**
+   * Records that the request was acknowledged, which counts as a heartbeat. Does nothing if the task has already called
+   * back.
+   */
   acknowledge(key: TaskKey): Promise<TaskRow>;
-  /** The request was not acknowledged; `error`: nor will another one be. Nothing where the task has answered all the same. */
+  /**
+   * Records that the request was not acknowledged. `error` means that a retry would fail too. Does nothing if the task
+   * has called back anyway.
+   */
   notReached(key: TaskKey, how: { kind: 'again' | 'error'; message: string }): Promise<TaskRow>;
-  /** What the task says. @throws StoreRefused `NotStored`, `OtherResult`, `StageOver` */
+  /** Records a task's callback. @throws StoreRefused `NotStored`, `OtherResult`, `StageOver` */
   callback(key: TaskKey, said: Callback): Promise<TaskRow>;
-  /** Ends tasks that have no result yet, those too that were not called. */
+  /** Cancels the tasks that have no result yet, including those that were not called. */
   cancel(run: string, tasks: readonly NewTask[], message: string): Promise<TaskRow[]>;
-  /** Somebody answers for a result. @throws StoreRefused `NotStored`, `BadRequest` where there is none to answer for */
+  /**
+   * Records a user's override of a result. @throws StoreRefused `NotStored`, `BadRequest` if there is nothing to
+   * override
+   */
   override(key: TaskKey, override: { by: string; comment: string }): Promise<TaskRow>;
 }
 
-/** Requests that leave for one task, and how long after the first. */
+/** The maximum number of requests for one task, and the time window for sending them. */
 const MAX_SENDS = 5;
 const SEND_MS = 2 * 60_000;
-/** Who sends may die: after this long without an answer to any request it is over, whatever its own time is. */
+/** The sender may crash, so a task that acknowledges no request still times out, but no sooner than this. */
 const MIN_SILENCE_MS = SEND_MS + 30_000;
 
-/** Tasks of a store. */
 export function createTasks(options: {
   backend: Pick<Backend, 'workspaceOf'>;
   transact: Transact;
@@ -79,22 +85,22 @@ export function createTasks(options: {
 
   async function within<T>(run: string, work: (documents: Documents) => Promise<T>): Promise<T> {
     const workspace = await backend.workspaceOf(run);
-    if (workspace === undefined) throw new StoreRefused('UnknownRun', `no run ${run} is pinned`);
+    if (workspace === undefined) throw new StoreRefused('UnknownRun', `run ${run} is not pinned`);
     return transact(workspace, work);
   }
 
-  /** The same, of what writes. */
+  /** Like `within`, and notifies listeners afterward. */
   async function writing<T>(run: string, work: (documents: Documents) => Promise<T>): Promise<T> {
     const done = await within(run, work);
     onChange(run);
     return done;
   }
 
-  /** A step of one row, which is there. */
+  /** Updates an existing record. */
   const change = (key: TaskKey, next: (row: TaskRow) => TaskRow): Promise<TaskRow> =>
     writing(key.run, async (documents) => {
       const row = await currentRow(documents, key, now());
-      if (row === undefined) throw new StoreRefused('NotStored', `there is no task result ${key.id}`);
+      if (row === undefined) throw new StoreRefused('NotStored', `task result ${key.id} not found`);
       const after = next(row);
       if (after !== row) await documents.put(keyOf(key), after);
       return after;
@@ -123,10 +129,10 @@ export function createTasks(options: {
       try {
         return await writing(key.run, async (documents) => {
           const row = await currentRow(documents, key, now());
-          if (row === undefined) throw new StoreRefused('NotStored', `there is no task result ${key.id}`);
+          if (row === undefined) throw new StoreRefused('NotStored', `task result ${key.id} not found`);
           const after = answered(row, said, at());
           if (after === row) return row;
-          // Their heartbeats may bring outcomes too: the newest count.
+          // A `running` callback may carry outcomes too. The latest ones win.
           if (row.outcomes !== undefined) documents.drop(row.outcomes.blob);
           await documents.put(keyOf(key), after);
           return after;
@@ -158,7 +164,7 @@ export function createTasks(options: {
       }),
   };
 
-  /** Outcomes that no row names, as theirs was not taken or came again. */
+  /** Discards outcomes that no record refers to, because their callback was rejected or was a duplicate. */
   async function discardUnnamed(key: TaskKey, outcomes: Content | undefined): Promise<void> {
     if (outcomes === undefined) return;
     const workspace = await backend.workspaceOf(key.run);
@@ -170,7 +176,7 @@ export function createTasks(options: {
 
 const keyOf = ({ run, id }: TaskKey): string => `task/${run}/${id}`;
 
-/** Whether nothing changes a result any more, but for an override. */
+/** Whether a result is final. Only an override can still change it. */
 const isFinal = ({ status }: Pick<TaskRow, 'status'>): boolean =>
   status !== 'pending' && status !== 'running';
 
@@ -198,7 +204,7 @@ async function currentRows(documents: Documents, run: string, now: Date): Promis
   return rows;
 }
 
-/** The row, ended where its time is over. */
+/** Ends the task and stores its record if it has timed out. */
 async function keepTime(documents: Documents, row: TaskRow, now: Date): Promise<TaskRow> {
   const after = timedOut(row, now.getTime());
   if (after !== row) await documents.put(keyOf(row), after);
@@ -218,8 +224,8 @@ function timedOut(row: TaskRow, now: number): TaskRow {
   const said = message === undefined ? '' : `; last: ${message}`;
   const why =
     whole <= silent
-      ? `${row.task} has not come to a result in ${seconds(maxRunMs)}`
-      : `${row.task} gave no sign of life for ${seconds(over - Date.parse(heardAt ?? at))}, since ${heardAt ?? at}`;
+      ? `${row.task} did not report a result within ${seconds(maxRunMs)}`
+      : `${row.task} sent no heartbeat for ${seconds(over - Date.parse(heardAt ?? at))}, since ${heardAt ?? at}`;
   return ended(row, 'timeout', `${why}${said}`, new Date(over).toISOString());
 }
 
@@ -229,7 +235,7 @@ function mayCallAgain({ at, sends }: TaskRow, now: Date): boolean {
   return sends < MAX_SENDS && now.getTime() < Date.parse(at) + SEND_MS;
 }
 
-/** One more request, where one may leave. */
+/** Counts one more request, or marks the task unreachable if no more are allowed. */
 function called(row: TaskRow, now: Date): TaskRow {
   if (row.status !== 'pending') return row;
   return mayCallAgain(row, now) ? { ...row, sends: row.sends + 1 } : unreachable(row, now.toISOString());
@@ -250,14 +256,14 @@ const ended = (row: TaskRow, status: TaskEnd, message: string, endedAt: string):
   endedAt,
 });
 
-/** What comes of a callback; the same row where it says nothing new. */
+/** Applies a callback. Returns the same record if the callback repeats the final result. */
 function answered(row: TaskRow, said: Callback, at: string): TaskRow {
   if (row.isVerdict === true) {
     if (isSame(row, said)) return row;
-    throw new StoreRefused('OtherResult', `task result ${row.id} is ${row.status} already, and stays so`);
+    throw new StoreRefused('OtherResult', `task result ${row.id} is already ${row.status} and cannot be changed`);
   }
   if (isFinal(row))
-    throw new StoreRefused('StageOver', `task result ${row.id} is over: ${row.message ?? row.status}`);
+    throw new StoreRefused('StageOver', `task result ${row.id} has ended: ${row.message ?? row.status}`);
   const { message: _before, url: _url, outcomes: _outcomes, ...kept } = row;
   const heard: TaskRow = { ...kept, ...said, heardAt: at };
   return said.status === 'running' ? heard : { ...heard, endedAt: at, isVerdict: true };
@@ -269,7 +275,7 @@ const isSame = (row: TaskRow, said: Callback): boolean =>
   row.url === said.url &&
   row.outcomes?.digest === said.outcomes?.digest;
 
-/** All of these must have passed, or somebody must have answered for them. @throws StoreRefused `TasksNotPassed` */
+/** Requires each of these tasks to have passed or been overridden. @throws StoreRefused `TasksNotPassed` */
 export async function refuseOpenTasks(documents: Documents, gates: readonly Gate[]): Promise<void> {
   for (const { task, stage, ...key } of gates) {
     const row = await documents.get<TaskRow>(keyOf(key));
@@ -281,14 +287,14 @@ export async function refuseOpenTasks(documents: Documents, gates: readonly Gate
   }
 }
 
-/** A run that is over waits for no task. */
+/** Cancels the unfinished tasks of a run that has ended. */
 export async function endTasks(documents: Documents, run: string, now: Date): Promise<void> {
   for (const row of await currentRows(documents, run, now))
     if (!isFinal(row))
-      await documents.put(keyOf(row), ended(row, 'cancelled', 'the run is over', now.toISOString()));
+      await documents.put(keyOf(row), ended(row, 'cancelled', 'the run has ended', now.toISOString()));
 }
 
-/** Removes the tasks of a run with what they have brought. */
+/** Removes the tasks of a run and their outcomes. */
 export async function dropTasks(documents: Documents, run: string): Promise<void> {
   for (const { key, row } of await documents.list<TaskRow>(`task/${run}`)) {
     await documents.delete(key);

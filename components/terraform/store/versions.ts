@@ -1,41 +1,40 @@
-/** Versions of a state (T8.4, T8.6, T9.2, T9.3). */
+/** The versions of a state (T8.4, T8.6, T9.2, T9.3). */
 import type { Contents } from './contents.js';
 import type { Documents, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
 import type { Content, OperationRow, StateFacts, VersionRow, WorkspaceRow } from './rows.js';
 import { holdsSlot } from './slots.js';
 
-/** Final versions of a workspace that are kept. */
+/** The number of final versions kept for each workspace. */
 const MAX_FINAL = 100;
-/** Versions of an operation that are kept beside its final one. */
+/** The number of versions kept for each operation, in addition to its final one. */
 const MAX_TEMP = 3;
 
-/** A state that was read to its end and kept, and belongs to no row yet. */
+/** A state that has been validated and stored, but that no record refers to yet. */
 export interface NewState {
   content: Content;
   facts: StateFacts;
   resourceCount: number;
 }
 
-/** What is done with versions. */
 export interface Versions {
-  /** The newest final one. */
+  /** Returns the latest final version. */
   newest(workspace: string): Promise<VersionRow | undefined>;
-  /** All, oldest first. */
+  /** Lists all versions, oldest first. */
   list(workspace: string): Promise<VersionRow[]>;
   version(workspace: string, n: number): Promise<VersionRow | undefined>;
-  /** Bytes of a version. */
+  /** Streams the content of a version. */
   read(workspace: string, version: VersionRow): AsyncIterable<Buffer>;
   /**
-   * A content of an apply that goes on. The one of an operation whose run has gone on without it is `late`.
+   * Stores an intermediate state of a running apply. It is marked `late` if the run has moved on without the operation.
    *
-   * @throws StoreRefused `UnknownOperation`, `Revoked`, `BadRequest` before it has begun, `StateRefused`
+   * @throws StoreRefused `UnknownOperation`, `Revoked`, `BadRequest` if the operation has not started, `StateRefused`
    */
   addTemp(workspace: string, operation: string, state: NewState): Promise<VersionRow>;
-  /** The content of this digest becomes the final one. @throws StoreRefused `NotStored`, `StateRefused` */
+  /** Makes the version with this digest the final one. @throws StoreRefused `NotStored`, `StateRefused` */
   makeFinal(workspace: string, operation: string, digest: string): Promise<VersionRow>;
   /**
-   * A state of a person, who has the slot by a lock. Equal bytes change nothing.
+   * Stores a state from a user who holds the slot with a lock. Identical content changes nothing.
    *
    * @throws StoreRefused `NotHolder`, `StateRefused`
    */
@@ -46,9 +45,8 @@ export interface Versions {
   ): Promise<VersionRow>;
 }
 
-/** Versions of a store. */
 export function createVersions(transact: Transact, contents: Contents, now: () => Date): Versions {
-  /** A state that becomes no row is not kept. */
+  /** Runs a transaction, and discards the state's content if no record ends up referring to it. */
   const orDiscard = async (
     workspace: string,
     state: NewState,
@@ -59,7 +57,7 @@ export function createVersions(transact: Transact, contents: Contents, now: () =
       if (row.content.blob !== state.content.blob) await contents.discard(workspace, state.content);
       return row;
     } catch (error) {
-      // Where it is not known whether the row counts, the sweep decides.
+      // If it is unknown whether the transaction committed, leave the content to the sweep.
       if (error instanceof StoreRefused) await contents.discard(workspace, state.content);
       throw error;
     }
@@ -80,14 +78,14 @@ export function createVersions(transact: Transact, contents: Contents, now: () =
   };
 }
 
-/** Final ones are together; others stand under their operation. */
+/** Final versions share one prefix. The others are stored under their operation. */
 function keyOf({ n, kind, by }: Pick<VersionRow, 'n' | 'kind' | 'by'>): string {
   const number = String(n).padStart(10, '0');
   if (kind === 'final' || !('operation' in by)) return `version/${number}`;
   return `aside/${by.operation}/${number}`;
 }
 
-/** All versions of a workspace, oldest first. */
+/** Lists all versions of a workspace, oldest first. */
 export async function allOf(documents: Documents): Promise<VersionRow[]> {
   const rows = [
     ...(await documents.list<VersionRow>('version')),
@@ -96,7 +94,6 @@ export async function allOf(documents: Documents): Promise<VersionRow[]> {
   return rows.sort((a, b) => a.n - b.n);
 }
 
-/** The newest final version of a workspace. */
 export async function newestOf(documents: Documents, row?: WorkspaceRow): Promise<VersionRow | undefined> {
   const { final } = row ?? (await documents.workspaceRow());
   if (final === undefined) return undefined;
@@ -131,14 +128,14 @@ async function makeFinal(documents: Documents, id: string, digest: string): Prom
   const operation = await applyOf(documents, id);
   const row = await documents.workspaceRow();
   const newest = await newestOf(documents, row);
-  // Said again; or an apply that has changed nothing: the state is what it was.
+  // This is either a retry or an apply that did not change the state.
   if (newest?.content.digest === digest) return newest;
   if (operation.final?.content.digest === digest) return operation.final;
   const found = (await documents.list<VersionRow>(`aside/${id}`)).find(
     (each) => each.row.content.digest === digest,
   );
   if (found === undefined)
-    throw new StoreRefused('NotStored', `no state of this digest is stored by operation ${id}`);
+    throw new StoreRefused('NotStored', `operation ${id} has stored no state with this digest`);
   if (!holdsSlot(row, operation)) {
     const late: VersionRow = { ...found.row, kind: 'late' };
     await documents.put(found.key, late);
@@ -151,10 +148,10 @@ async function makeFinal(documents: Documents, id: string, digest: string): Prom
 }
 
 /**
- * Of an apply whose runner is dead and has left nothing to be brought: the newest content that was stored while it went on
- * becomes the final one, as later plans must see what was created (T8.6).
+ * For an apply whose runner died and left nothing to recover, makes its latest intermediate state the final one,
+ * because later plans must see the resources that it created (T8.6).
  *
- * @returns the operation with it
+ * @returns the operation, with its final version if there is one
  */
 export async function makeNewestFinal(documents: Documents, operation: OperationRow): Promise<OperationRow> {
   const row = await documents.workspaceRow();
@@ -169,7 +166,7 @@ export async function makeNewestFinal(documents: Documents, operation: Operation
   return { ...operation, final: await finalized(documents, row, found) };
 }
 
-/** Makes a version the newest final one. */
+/** Makes a version the latest final one. */
 async function finalized(
   documents: Documents,
   workspace: WorkspaceRow,
@@ -192,15 +189,15 @@ async function addByPerson(
   const row = await documents.workspaceRow();
   if (row.held?.kind !== 'user' || row.held.holder !== lock)
     throw new StoreRefused('NotHolder', `lock ${lock} does not hold the slot of the workspace`);
-  // Whoever asks for a lock that is held is told its id.
-  if (row.held.user !== user) throw new StoreRefused('NotHolder', `lock ${lock} is that of ${row.held.user}`);
+  // The lock ID alone proves nothing, because anyone who requests a held lock receives its ID.
+  if (row.held.user !== user) throw new StoreRefused('NotHolder', `lock ${lock} belongs to ${row.held.user}`);
   const newest = await newestOf(documents, row);
   if (newest?.content.digest === state.content.digest) return newest;
   refuse(state.facts, newest?.facts);
   if (newest !== undefined && newest.facts.serial === state.facts.serial)
     throw new StoreRefused(
       'StateRefused',
-      `the state has serial ${state.facts.serial}, as the stored one, and other content`,
+      `the state has the same serial ${state.facts.serial} as the stored one, but different content`,
     );
   const version = await add(documents, row, {
     ...state,
@@ -213,16 +210,16 @@ async function addByPerson(
   return version;
 }
 
-/** An operation that may bring states. */
+/** Reads an operation and checks that it may store states. */
 async function applyOf(documents: Documents, id: string): Promise<OperationRow> {
   const operation = await documents.get<OperationRow>(`operation/${id}`);
-  if (operation === undefined) throw new StoreRefused('UnknownOperation', `there is no operation ${id}`);
+  if (operation === undefined) throw new StoreRefused('UnknownOperation', `operation ${id} not found`);
   if (operation.kind !== 'apply')
-    throw new StoreRefused('BadRequest', `operation ${id} is a plan: it changes no state`);
+    throw new StoreRefused('BadRequest', `operation ${id} is a plan, which cannot change the state`);
   const { record } = operation;
   if (record.state === 'revoked') throw new StoreRefused('Revoked', record.reason);
   if (operation.nonce === undefined)
-    throw new StoreRefused('BadRequest', `operation ${id} has not begun: it has no state to bring`);
+    throw new StoreRefused('BadRequest', `operation ${id} has not started, so it cannot store a state`);
   return operation;
 }
 
@@ -243,7 +240,7 @@ async function add(
   return added;
 }
 
-/** Removes a version with its content. */
+/** Removes a version and its content. */
 export async function remove(documents: Documents, version: VersionRow): Promise<void> {
   await documents.delete(keyOf(version));
   documents.drop(version.content.blob);
@@ -257,13 +254,13 @@ async function trim(documents: Documents): Promise<void> {
   }
 }
 
-/** Why a state may not come after the stored one. */
+/** Returns the reason why a state cannot follow the stored one, if any. */
 function refusalOf(facts: StateFacts, stored: StateFacts | undefined): string | undefined {
   if (stored === undefined) return undefined;
   if (facts.lineage !== stored.lineage)
     return `the state has lineage ${facts.lineage}; the stored one has ${stored.lineage}`;
   return facts.serial < stored.serial
-    ? `the state has serial ${facts.serial}; the stored one has ${stored.serial} already`
+    ? `the state has serial ${facts.serial}; the stored one already has ${stored.serial}`
     : undefined;
 }
 
