@@ -21,10 +21,9 @@ const heartbeatSeconds = 30;
 const unschedulable = 'clusters.clusternet.io/unschedulable';
 
 /**
- * What Clusternet's controllers would do next, seen from everything there is:
- * heartbeats, binding, Bases, Descriptions with overrides applied, and the chain
- * of removals. Doing all of it and calling again until nothing comes is the
- * whole simulator; it can begin from any state.
+ * Computes the next writes of Clusternet's controllers from a snapshot of all objects: heartbeats, bindings, Bases,
+ * Descriptions with overrides applied, and cascading deletion. The simulator performs these writes and calls this
+ * function again until there are none, so it can start from any state.
  */
 export function reconcile(world: World, now: Date): Write[] {
   return [
@@ -33,7 +32,7 @@ export function reconcile(world: World, now: Date): Write[] {
     ...world.subscriptions.flatMap((subscription) => reconcileSubscription(world, subscription)),
     ...world.bases.flatMap((base) => reconcileBase(world, base)),
     ...world.descriptions.flatMap((description) => reconcileDescription(world, description, now)),
-    // After the Descriptions: an ApplyNow override goes once its effect has been taken back.
+    // After the Descriptions, because an ApplyNow override is removed only once its effect has been reverted.
     ...[
       ...world.localizations.map((o) => ['localizations', o] as const),
       ...world.globalizations.map((o) => ['globalizations', o] as const),
@@ -42,8 +41,9 @@ export function reconcile(world: World, now: Date): Write[] {
 }
 
 /**
- * The clusters a Subscription is bound to, as `namespace/name`: those it chooses and that are Ready. The real scheduler
- * drops a cluster the moment it is not Ready, unless the Subscription tolerates its taint, and binds it again when it is back.
+ * Lists the clusters that a Subscription is bound to, as `namespace/name`: those that it selects and that are Ready.
+ * The real scheduler unbinds a cluster as soon as it is not Ready, unless the Subscription tolerates its taint, and
+ * binds it again when it recovers.
  */
 export function bindings(world: World, subscription: Subscription): string[] {
   const affinities = (subscription.spec.subscribers ?? []).map((s) => s.clusterAffinity ?? {});
@@ -105,7 +105,10 @@ function reconcileCluster(cluster: ManagedCluster, now: Date): Write[] {
   return writes;
 }
 
-/** Finalizers that keep a feed as long as a Subscription has it, and labels that say whose feed it is. */
+/**
+ * Maintains the finalizers that protect a feed while a Subscription uses it, and the labels that identify the feed's
+ * users.
+ */
 function reconcileFeeds(world: World): Write[] {
   const users = new Map<string | undefined, Record<string, string>>();
   const use = (feeds: Subscription['spec']['feeds'], user: TypedObject): void => {
@@ -137,7 +140,7 @@ function reconcileFeeds(world: World): Write[] {
       return dropFinalizers(resource, source, [names.finalizer, names.feedProtection]);
     }
     if (annotations?.[names.feedProtection] !== undefined) return [];
-    const why = 'still used by a Subscription; it goes when no Subscription has it among its feeds';
+    const why = 'still used by a Subscription; it is deleted once no Subscription lists it as a feed';
     return [patch(resource, source, { metadata: { annotations: { [names.feedProtection]: why } } })];
   };
   return [
@@ -171,7 +174,7 @@ function reconcileSubscription(world: World, subscription: Subscription): Write[
   const specHash = Number.parseInt(digest(subscription.spec).slice(0, 8), 16);
   const { status } = subscription;
   if (!isDeepStrictEqual(status?.bindingClusters ?? [], bound) || status?.specHash !== specHash) {
-    // Both are left out where nothing is bound.
+    // Both fields are omitted if no cluster is bound.
     const none = bound.length === 0;
     const body = {
       bindingClusters: none ? null : bound,
@@ -200,7 +203,7 @@ function reconcileSubscription(world: World, subscription: Subscription): Write[
 }
 
 function reconcileBase(world: World, base: Base): Write[] {
-  // It does not wait for its Descriptions: they belong to it, and go once it has gone.
+  // A Base does not wait for its Descriptions. It owns them, so they are deleted after it.
   if (isDeleting(base)) return dropFinalizers('bases', base);
   const subscription = world.subscriptions.find(
     (s) => s.metadata.uid === label(base, names.subscription.uid) && !isDeleting(s),
@@ -254,7 +257,8 @@ function reconcileDescription(world: World, description: Description, now: Date)
   const cluster = world.managedclusters.find((c) => c.metadata.namespace === description.metadata.namespace);
   const child = cluster?.metadata.annotations?.[simulatorAnnotations.child];
   if (isDeleting(description)) {
-    // Out of reach or gone: Clusternet lets go of the Description, and what it deployed stays where it is.
+    // If the cluster is unreachable or deleted, Clusternet releases the Description and leaves the deployed objects in
+    // place.
     if (cluster === undefined || !isReady(cluster)) return dropFinalizers('descriptions', description);
     const lag = lagOf(cluster);
     const since = now.getTime() - Date.parse(description.metadata.deletionTimestamp ?? '');
@@ -264,7 +268,7 @@ function reconcileDescription(world: World, description: Description, now: Date)
       : [{ op: 'undeploy', description, cluster }];
   }
   if (!world.bases.some((base) => base.metadata.uid === label(description, names.config.uid))) {
-    // What the garbage collector of a cluster does with what belonged to a Base.
+    // Simulates the garbage collection of a deleted Base's dependents.
     return deleteAll('descriptions', [description]);
   }
   if (cluster === undefined || !isReady(cluster)) return [];
@@ -280,7 +284,7 @@ function reconcileDescription(world: World, description: Description, now: Date)
     : [patch('descriptions', description, { status }, 'status')];
 }
 
-/** Milliseconds that deployments and removals in a cluster lag behind. */
+/** Returns the delay of deployments and removals in a cluster, in milliseconds. */
 export function lagOf(cluster: ManagedCluster): number {
   const seconds = Number(cluster.metadata.annotations?.[simulatorAnnotations.lag] ?? 0);
   return Number.isFinite(seconds) ? seconds * 1000 : 0;
@@ -306,7 +310,10 @@ function reconcileOverride(
   return [...writes, patch(resource, override, { metadata: { labels: { [uid]: kind } } })];
 }
 
-/** Why what has this feed cannot be rendered: an ApplyNow override stays until its effect can be taken back. */
+/**
+ * Finds a rendering failure in a Base that uses this feed. An ApplyNow override is kept until its effect can be
+ * reverted.
+ */
 function renderProblem(
   world: World,
   source: FeedSource | undefined,
@@ -334,7 +341,7 @@ function ensureFinalizers(
   return missing.length === 0 ? [] : [patchFinalizers(resource, object, [...finalizers, ...missing])];
 }
 
-/** Subscriptions and Bases carry their own uid, as their feeds do. */
+/** Subscriptions and Bases are labeled with their own UID, as their feeds are. */
 function ensureOwnLabel(resource: 'subscriptions' | 'bases', object: TypedObject): Write[] {
   const { uid = '', labels } = object.metadata;
   return labels?.[uid] === undefined

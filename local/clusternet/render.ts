@@ -6,26 +6,26 @@ import { names } from './labels.js';
 import { selects } from './selector.js';
 import type { Base, Feed, FeedSource, ManagedCluster, Override, OverrideEntry, World } from './world.js';
 
-/** What one Description should be. */
+/** The desired content of a Description. */
 export interface Rendering {
   deployer: 'Generic' | 'Helm';
   charts: { name: string; namespace: string }[];
   raw: string[];
   chartRaw: string[];
-  /** Changes exactly when Clusternet would deploy again: not when an ApplyLater override comes or goes. */
+  /** Changes exactly when Clusternet would redeploy, so not when an ApplyLater override is added or removed. */
   renderedFrom: string;
 }
 
-/** A Description, or why it cannot be made. */
+/** A rendered Description, or the reason why it cannot be rendered. */
 export type RenderResult =
   | { kind: 'rendered'; rendering: Rendering }
   | { kind: 'nothing' }
-  /** `cause` is the part of the message that the override at fault gets as an Event, too. */
+  /** `cause` is the part of the message that is also emitted as an Event on the faulty override. */
   | { kind: 'failed'; reason: string; message: string; cause: string; override?: Override };
 
 const chartKind = 'HelmChart';
 
-/** The Manifest or HelmChart a feed means; Manifests are matched by their labels, as Clusternet does. */
+/** Finds the Manifest or HelmChart that a feed refers to. Manifests are matched by their labels, as in Clusternet. */
 export function feedSource(world: World, feed: Feed): FeedSource | undefined {
   const slash = feed.apiVersion.lastIndexOf('/');
   const group = slash < 0 ? '' : feed.apiVersion.slice(0, slash);
@@ -46,7 +46,7 @@ export function feedSource(world: World, feed: Feed): FeedSource | undefined {
   });
 }
 
-/** Renders what a Base deploys to its cluster by one of the two deployers. */
+/** Renders what a Base deploys to its cluster through one of the two deployers. */
 export function render(
   world: World,
   base: Base,
@@ -91,8 +91,8 @@ export function render(
 }
 
 /**
- * What makes Clusternet render a feed again: any ApplyNow override of it, of whichever cluster. All that hold the feed are
- * rendered then, and take the ApplyLater overrides of their own clusters in.
+ * Lists the overrides that make Clusternet render a feed again: all its ApplyNow overrides, for any cluster. Every
+ * Description that contains the feed is then rendered, and picks up the ApplyLater overrides of its own cluster.
  */
 function overridesNow(world: World, source: FeedSource): Override[] {
   return [...world.globalizations, ...world.localizations].filter(
@@ -100,7 +100,7 @@ function overridesNow(world: World, source: FeedSource): Override[] {
   );
 }
 
-/** True for an override of a feed; one that is going has no effect any more. */
+/** Whether an override applies to a feed. A terminating override no longer has any effect. */
 function isAbout(override: Override, source: FeedSource): boolean {
   return (
     override.metadata.deletionTimestamp === undefined &&
@@ -108,13 +108,13 @@ function isAbout(override: Override, source: FeedSource): boolean {
   );
 }
 
-/** True when a change of this override takes effect at once. */
+/** Whether a change to this override takes effect immediately. */
 export function isApplyNow(override: Override): boolean {
   return override.spec.overridePolicy === 'ApplyNow';
 }
 
-// Globalizations before Localizations, each from the lowest to the highest priority. Clusternet orders equals by
-// the second within the minute in which they were created, so which one wins is chance.
+// Globalizations come before Localizations, each ordered from lowest to highest priority. Clusternet breaks ties by the
+// seconds field of the creation time, so the winner is effectively random.
 function overridesFor(world: World, source: FeedSource, cluster: ManagedCluster): Override[] {
   const byPriority = (a: Override, b: Override): number =>
     (a.spec.priority ?? 500) - (b.spec.priority ?? 500) ||
@@ -132,7 +132,7 @@ function overridesFor(world: World, source: FeedSource, cluster: ManagedCluster)
 const secondOf = ({ metadata }: Override): number =>
   new Date(metadata.creationTimestamp ?? 0).getUTCSeconds();
 
-/** An override that cannot be applied. Clusternet names the entry of its list, not the object. */
+/** An override cannot be applied. Clusternet's message names the list entry, not the override object. */
 class OverrideError extends Error {
   readonly override: Override;
 
@@ -162,7 +162,7 @@ function overridden(template: Json, overrides: Override[]): Json {
 function changedBy(object: Json, entry: OverrideEntry, parsed: Json): Json {
   const { type, fieldPath = '', fieldFormat } = entry;
   switch (type) {
-    // Helm is not for charts only: its map is merged into an object like any other.
+    // The Helm type is not limited to charts: its map is merged into any object like a merge patch.
     case 'Helm':
     case 'MergePatch':
       return mergePatch(object, parsed);
@@ -182,7 +182,7 @@ function operationsOf(parsed: Json): PatchOperation[] {
   throw new Error('a JSONPatch must be a list of operations');
 }
 
-/** Changes the document that a text field holds, as newer versions of Clusternet can. */
+/** Patches a document embedded in a string field, as newer versions of Clusternet can. */
 function inField(
   object: Json,
   path: string,
@@ -190,7 +190,7 @@ function inField(
   change: (content: Json) => Json,
 ): Json {
   const text = readPath(object, path);
-  if (typeof text !== 'string') throw new Error(`the field at ${path} is not a text`);
+  if (typeof text !== 'string') throw new Error(`the field at ${path} is not a string`);
   if (text === '') return object;
   const changed = change(parse(text) as Json);
   const value = format === 'JSON' ? JSON.stringify(changed, undefined, 4) : stringify(changed);

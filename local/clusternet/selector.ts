@@ -1,10 +1,9 @@
-/** A Kubernetes label selector. */
 export interface LabelSelector {
   matchLabels?: Record<string, string>;
   matchExpressions?: { key: string; operator: string; values?: string[] }[];
 }
 
-/** True when labels satisfy a selector; an empty selector is satisfied by all. An unknown operator by none. */
+/** Whether labels match a selector. An empty selector matches everything, and an unknown operator matches nothing. */
 export function selects(selector: LabelSelector, labels: Record<string, string> = {}): boolean {
   for (const [key, value] of Object.entries(selector.matchLabels ?? {})) {
     if (labels[key] !== value) return false;

@@ -1,7 +1,7 @@
 /**
- * An independent oracle: of Drover's own code it uses the Kubernetes client alone. What Clusternet selects, patches and
- * renders is written here once more, from Clusternet's behaviour, so that a fault in Drover's own code is not met by the
- * same fault here.
+ * The simulator is an independent oracle: the only Drover code that it uses is the Kubernetes client. Clusternet's
+ * selection, patching and rendering are reimplemented here from its observed behavior, so that a bug in Drover is not
+ * masked by the same bug here.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
@@ -13,7 +13,6 @@ import { fieldManager } from './field-manager.js';
 import { reconcile } from './reconcile.js';
 import { resources, type Resource, type World, type Write } from './world.js';
 
-/** What the simulator needs. */
 export interface SimulatorOptions {
   kube: KubeClient;
   log: (line: string) => void;
@@ -21,11 +20,11 @@ export interface SimulatorOptions {
   now?: () => Date;
 }
 
-/** Events that come within this time are handled in one pass. */
+/** Watch events within this window are handled in one pass. */
 const gatherMs = 30;
-/** A pass at least this often, for heartbeats and for writes that failed. */
+/** The longest interval between passes, for heartbeats and retries of failed writes. */
 const idlePassMs = 5000;
-/** A pass this often while something is to happen later. */
+/** The interval between passes while delayed work is pending. */
 const waitingPassMs = 250;
 
 /** Runs the simulator until the signal aborts. */
@@ -64,7 +63,7 @@ export async function runSimulator(options: SimulatorOptions): Promise<void> {
   await Promise.all([...followers, deployer.close()]);
 }
 
-/** Keeps a copy of all objects of one resource, by list and watch. */
+/** Maintains a cache of all objects of one resource with list and watch. */
 async function follow(options: {
   kube: KubeClient;
   log: (line: string) => void;
@@ -77,7 +76,7 @@ async function follow(options: {
   while (!signal.aborted) {
     try {
       const list = await kube.list<TypedObject>({ apiVersion, kind }, { signal });
-      // Items of a list come without their kind.
+      // List items do not include their kind.
       const cache = new Map<string, TypedObject>(
         list.items.map((object) => [object.metadata.uid ?? '', { ...object, apiVersion, kind }]),
       );
@@ -93,9 +92,9 @@ async function follow(options: {
       }
     } catch (error) {
       if (signal.aborted) return;
-      // Too old to be followed: what is there now is listed.
+      // The resourceVersion has expired, so list again.
       if (error instanceof KubeError && error.code === 410) continue;
-      log(`${resource}: ${errorMessage(error)}; looking again in 1 s`);
+      log(`${resource}: ${errorMessage(error)}; retrying in 1 s`);
       await sleep(1000, undefined, { signal }).catch(() => undefined);
     }
   }
@@ -138,7 +137,7 @@ async function perform(options: {
   return 'done';
 }
 
-/** A write of an object that the simulator looks at. */
+/** A write to an object that the simulator watches. */
 type StoredWrite = Extract<Write, { op: 'create' | 'patch' | 'delete' }>;
 
 const isStored = (write: Write): write is StoredWrite => 'resource' in write;
@@ -149,7 +148,7 @@ function describe(write: StoredWrite): string {
   return `${write.op} ${write.resource}${part} ${namespace}/${name}`;
 }
 
-/** Returns what to add to the log. */
+/** Performs a write. Returns a suffix for its log line. */
 async function send(kube: KubeClient, write: StoredWrite): Promise<string> {
   try {
     if (write.op === 'create') {
@@ -160,14 +159,14 @@ async function send(kube: KubeClient, write: StoredWrite): Promise<string> {
     const { name, namespace } = write;
     const key = { apiVersion, kind, name, ...(namespaced && namespace !== undefined && { namespace }) };
     if (write.op === 'delete') {
-      return (await kube.delete(key, { uid: write.uid })) ? '' : ': it was gone already';
+      return (await kube.delete(key, { uid: write.uid })) ? '' : ': already deleted';
     }
     const { subresource } = write;
     const options = { kind: 'merge', fieldManager, ...(subresource && { subresource }) } as const;
     await kube.patch(key, write.body, options);
     return '';
   } catch (error) {
-    // Lost a race against someone else's write: the next pass sees what came of it.
+    // Lost a race with another writer. The next pass sees the result.
     if (error instanceof KubeError && [404, 409].includes(error.code))
       return `: ${error.code} ${error.message}`;
     throw error;

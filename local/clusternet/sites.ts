@@ -8,7 +8,7 @@ import type { ProcessSpec } from '../processes.js';
 import { names, simulatorAnnotations } from './labels.js';
 import { resources, type ManagedCluster } from './world.js';
 
-/** The member clusters that are there from the beginning. */
+/** The member clusters that exist from the start. */
 const sites = [
   { site: 'a', id: 'a1f0c2d4-0001-4b6e-8a52-51e0a0000001' },
   { site: 'b', id: 'b1f0c2d4-0002-4b6e-8a52-51e0a0000002' },
@@ -18,12 +18,12 @@ type Site = (typeof sites)[number];
 /** The namespace that holds Manifests. */
 export const manifestNamespace = 'clusternet-reserved';
 
-/** Our own thin definitions of Clusternet's kinds. */
+/** Loads Drover's minimal CRDs for Clusternet's kinds. */
 export async function clusternetDefinitions(): Promise<TypedObject[]> {
   return readObjects(join(packageRoot(), 'local', 'clusternet', 'crds'));
 }
 
-/** Namespaces and ManagedClusters of two sites, in the order to apply them. */
+/** Builds the Namespaces and ManagedClusters of the two sites, in apply order. */
 export function clusternetSites(): TypedObject[] {
   const namespace = (name: string): TypedObject => ({
     apiVersion: 'v1',
@@ -53,7 +53,7 @@ const siteOf = (one: Site): TypedObject => ({
   spec: { clusterId: one.id, syncMode: 'Dual' },
 });
 
-/** How to start the simulator of Clusternet's controllers: a Node process of its own. */
+/** The process spec of the Clusternet simulator, which runs as a separate Node.js process. */
 export function simulatorSpec(paths: DataPaths, kubeconfigFile: string, admin: KubeClient): ProcessSpec {
   return {
     name: 'clusternet',
@@ -66,7 +66,7 @@ export function simulatorSpec(paths: DataPaths, kubeconfigFile: string, admin: K
   };
 }
 
-/** The simulator works when the first site reports in; it does so every 30 s. */
+/** The simulator is ready when the first site has a recent heartbeat. It sends one every 30 s. */
 async function hasHeartbeat(admin: KubeClient): Promise<boolean> {
   const { apiVersion, kind, metadata: of } = siteOf(sites[0]);
   const { name, namespace = '' } = of;

@@ -1,7 +1,7 @@
 import type { TypedObject } from '../../kube/object.js';
 import type { LabelSelector } from './selector.js';
 
-/** The resources the simulator looks at, by plural name. */
+/** The resources that the simulator watches, by plural name. */
 export const resources = {
   subscriptions: { group: 'apps.clusternet.io/v1alpha1', kind: 'Subscription', namespaced: true },
   localizations: { group: 'apps.clusternet.io/v1alpha1', kind: 'Localization', namespaced: true },
@@ -13,7 +13,6 @@ export const resources = {
   managedclusters: { group: 'clusters.clusternet.io/v1beta1', kind: 'ManagedCluster', namespaced: true },
 } as const;
 
-/** The plural name of a resource the simulator looks at. */
 export type Resource = keyof typeof resources;
 
 /** A reference to a resource to deploy. */
@@ -24,7 +23,7 @@ export interface Feed {
   namespace?: string;
 }
 
-/** A Subscription, as far as the simulator reads it. */
+/** The fields of a Subscription that the simulator reads. */
 export interface Subscription extends TypedObject {
   spec: {
     subscribers?: { clusterAffinity?: LabelSelector }[];
@@ -62,12 +61,10 @@ export interface FeedSource extends TypedObject {
   status?: { phase?: string };
 }
 
-/** A Base. */
 export interface Base extends TypedObject {
   spec: { feeds?: Feed[] };
 }
 
-/** A Description. */
 export interface Description extends TypedObject {
   spec: {
     deployer: string;
@@ -78,7 +75,6 @@ export interface Description extends TypedObject {
   status?: { phase?: string; reason?: string };
 }
 
-/** A ManagedCluster. */
 export interface ManagedCluster extends TypedObject {
   spec: { clusterId: string; taints?: { key: string }[] };
   status?: {
@@ -88,7 +84,7 @@ export interface ManagedCluster extends TypedObject {
   };
 }
 
-/** Everything there is at one moment. */
+/** A snapshot of all watched objects. */
 export interface World {
   subscriptions: Subscription[];
   localizations: Override[];
@@ -99,16 +95,16 @@ export interface World {
   descriptions: Description[];
   managedclusters: ManagedCluster[];
   /**
-   * Generation that each Description, by uid, was last dealt with at in a real child cluster. Like the real deployer,
-   * the simulator never looks again at what it has dealt with, so nothing there repairs drift.
+   * The generation of each Description, by UID, that was last deployed to a real child cluster. Like the real deployer,
+   * the simulator never rechecks what it has deployed, so drift there is not repaired.
    */
   handled?: ReadonlyMap<string, number>;
 }
 
-/** One change to make. */
+/** A change for the simulator to perform. */
 export type Write =
   | { op: 'create'; resource: Resource; object: TypedObject }
-  /** A merge patch; one that touches lists of metadata carries the resourceVersion it was made for. */
+  /** A merge patch. A patch that changes a metadata list includes the resourceVersion that it is based on. */
   | {
       op: 'patch';
       resource: Resource;
@@ -118,7 +114,7 @@ export type Write =
       body: Record<string, unknown>;
     }
   | { op: 'delete'; resource: Resource; namespace?: string; name: string; uid: string }
-  /** Applies, or removes, what a Description holds in a real child cluster, and says so in its status or finalizers. */
+  /** Applies or removes a Description's objects in a real child cluster, and updates its status or finalizers. */
   | { op: 'deploy'; description: Description; cluster: ManagedCluster }
   | { op: 'undeploy'; description: Description; cluster: ManagedCluster }
   /** A warning Event on an object. */

@@ -1,12 +1,11 @@
 import type { TypedObject } from '../../kube/object.js';
 
-/** The label by which kwok knows the nodes it plays. */
+/** The label selector for the nodes that kwok simulates. */
 export const fakeNodeSelector = 'type=kwok';
 
-/** The name of the one fake node. */
 export const fakeNodeName = 'drover-node-0';
 
-/** The one node every pod lands on: large enough never to be full. */
+/** The single node that all pods are scheduled on. It is large enough never to fill up. */
 export function fakeNode(): TypedObject {
   return {
     apiVersion: 'v1',
@@ -18,7 +17,7 @@ export function fakeNode(): TypedObject {
   };
 }
 
-/** The node's capacity, a part of its status. */
+/** The node's capacity, which is part of its status. */
 export function fakeNodeStatus(): TypedObject {
   const size = { cpu: '64', memory: '256Gi', pods: '5000' };
   return {

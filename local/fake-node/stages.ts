@@ -1,21 +1,21 @@
 import { stringify } from 'yaml';
 
 /**
- * Pod-template annotations by which one says how the pods of a Job (or any
- * other pod) shall behave on the fake node, where no container ever runs.
+ * Pod template annotations that control how a Job's pods, or any other pods, behave on the fake node, where no
+ * container actually runs.
  */
 export const podAnnotations = {
   /** How long a Job's pod runs, as a Go duration (`2s`, `150ms`). Default 200 ms. */
   duration: 'sim.drover.dev/duration',
-  /** The exit code of every container, as a string. Default `"0"`; anything else fails the pod. */
+  /** The exit code of every container, as a string. Default `"0"`; any other value fails the pod. */
   exitCode: 'sim.drover.dev/exit-code',
-  /** Any value: the pod runs until it is deleted or its Job's deadline passes. */
+  /** With any value: the pod runs until it is deleted or its Job's deadline passes. */
   hang: 'sim.drover.dev/hang',
   /** The containers' termination message. Default empty. */
   message: 'sim.drover.dev/message',
-  /** How long the pod takes to go once it is deleted, as a Go duration. Default 1 s; no grace period cuts it short. */
+  /** How long a deleted pod takes to terminate, as a Go duration. Default 1 s. The grace period does not shorten it. */
   stop: 'sim.drover.dev/stop',
-  /** Any value: once deleted the pod stays Terminating, like one on a node that is dead. */
+  /** With any value: a deleted pod stays Terminating, like a pod on a dead node. */
   neverStops: 'sim.drover.dev/never-stops',
 } as const;
 
@@ -49,10 +49,10 @@ containerStatuses:
 `;
 
 /**
- * The stages file of the fake node: pods start at once, pods of Jobs end as
- * their annotations say, deleted pods go after a second or as theirs say. One pod stage in the file replaces all
- * of the program's built-in ones, so all three are given. `remove` leaves
- * finalizers alone: the job controller counts pods by them.
+ * Builds the kwok stages file of the fake node. Pods start immediately, Job pods end as their annotations specify, and
+ * deleted pods are removed after one second or their annotated delay. A single pod stage in the file replaces all of
+ * kwok's built-in ones, so all three are defined. `remove` leaves finalizers alone, because the Job controller uses
+ * them to count pods.
  */
 export function stagesFile(): string {
   const pod = { apiGroup: 'v1', kind: 'Pod' };
