@@ -41,7 +41,7 @@ export function addFlow(program: Command, perform: Perform): void {
         (await import('../work/steer.js')).steer(context, verb, target, flags),
       ),
     );
-    if (verb === 'reset') command.requiredOption('the status to move to', 'the status to go to');
+    if (verb === 'reset') command.requiredOption('--to <status>', 'the status to move to');
     if (verb === 'abandon') command.addOption(yesOption());
     if (verb === 'protect') command.option('--off', 'remove the protection');
   }
