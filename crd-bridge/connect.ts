@@ -28,7 +28,7 @@ import type { TemporalLink } from './temporal.js';
 
 export interface Connected {
   kube: KubeClient;
-  /** First eight characters of the kube-system namespace's uid. */
+  /** First eight characters of the kube-system namespace's UID. */
   cluster: string;
   temporal: TemporalLink;
   sealer: Sealer;
