@@ -121,7 +121,7 @@ s3StoreProfiles:
   });
 
   it.each([
-    ['s3StoreProfiles: x', 's3StoreProfiles is no list'],
+    ['s3StoreProfiles: x', "s3StoreProfiles is not a list"],
     ['s3StoreProfiles: [{}]', 's3StoreProfiles[0].s3ProfileName is no text'],
     ['s3StoreProfiles: [3]', 's3StoreProfiles[0] is no mapping'],
     ['[', 'must end with a ]'],

@@ -59,7 +59,7 @@ describe('Protected', () => {
     expect(protectedOf(vrg({ DataReady: { observedGeneration: 1 } }), REGIONAL)).toEqual({
       ok: false,
       reason: 'Progressing',
-      message: 'DataReady is of generation 1',
+      message: "DataReady is for generation 1",
     });
   });
 

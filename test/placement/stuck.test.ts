@@ -148,7 +148,7 @@ it(
       app.until((now) => conditionOf(now, 'Stuck')?.message?.includes(words) === true);
     await stand.west.knobs({ viewDead: true });
     await app.failOver('west');
-    await seen('F1: waits until west may take over; last seen: no answer');
+    await seen("F1: waiting until west may take over; last seen: no answer");
     await stand.west.knobs({ viewDead: false, viewMalformed: 'twoConditions', stateIs: 'Sideways' });
     await seen('not exactly one condition');
     await stand.west.knobs({ viewMalformed: 'otherKind' });
