@@ -1,18 +1,18 @@
-/** First and longest wait between two attempts, in milliseconds. */
+/** Initial and maximum delay between attempts, in milliseconds. */
 export interface Backoff {
   minMs: number;
   maxMs: number;
 }
 
-/** Doublings after which every longest wait is reached; more would leave the numbers that are exact. */
+/** Enough doublings to reach any maximum delay. More would exceed the safe integer range. */
 const MAX_DOUBLINGS = 30;
 
 /**
- * How long to wait before the next attempt, in milliseconds: twice as long after each failure, and up to half shorter by
- * chance, so that what failed together does not come back together.
+ * Returns the delay before the next attempt, in milliseconds. The delay doubles after each failure, and jitter shortens
+ * it by up to half so that callers that failed together do not retry together.
  *
- * @param failures attempts that have failed one after the other, 1 or more
- * @param random between 0 and 1
+ * @param failures number of consecutive failures, at least 1
+ * @param random a number between 0 and 1
  */
 export function backoffMs({ minMs, maxMs }: Backoff, failures: number, random = Math.random()): number {
   const doublings = Math.min(failures - 1, MAX_DOUBLINGS);

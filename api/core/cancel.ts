@@ -1,20 +1,20 @@
 import { ANNOTATIONS } from './group.js';
 
 /**
- * What the cancel annotation of an object asks for. `cancel`: its run stops in order. `terminate`: its run is ended without
- * being asked, as its own code cannot go on. `temporalLost`: the Temporal that its run is in will not come back; where that
- * is the one that is connected, it is an ordinary cancel.
+ * The kind of cancel that an object's cancel annotation requests. `cancel`: stop the run gracefully. `terminate`:
+ * terminate a run whose workflow code cannot make progress. `temporalLost`: the Temporal service that hosts the run is
+ * permanently gone; if that service is the connected one, this is an ordinary cancel.
  */
 export type CancelAsked = 'cancel' | 'terminate' | 'temporalLost';
 
-/** Values of the annotation, by what they ask for. */
+/** The annotation value for each kind of cancel. */
 export const CANCEL_VALUES = {
   cancel: 'true',
   terminate: 'terminate',
   temporalLost: 'temporal-lost',
 } as const satisfies Record<CancelAsked, string>;
 
-/** What the annotations of an object ask for; undefined where they ask for nothing that means anything. */
+/** Returns the requested kind of cancel, or undefined if the annotation is absent or has an unknown value. */
 export function cancelAsked(
   annotations: Readonly<Record<string, string>> | undefined,
 ): CancelAsked | undefined {

@@ -1,34 +1,34 @@
-/** What all CEL conditions have in common: how large they may be, how long they may take, how they see JSON. */
+/** Code shared by all CEL conditions: size limits, the time limit and JSON conversion. */
 import vm from 'node:vm';
 import { Environment, EvaluationError, ParseError, TypeError as CelTypeError } from '@marcbachmann/cel-js';
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { errorMessage } from './errors.js';
 import { nodesOf } from './when-ast.js';
 
-/** Longest condition, in characters. */
+/** Maximum length of a condition, in characters. */
 export const MAX_CONDITION_LENGTH = 4096;
-/** Longest evaluation; ordinary ones take microseconds. */
+/** Time limit for one evaluation. A typical evaluation takes microseconds. */
 const TIMEOUT_MS = 1000;
-/** Concatenations let a short condition build a huge text. */
+/** Concatenation would let a short condition build a huge string. */
 const MAX_ADDITIONS = 32;
 const MACROS = new Set(['all', 'exists', 'exists_one', 'filter']);
 
-/** An environment with bounds and without variables. */
+/** Creates a CEL environment with size limits and no variables. */
 export const boundedEnvironment = (): Environment =>
   new Environment({
     limits: { maxAstNodes: 1000, maxDepth: 50, maxListElements: 500, maxMapEntries: 100 },
   });
 
-/** Runs a function of ours under V8's own time limit, which also stops loops inside the CEL library and its regular expressions. */
+/** Runs a function under a V8 timeout, which also interrupts loops in the CEL library and its regular expressions. */
 export function bounded<T>(run: () => T): T {
   return vm.runInNewContext('run()', { run }, { timeout: TIMEOUT_MS }) as T;
 }
 
 /**
- * Why a condition that CEL takes is not allowed: `map`, `cel.bind` and many additions let a short one use unbounded
- * memory.
+ * Returns the reason why a valid CEL condition is not allowed, if any. `map`, `cel.bind` and many additions would let a
+ * short condition use unbounded memory.
  *
- * @param reserved names that a macro's variable may not hide
+ * @param reserved names that a macro's variable must not shadow
  */
 export function whyForbidden(ast: ASTNode, reserved: ReadonlySet<string>): string | undefined {
   let additions = 0;
@@ -46,11 +46,11 @@ export function whyForbidden(ast: ASTNode, reserved: ReadonlySet<string>): strin
     }
   }
   return additions > MAX_ADDITIONS
-    ? `it has ${additions} additions; allowed in a condition are ${MAX_ADDITIONS}`
+    ? `it has ${additions} additions; a condition may have at most ${MAX_ADDITIONS}`
     : undefined;
 }
 
-/** JSON as CEL sees it: whole numbers are integers, objects have no prototype. */
+/** Converts JSON to CEL values: whole numbers become integers, and objects have no prototype. */
 export function toCel(value: unknown): unknown {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : value;
   if (Array.isArray(value)) return value.map(toCel);
@@ -62,7 +62,7 @@ export function toCel(value: unknown): unknown {
   );
 }
 
-/** What an exception of parsing, checking or evaluating says, for a person. */
+/** Returns a user-facing message for a CEL parse, type-check or evaluation error. */
 export function celReason(error: unknown): string {
   if (error instanceof ParseError || error instanceof EvaluationError || error instanceof CelTypeError) {
     return error.summary;
@@ -74,13 +74,13 @@ export function celReason(error: unknown): string {
   return errorMessage(error);
 }
 
-/** A value that is not true or false, for messages. */
+/** Describes a non-boolean result for an error message. */
 export function describeValue(value: unknown): string {
   if (value === null) return 'null';
   return typeof value === 'bigint' ? 'a number' : `a ${typeof value}`;
 }
 
-/** A condition for messages: short, quoted. */
+/** Formats a condition for a message, truncated and quoted. */
 export function shownCondition(expression: string): string {
   const text = expression.trim();
   return `condition ${JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text)}`;

@@ -2,7 +2,7 @@ import { structuralSchema } from './structural.js';
 import type { KindDescriptor } from './kind-descriptor.js';
 import type { StructuralSchema } from './structural.js';
 
-/** The schema of a kind, as in its CRD. */
+/** Returns the OpenAPI schema for a kind's CRD. */
 export function kindSchema(row: KindDescriptor): StructuralSchema {
   return {
     type: 'object',
@@ -18,7 +18,6 @@ export function kindSchema(row: KindDescriptor): StructuralSchema {
   };
 }
 
-/** The CustomResourceDefinition of a kind. */
 export function crd(row: KindDescriptor): object {
   const { plural } = row;
   return {

@@ -1,18 +1,18 @@
 /**
- * Whether the definitions in a cluster are those of this release: older ones lack fields, which the API server drops without
- * a word, and newer ones have fields that this release knows nothing of.
+ * Checks whether the installed CRDs match this release. Older CRDs lack fields, which the API server silently prunes.
+ * Newer CRDs have fields that this release does not know.
  */
 import { z } from 'zod';
 import { isObject } from './json.js';
 import type { KindDescriptor } from './kind-descriptor.js';
 
-/** How the definition of a kind in a cluster differs from that of this release. */
+/** The difference between a kind's installed CRD and the CRD of this release. */
 export interface DefinitionGap {
   kind: string;
   state: 'same' | 'older' | 'newer' | 'other' | 'missing';
-  /** What this release has and the cluster lacks: paths of fields, and of values as `path=value`. */
+  /** Field paths, and enum values as `path=value`, that this release has and the installed CRD lacks. */
   lacks: string[];
-  /** What the cluster has and this release lacks. */
+  /** Field paths and enum values that the installed CRD has and this release lacks. */
   beyond: string[];
 }
 
@@ -21,9 +21,9 @@ type Node = Record<string, unknown>;
 const OPEN = 'x-kubernetes-preserve-unknown-fields';
 
 /**
- * Compares all kinds with what a cluster says of them.
+ * Compares each kind with the schema that the cluster serves.
  *
- * @param schemas `components.schemas` of the cluster's OpenAPI v3 document of that group and version
+ * @param schemas `components.schemas` of the cluster's OpenAPI v3 document for that group and version
  */
 export function definitionGaps(
   kinds: readonly KindDescriptor[],
@@ -47,7 +47,10 @@ export function definitionGaps(
   });
 }
 
-/** Of what is lacking, that which the programs themselves write: without it, status would lose what a revert needs. */
+/**
+ * Returns the missing status fields. Drover writes these itself, and without them status would lose data that a revert
+ * needs.
+ */
 export const lacksOfStatus = ({ lacks }: DefinitionGap): string[] =>
   lacks.filter((path) => path === 'status' || path.startsWith('status.'));
 
@@ -70,7 +73,7 @@ function schemaOf(
     });
 }
 
-/** What one schema allows and the other does not, outermost only: a field that is not there lacks its own fields too. */
+/** Lists what one schema allows and the other does not. The children of a missing field are not listed. */
 function beyondOf(one: unknown, other: unknown, path: string): string[] {
   if (!isObject(one)) return [];
   if (!isObject(other)) return [path];
@@ -90,7 +93,7 @@ function beyondOf(one: unknown, other: unknown, path: string): string[] {
 
 const partsOf = ({ properties }: Node): Node => (isObject(properties) ? properties : {});
 
-/** What stands under names of the author's own. */
+/** Returns the schema of a map's values. */
 const mapValues = ({ properties, additionalProperties }: Node): unknown =>
   properties === undefined ? additionalProperties : undefined;
 

@@ -2,9 +2,9 @@ const UNIT_MS = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const;
 const DURATION = /^(?:[0-9]+(?:\.[0-9]+)?(?:ms|s|m|h))+$/;
 
 /**
- * Milliseconds of a Go-style duration (`90s`, `5m`, `1h30m`, `500ms`), rounded.
+ * Parses a Go-style duration (`90s`, `5m`, `1h30m`, `500ms`) into whole milliseconds.
  *
- * @returns undefined for anything else
+ * @returns undefined if the text is not a duration
  */
 export function parseDuration(text: string): number | undefined {
   if (!DURATION.test(text)) return undefined;
@@ -15,7 +15,7 @@ export function parseDuration(text: string): number | undefined {
   return Number.isFinite(total) ? Math.round(total) : undefined;
 }
 
-/** A duration as Go writes it, to the millisecond below one second and to the second above a minute. */
+/** Formats a duration in Go style, rounded to milliseconds below one second and to seconds above one minute. */
 export function formatDuration(milliseconds: number): string {
   const ms = Math.max(0, Math.round(milliseconds));
   if (ms < 1000) return ms === 0 ? '0s' : `${ms}ms`;

@@ -1,14 +1,16 @@
-/** Which workflow looks after an object whose definition is another project's, and has no field for that. */
+/**
+ * Records an object's workflow in an annotation when its CRD belongs to another project and has no status field for it.
+ */
 import { ANNOTATIONS } from './group.js';
 import { isObject, parseJson } from './json.js';
 
-/** The workflow that looks after an object. */
+/** The workflow that manages an object. */
 export interface AnnotatedEpoch {
   epoch: number;
   workflowId: string;
-  /** The run that the epoch began with. */
+  /** ID of the epoch's first run. */
   firstRunId: string;
-  /** Identity of the Temporal that it runs in. */
+  /** Identifies the Temporal namespace and cluster that host the workflow. */
   namespaceId?: string;
   clusterId?: string;
 }
@@ -20,7 +22,7 @@ interface Metadata {
 
 const MAX_EPOCH = 2 ** 31;
 
-/** Reads the annotation. Undefined where it is missing, malformed, or came with a copy of another object. */
+/** Parses the annotation. Returns undefined if it is missing, malformed or copied from another object. */
 export function annotatedEpoch({ uid = '', annotations }: Metadata): AnnotatedEpoch | undefined {
   const value = parseJson(annotations?.[ANNOTATIONS.workflow] ?? '');
   if (!isObject(value)) return undefined;
@@ -38,7 +40,7 @@ export function annotatedEpoch({ uid = '', annotations }: Metadata): AnnotatedEp
   };
 }
 
-/** The annotations of an object with its epoch. */
+/** Returns the object's annotations with the epoch annotation set. */
 export const withAnnotatedEpoch = (
   { annotations }: Metadata,
   epoch: AnnotatedEpoch,

@@ -1,4 +1,4 @@
-/** From a value of unknown shape to a typed one, or to problems that name the field, the value and what is allowed. */
+/** Parses an unknown value into a typed one, or into problems that name the field, its value and what is allowed. */
 import type { z } from 'zod';
 import { isObject } from './json.js';
 import type { Problem } from './problem.js';
@@ -7,7 +7,6 @@ const MAX_DEPTH = 64;
 const MAX_NODES = 200_000;
 const MAX_PROBLEMS = 50;
 
-/** An error at a field. */
 export const error = (path: string, reason: string, message: string): Problem => ({
   severity: 'error',
   path,
@@ -15,7 +14,6 @@ export const error = (path: string, reason: string, message: string): Problem =>
   message,
 });
 
-/** A warning at a field. */
 export const warning = (path: string, reason: string, message: string): Problem => ({
   severity: 'warning',
   path,
@@ -23,7 +21,7 @@ export const warning = (path: string, reason: string, message: string): Problem 
   message,
 });
 
-/** Field path of a member. */
+/** Appends a key or an index to a field path. */
 export function member(path: string, key: PropertyKey): string {
   if (typeof key === 'number') return `${path}[${key}]`;
   const name = String(key);
@@ -31,7 +29,7 @@ export function member(path: string, key: PropertyKey): string {
   return path === '' ? name : `${path}.${name}`;
 }
 
-/** A value for a message: short, in JSON. */
+/** Formats a value for a message, as truncated JSON or a short description. */
 export function show(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (Array.isArray(value)) return `a list of ${value.length}`;
@@ -41,8 +39,8 @@ export function show(value: unknown): string {
 }
 
 /**
- * Refuses what no later check should walk through: more than 64 levels or 200,000 values. Iterative, as the stack is
- * what it protects. Reason `TooComplex`.
+ * Rejects a value with more than 64 levels or 200,000 values (reason `TooComplex`) before other checks traverse it. It
+ * is iterative because its purpose is to prevent stack overflows.
  */
 export function checkBounds(value: unknown, path: string): Problem[] {
   let nodes = 0;
@@ -52,7 +50,7 @@ export function checkBounds(value: unknown, path: string): Problem[] {
     if (depth > MAX_DEPTH)
       return [error(path, 'TooComplex', `is nested more than ${MAX_DEPTH} levels deep; flatten it`)];
     if (nodes > MAX_NODES)
-      return [error(path, 'TooComplex', `holds more than ${MAX_NODES} values; split it`)];
+      return [error(path, 'TooComplex', `has more than ${MAX_NODES} values; split it`)];
     level = level.flatMap((item): unknown[] => {
       if (Array.isArray(item)) return item as unknown[];
       return isObject(item) ? Object.values(item) : [];
@@ -61,10 +59,10 @@ export function checkBounds(value: unknown, path: string): Problem[] {
   return [];
 }
 
-/** A checked value, or what is wrong with it. */
+/** A validated value, or its problems. */
 export type Parsed<T> = { ok: true; value: T } | { ok: false; problems: Problem[] };
 
-/** Reads a value by its schema; reason `InvalidField`. */
+/** Validates a value against its schema. Problems have reason `InvalidField`. */
 export function readField<T>(schema: z.ZodType<T>, value: unknown, path: string): Parsed<T> {
   const bounds = checkBounds(value, path);
   if (bounds.length > 0) return { ok: false, problems: bounds };
@@ -77,7 +75,7 @@ export function readField<T>(schema: z.ZodType<T>, value: unknown, path: string)
   return { ok: false, problems };
 }
 
-/** The spec of an object of unknown shape. */
+/** Validates the spec of an untyped object. */
 export function readSpec<T>(schema: z.ZodType<T>, object: unknown, kind: string): Parsed<T> {
   if (!isObject(object)) {
     return {
@@ -96,7 +94,7 @@ function describeIssue(issue: z.core.$ZodIssue, path: string): string {
         ? `is missing; must be ${article(issue.expected)}`
         : `is ${found}; must be ${article(issue.expected)}`;
     case 'invalid_value':
-      return `is ${found}; allowed are ${issue.values.map(String).join(', ')}`;
+      return `is ${found}; must be one of ${issue.values.map(String).join(', ')}`;
     case 'invalid_format':
       return issue.format === 'regex'
         ? `is ${found}; ${wordsOf(issue) ?? `must match ${issue.pattern}`}`
@@ -106,7 +104,7 @@ function describeIssue(issue: z.core.$ZodIssue, path: string): string {
     case 'too_big':
       return sizeMessage(issue, issue.origin, 'at most', issue.maximum);
     case 'invalid_union':
-      return `is ${found}; ${wordsOf(issue) ?? 'has none of the forms that are allowed here'}`;
+      return `is ${found}; ${wordsOf(issue) ?? 'does not match any allowed form'}`;
     case 'not_multiple_of':
     case 'unrecognized_keys':
     case 'invalid_key':
@@ -116,7 +114,7 @@ function describeIssue(issue: z.core.$ZodIssue, path: string): string {
   }
 }
 
-/** What a schema says itself about a value that does not fit; the library's own texts all begin alike. */
+/** Returns the schema's custom message, if it has one. Zod's default messages all start with "Invalid ". */
 const wordsOf = ({ message }: z.core.$ZodIssue): string | undefined =>
   message.startsWith('Invalid ') ? undefined : message;
 
@@ -125,24 +123,24 @@ function sizeMessage(issue: z.core.$ZodIssue, origin: string, bound: string, lim
   if (origin === 'array' && Array.isArray(input)) {
     return input.length === 0
       ? `is empty; needs ${bound} ${limit}`
-      : `has ${input.length} entries; allowed are ${bound} ${limit}`;
+      : `has ${input.length} entries; must have ${bound} ${limit}`;
   }
   if (origin === 'string' && typeof input === 'string') {
     return input === ''
-      ? 'is empty; must not be'
-      : `has ${input.length} characters; allowed are ${bound} ${limit}`;
+      ? 'must not be empty'
+      : `has ${input.length} characters; must have ${bound} ${limit}`;
   }
   return `is ${show(input)}; must be ${bound} ${limit}`;
 }
 
 const ARTICLES: Record<string, string> = {
   string: 'text',
-  int: 'a whole number',
+  int: 'an integer',
   number: 'a number',
   boolean: 'true or false',
   array: 'a list',
   object: 'an object',
-  record: 'a map of text',
+  record: 'a map of strings',
 };
 
 const article = (type: string): string => ARTICLES[type] ?? type;

@@ -1,23 +1,22 @@
-/** Something that may depend on others of its list: a stage in a plan, an action in a workflow. */
+/** An item that can depend on others in its list: a stage in a plan, or an action in a workflow. */
 export interface GraphNode {
   name: string;
   dependsOn?: readonly string[] | undefined;
 }
 
-/** A fault of a dependency graph. */
 export type GraphFault =
   | { kind: 'unknown'; index: number; dependency: number; name: string }
   | { kind: 'self'; index: number; dependency: number }
-  /** Names along the cycle, the first one repeated at the end. */
+  /** The names along the cycle, with the first repeated at the end. */
   | { kind: 'cycle'; path: string[] };
 
-/** Whether the list is a graph: any dependency makes it one, else it runs in list order (S4.2). */
+/** A list runs as a graph if any item has a dependency. Otherwise it runs in list order (S4.2). */
 export const isGraph = (nodes: readonly GraphNode[]): boolean =>
   nodes.some((node) => (node.dependsOn?.length ?? 0) > 0);
 
 /**
- * Positions that each node waits for. Names are unique in a checked list; unknown names are left out, as
- * {@link checkGraph} reports them.
+ * Returns the indexes that each node depends on. Names are unique in a validated list. Unknown names are omitted,
+ * because {@link checkGraph} reports them.
  */
 export function dependencies(nodes: readonly GraphNode[]): number[][] {
   const position = new Map(nodes.map((node, index) => [node.name, index]));
@@ -29,7 +28,7 @@ export function dependencies(nodes: readonly GraphNode[]): number[][] {
   );
 }
 
-/** Faults of a graph: unknown names, a node that waits for itself, and one cycle if there is any. */
+/** Finds unknown dependencies, nodes that depend on themselves and at most one cycle. */
 export function checkGraph(nodes: readonly GraphNode[]): GraphFault[] {
   const known = new Set(nodes.map((node) => node.name));
   const faults: GraphFault[] = [];
@@ -44,7 +43,7 @@ export function checkGraph(nodes: readonly GraphNode[]): GraphFault[] {
   return faults;
 }
 
-/** One cycle of two or more nodes. Iterative, so that two thousand nodes in a row cannot overflow the stack. */
+/** Finds one cycle of two or more nodes. It is iterative so that a chain of 2,000 nodes cannot overflow the stack. */
 function findCycle(nodes: readonly GraphNode[]): string[] | undefined {
   const edges = dependencies(nodes).map((targets, index) => targets.filter((target) => target !== index));
   const state = new Array<'new' | 'open' | 'done'>(nodes.length).fill('new');
@@ -72,12 +71,12 @@ function findCycle(nodes: readonly GraphNode[]): string[] | undefined {
   return undefined;
 }
 
-/** Layers of nodes that could run together: what `describe` shows beside the order that is kept. */
+/** Groups nodes into layers that could run concurrently. `describe` shows them next to the actual order. */
 export function layers(nodes: readonly GraphNode[]): number[][] {
   if (!isGraph(nodes)) return nodes.map((_, index) => [index]);
   const edges = dependencies(nodes);
   const depth = new Array<number>(nodes.length).fill(0);
-  // A node is at most as deep as there are nodes, so a cycle cannot loop for ever.
+  // Depth is capped at the number of nodes, so a cycle cannot loop forever.
   for (let round = 0; round < nodes.length; round += 1) {
     let changed = false;
     edges.forEach((targets, index) => {

@@ -1,12 +1,12 @@
-/** API group of all kinds. */
+/** API group of Drover's kinds. */
 export const GROUP = 'dr.bkbcs.tencent.com';
-/** The one served version. */
+/** The only served version. */
 export const VERSION = 'v1alpha1';
-/** `apiVersion` of every object of ours. */
 export const API_VERSION = `${GROUP}/${VERSION}`;
 /**
- * Field manager of all writes that are no action's own: status, the command line, what an undo puts back. Releases
- * without a field manager per action also applied under it; now nothing does, so it takes no field away.
+ * Field manager for all writes that do not belong to an action: status, CLI writes and restores by an undo. Releases
+ * without per-action field managers also used it for server-side apply. Nothing applies with it now, so it never
+ * removes a field.
  */
 export const FIELD_MANAGER = 'drover';
 
@@ -17,10 +17,10 @@ export const PLURALS = {
   DRPlanExecution: 'drplanexecutions',
 } as const;
 
-/** Resource name of DRPolicy, the one kind without a namespace. */
+/** Resource name of DRPolicy, the only cluster-scoped kind. */
 export const POLICY_PLURAL = 'drpolicies';
 
-/** The kinds of the group that have a namespace. */
+/** The namespaced kinds of the group. */
 export type Kind = keyof typeof PLURALS;
 
 /** Labels that Drover sets. */
@@ -29,80 +29,82 @@ export const LABELS = {
   plan: `${GROUP}/plan`,
   /** On plans that use a single workflow: that workflow (S1.16). */
   workflow: `${GROUP}/workflow`,
-  /** On objects that an action made: uid of the execution (S3.7). */
+  /** On objects that an action created: the execution's UID (S3.7). */
   execution: `${GROUP}/execution`,
-  /** On objects that an action made: `<stage>.<workflow>.<action>` position. */
+  /** On objects that an action created: its `<stage>.<workflow>.<action>` position. */
   action: `${GROUP}/action`,
-  /** On Subscriptions for one cluster: the name that the action gives all of them together. */
+  /** On per-cluster Subscriptions: the name that the action gives to the whole set. */
   subscription: `${GROUP}/subscription`,
   /** On snapshot revisions: the content digest, shortened to a label value. */
   snapshot: `${GROUP}/snapshot`,
-  /** On namespaces: `disabled` keeps admission webhooks away from what is in them. */
+  /** On namespaces: `disabled` exempts the namespace's objects from the admission webhooks. */
   admission: `${GROUP}/admission`,
-  /** On Jobs of hooks: which hook of which plan, so that a later run finds what an earlier one left. */
+  /** On hook Jobs: identifies the hook and its plan, so that a later run can find Jobs left by an earlier one. */
   hook: `${GROUP}/hook`,
 } as const;
 
 /** Annotations that Drover reads or sets. */
 export const ANNOTATIONS = {
-  /** On an entity whose status has no field for it: the workflow that looks after it, as JSON. */
+  /** On an entity whose status has no field for it: the workflow that manages the entity, as JSON. */
   workflow: `${GROUP}/workflow`,
-  /** On an execution: `"true"` cancels it, `"terminate"` ends a run that cannot go on (S5.30). */
+  /** On an execution: `"true"` cancels it, and `"terminate"` terminates a run that is stuck (S5.30). */
   cancel: `${GROUP}/cancel`,
-  /** Deprecated plan trigger: starts nothing and gets a Warning event. */
+  /** Deprecated plan trigger. It starts nothing and causes a Warning Event. */
   trigger: `${GROUP}/trigger`,
   /**
-   * Stamp: the uid of the execution it was set on, or {@link COPY_STAMP}; tells a restored copy from the original. Set when
-   * an execution ends, and at its start where nobody admits it.
+   * The UID of the execution that it was set on, or {@link COPY_STAMP}. It distinguishes a restored copy from the
+   * original. It is set when an execution ends, or when it starts if there is no admission webhook.
    */
   stamp: `${GROUP}/execution-uid`,
-  /** Releases the finalizer of an execution whose Temporal cannot be reached. */
+  /** Removes the finalizer of an execution whose Temporal service is unreachable. */
   forceDelete: `${GROUP}/force-delete`,
-  /** On objects that an action made: the full idempotency key. */
+  /** On objects that an action created: the full idempotency key. */
   key: `${GROUP}/key`,
-  /** On Subscriptions for one cluster: `namespace/name` of the ManagedCluster, and its clusterId. */
+  /** On per-cluster Subscriptions: the ManagedCluster's `namespace/name` and its clusterId. */
   cluster: `${GROUP}/cluster`,
   clusterId: `${GROUP}/cluster-id`,
-  /** On executions, by admission: a seal that says that it was looked at, and what was asked for by whom. */
+  /**
+   * Set on executions by admission: a seal that proves that admission checked the request, and covers who requested
+   * what.
+   */
   admission: `${GROUP}/admission`,
-  /** On executions, by admission: the user who created it. */
+  /** Set on executions by admission: the user who created the execution. */
   requestedBy: `${GROUP}/requested-by`,
-  /** On executions, by admission: all that the API server knows of who asked, for questions asked later, JSON. */
+  /** Set on executions by admission: the requester's full user info as JSON, for later access reviews. */
   requester: `${GROUP}/requester`,
-  /** On executions, by admission: the user who set the cancel annotation. */
+  /** Set on executions by admission: the user who set the cancel annotation. */
   cancelRequestedBy: `${GROUP}/cancel-requested-by`,
-  /** On executions, by admission: whom its requester may have it act as. */
+  /** Set on executions by admission: the identities that the requester may have the execution act as. */
   authorizedAs: `${GROUP}/authorized-as`,
-  /** On executions: an answer to an approval, taken off by admission, which records it in `approvals`. */
+  /** On executions: an answer to an approval. Admission removes it and records it in `approvals`. */
   approve: `${GROUP}/approve`,
   reject: `${GROUP}/reject`,
-  /** On executions, by admission: the answers to approvals with who gave them, JSON. */
+  /** Set on executions by admission: the answers to approvals and who gave them, as JSON. */
   approvals: `${GROUP}/approvals`,
-  /** On Secrets: hosts that their values may be sent to, by commas; absent = any. */
+  /** On Secrets: a comma-separated list of hosts that the values may be sent to. If absent, any host is allowed. */
   allowedHosts: `${GROUP}/allowed-hosts`,
-  /** On executions, by the bridge: uid of the revert that the finalizer was put back for. */
+  /** Set on executions by the bridge: the UID of the revert for which the finalizer was restored. */
   heldFor: `${GROUP}/held-for`,
-  /** On executions, by the bridge: the action of another execution that this one is part of, JSON. */
+  /** Set on executions by the bridge: the parent execution's action that started this one, as JSON. */
   nestedIn: `${GROUP}/nested-in`,
   /**
-   * On executions: W3C `traceparent` of the trace that its run goes on. Whoever creates one may set it; where traces are on,
-   * admission puts its own place in the trace there.
+   * On executions: the W3C `traceparent` of the trace that the run continues. The creator may set it. If tracing is
+   * enabled, admission replaces it with its own span.
    */
   traceparent: `${GROUP}/traceparent`,
-  /** On snapshot revisions, by the bridge: when a run was last started from them, RFC 3339. */
+  /** Set on snapshot revisions by the bridge: when a run last started from the snapshot (RFC 3339). */
   used: `${GROUP}/used`,
 } as const;
 
-/** The uid stamp that admission gives to an object that arrives with marks only an earlier execution can have. */
+/** The UID stamp that admission sets on a new object that carries metadata only an earlier execution can have. */
 export const COPY_STAMP = 'copy';
 
-/** Type of the Secrets that keep the state of objects before and after an action. */
+/** Type of the Secrets that store the state of objects before and after an action. */
 export const PRIOR_STATE_TYPE = `${GROUP}/prior-state`;
 
-/** Finalizers. */
 export const FINALIZERS = {
-  /** Ours, on executions: the record stays until its run is over, or while a revert needs it (S5.39). */
+  /** Keeps an execution until its run has ended, and while a revert needs it (S5.39). */
   execution: `${GROUP}/execution-cleanup`,
-  /** The original controller's, removed wherever it is met. */
+  /** The finalizer of bcs-drplan-controller. Drover always removes it. */
   legacyExecution: `${GROUP}/execution-finalizer`,
 } as const;

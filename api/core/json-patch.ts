@@ -1,8 +1,8 @@
-/** JSON patches (RFC 6902, RFC 7386) as far as it takes to tell what an override would do. */
+/** Enough of JSON patch (RFC 6902) and JSON merge patch (RFC 7386) to predict the effect of an override. */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from './json.js';
 
-/** Merges a patch into a document: null removes, lists are replaced whole. */
+/** Applies a JSON merge patch: null removes a key, and lists are replaced entirely. */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isObject(patch)) return patch;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
@@ -13,16 +13,16 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   return result;
 }
 
-/** An operation, and the place that it names. */
+/** An operation's index and the path that it refers to. */
 export interface PatchPlace {
   operation: number;
   path: string;
 }
 
 /**
- * What came of a JSON patch: the changed copy and the replaced keys that were not there, or which operation ended it and
- * the document as it was then. Clusternet v0.18 passes over a whole patch that ends with `missing`, and deploys nothing at
- * all after `test` and `index`.
+ * The result of a JSON patch. On success: the patched copy, and the keys that `replace` added because they did not
+ * exist. On failure: the operation that failed and the document at that point. Clusternet v0.18 skips the whole patch
+ * after `missing`, and deploys nothing at all after `test` or `index`.
  */
 export type Patched =
   | { ok: true; document: unknown; added: PatchPlace[] }
@@ -30,7 +30,7 @@ export type Patched =
 
 type Outcome = 'done' | 'added' | 'missing' | 'test' | 'index';
 
-/** Applies operations in order to a copy. Invalid operations are passed over: they are reported elsewhere. */
+/** Applies operations in order to a copy. Invalid operations are skipped, because validation reports them. */
 export function applyJsonPatch(document: unknown, operations: readonly unknown[]): Patched {
   const holder = { root: structuredClone(document) };
   const added: PatchPlace[] = [];
@@ -74,7 +74,7 @@ interface Holder {
   root: unknown;
 }
 
-/** Names on the way to a place, from the holder on. */
+/** Splits a JSON pointer into keys, starting with the holder's `root`. */
 const namesOf = (path: string): string[] => [
   'root',
   ...path
@@ -92,7 +92,7 @@ function walk(from: unknown, names: readonly string[]): unknown {
   return at;
 }
 
-/** The longest start of a path that leads to a value in a document, and that value. */
+/** Returns the longest prefix of a path that exists in a document, and the value there. */
 export function nearest(document: unknown, path: string): { path: string; value: unknown } {
   const names = path.split('/').slice(1);
   for (let length = names.length; length > 0; length -= 1) {

@@ -1,6 +1,7 @@
 /**
- * The part of kubectl's JSONPath that finds values: `{.status.conditions[?(@.type=="Ready")].status}`. Fields, indexes,
- * `*` and filters that compare one field with one value; no scripts, no recursion, nothing that could run away.
+ * The subset of kubectl's JSONPath that selects values, such as `{.status.conditions[?(@.type=="Ready")].status}`. It
+ * supports fields, indexes, `*` and filters that compare one field with one value. It has no scripts and no recursion,
+ * so evaluation is always bounded.
  */
 import { isObject } from './json.js';
 
@@ -10,13 +11,13 @@ type Step =
   | { kind: 'all' }
   | { kind: 'filter'; path: string[]; equal: boolean; value: string };
 
-/** A path that can be followed, or what is wrong with it. */
+/** A parsed path, or the parse error. */
 export type JsonPath = { ok: true; steps: Step[] } | { ok: false; problem: string };
 
 const STEP =
   /\.([A-Za-z0-9_-]+)|\[\s*(?:'([^']*)'|"([^"]*)")\s*\]|\[\s*(-?\d+)\s*\]|\.\*|\[\s*\*\s*\]|\[\?\(\s*@((?:\.[A-Za-z0-9_-]+)+)\s*(==|!=)\s*(?:'([^']*)'|"([^"]*)"|([A-Za-z0-9_.-]+))\s*\)\]/y;
 
-/** Reads a path; braces around it and a `$` before it may be left out. */
+/** Parses a path. The surrounding braces and the leading `$` are optional. */
 export function readJsonPath(text: string): JsonPath {
   let path = text.trim();
   if (path.startsWith('{') && path.endsWith('}')) path = path.slice(1, -1).trim();
@@ -30,13 +31,13 @@ export function readJsonPath(text: string): JsonPath {
     if (match === null) {
       return {
         ok: false,
-        problem: `cannot be read from ${JSON.stringify(path.slice(at, at + 40))} on; allowed are .field, ['field'], [0], [*] and [?(@.field=="value")]`,
+        problem: `cannot be parsed at ${JSON.stringify(path.slice(at, at + 40))}; use .field, ['field'], [0], [*] or [?(@.field=="value")]`,
       };
     }
     steps.push(stepOf(match));
     at = STEP.lastIndex;
   }
-  return steps.length === 0 ? { ok: false, problem: 'names no field' } : { ok: true, steps };
+  return steps.length === 0 ? { ok: false, problem: 'does not select a field' } : { ok: true, steps };
 }
 
 function stepOf(match: RegExpExecArray): Step {
@@ -53,7 +54,7 @@ function stepOf(match: RegExpExecArray): Step {
   };
 }
 
-/** All values that a path finds, in order. */
+/** Returns all values that a path selects, in order. */
 export function findByPath(steps: readonly Step[], value: unknown): unknown[] {
   return steps.reduce<unknown[]>((found, step) => found.flatMap((item) => follow(step, item)), [value]);
 }
@@ -77,6 +78,6 @@ function follow(step: Step, value: unknown): unknown[] {
   }
 }
 
-/** A value as it is compared: texts as they are, everything else as JSON. */
+/** Converts a value for comparison: strings stay unchanged, and everything else becomes JSON. */
 export const textOf = (value: unknown): string =>
   typeof value === 'string' ? value : (JSON.stringify(value) ?? '');

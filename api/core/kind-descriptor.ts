@@ -6,24 +6,26 @@ export interface PrinterColumn {
   type: 'string' | 'date' | 'integer';
   jsonPath: string;
   description: string;
-  /** 1 = only with `-o wide`. */
+  /** 1 shows the column only with `-o wide`. */
   priority?: 1;
 }
 
-/** What admission writes on objects of a kind. */
+/** The annotations that admission manages on objects of a kind. */
 export interface AdmissionStamps {
   /** Annotations that only admission and the bridge may write. */
   guarded: readonly string[];
-  /** Annotation by which a person cancels; whoever sets it is recorded. Absent: that is a request. */
+  /**
+   * The annotation that cancels an object. Admission records who set it. If absent, a cancel is one of the `requests`.
+   */
   cancel?: string;
   /**
-   * Annotations by which people ask for something; admission takes them off and records them, also on an object that is being
+   * Annotations that carry manual requests. Admission removes and records them, even on an object that is being
    * deleted.
    */
   requests?: readonly string[];
 }
 
-/** Roles of `deploy/rbac`: the programs, and what people are given. */
+/** The roles in `deploy/rbac`, for components and for users. */
 export type AccessRole =
   | 'bridge'
   | 'worker'
@@ -37,53 +39,53 @@ export type AccessRole =
 /** What a role may do with objects of a kind. */
 export interface Access {
   role: AccessRole;
-  /** Verbs of the API, or of Drover (see docs/plans/permissions.md). */
+  /** Kubernetes API verbs or Drover's custom verbs (see docs/plans/permissions.md). */
   verbs: readonly string[];
-  /** Absent: the object itself. */
+  /** The subresource. If absent, the rule covers the object itself. */
   part?: 'status' | 'finalizers' | 'log' | 'state';
-  /** Stands above the rule. */
+  /** A comment to generate above the rule. */
   why?: string;
 }
 
-/** What a kind is called; of no weight, so that a command line that only lists objects loads no schema. */
+/** The names of a kind. They are separate so that a CLI command that only lists objects does not load any schema. */
 export interface KindName {
   group: string;
   version: string;
   kind: string;
   /** Resource name. */
   plural: string;
-  /** As kubectl takes it. Absent: it has none. */
+  /** The short name for kubectl, if any. */
   shortName?: string;
-  /** What a person calls one of it. */
+  /** The singular noun used in messages and commands. */
   word: string;
-  /** What a person calls several. */
+  /** The plural of `word`. */
   words: string;
   scope: 'Namespaced' | 'Cluster';
 }
 
-/** All that is said once about a kind: definitions, rights, webhooks, the reference and the command line are made from it. */
+/** The single description of a kind. CRDs, RBAC, webhooks, the reference and the CLI are generated from it. */
 export interface KindDescriptor extends KindName {
   /**
-   * The kind belongs to another project's API group. A bridge serves it only when `--systems` names its system. Its definition
-   * is in `deploy/crds/<system>/` and never replaces an installed one, its rights are in `deploy/<system>/rbac.yaml`, and its
-   * admission fails open.
+   * Set if the kind belongs to another project's API group. A bridge serves it only when `--systems` names its system.
+   * Its CRD is in `deploy/crds/<system>/` and never replaces an installed one, its RBAC is in
+   * `deploy/<system>/rbac.yaml`, and its admission fails open.
    */
   foreign?: { system: string };
   description: string;
   spec: z.ZodType;
-  /** Absent: the kind has none. */
+  /** Absent if the kind has no status. */
   status?: z.ZodType;
   columns: readonly PrinterColumn[];
-  /** Whether admission looks at what is created, changed and deleted. */
+  /** Whether admission reviews creates, updates and deletes. */
   reviewed: boolean;
-  /** Absent: admission writes nothing on objects of this kind. */
+  /** Absent if admission does not mutate objects of this kind. */
   stamps?: AdmissionStamps;
-  /** Who may do what; the rules in `deploy/rbac` are made from it. */
+  /** The source of the rules in `deploy/rbac`. */
   access: readonly Access[];
   /** Paths that field selectors may use. */
   selectable: readonly string[];
 }
 
-/** Whether a word of the command line means a kind: what a person calls it, its kind, resource or short name. */
+/** Whether a CLI argument refers to a kind by its noun, kind, resource name or short name. */
 export const isCalled = (kind: KindName, word: string): boolean =>
   [kind.word, kind.words, kind.kind.toLowerCase(), kind.plural, kind.shortName].includes(word.toLowerCase());

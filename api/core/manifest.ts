@@ -1,8 +1,8 @@
 import { isObject } from './json.js';
 
 /**
- * The objects of rendered documents: a `List` counts as its items, as for kubectl. An item of a list of one kind
- * (`ConfigMapList`) that names no kind has that one.
+ * Returns the objects in rendered documents, expanding each `List` into its items as kubectl does. An item of a typed
+ * list (`ConfigMapList`) that has no kind gets the kind of the list.
  */
 export function objectsIn(documents: readonly unknown[]): unknown[] {
   return documents.flatMap((document): unknown[] => {

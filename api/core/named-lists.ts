@@ -1,40 +1,39 @@
-/** Lists whose items have names, such as containers, and what is lost of them when they are replaced as a whole. */
+/** Finds lists of named items, such as containers, and what they lose when a patch replaces them entirely. */
 import { isObject } from './json.js';
 
-/** Whether a list holds items that are told apart by name. */
+/** Whether a value is a non-empty list in which every item has a name. */
 export const hasNames = (value: unknown): value is Record<string, unknown>[] =>
   Array.isArray(value) && value.length > 0 && value.every(isNamed);
 
 const isNamed = (item: unknown): boolean =>
   isObject(item) && typeof item.name === 'string' && item.name !== '';
 
-/** A list that a JSON merge patch puts in the place of another. */
+/** A list that a JSON merge patch replaces. */
 export interface ReplacedList {
-  /** As a person writes it: `spec.template.spec.containers`. */
+  /** For example, `spec.template.spec.containers`. */
   path: string;
   names: string[];
 }
 
-/** The lists of named items in a JSON merge patch; those within such a list come with it. */
+/** Finds the outermost lists of named items in a JSON merge patch. */
 export function namedLists(patch: unknown, path = ''): ReplacedList[] {
   if (hasNames(patch)) return [{ path, names: patch.map(({ name }) => String(name)) }];
   if (!isObject(patch)) return [];
   return Object.entries(patch).flatMap(([key, value]) => namedLists(value, memberPath(path, key)));
 }
 
-/** What a list has lost. */
 export interface LostItems {
   path: string;
-  /** Names of items that are not there any more. */
+  /** Names of the removed items. */
   items: string[];
-  /** Fields that the remaining items have lost, by the items' names. */
+  /** Fields removed from the remaining items, by item name. */
   fields: { item: string; fields: string[] }[];
 }
 
 /**
- * What lists of named items have lost between two states of an object.
+ * Finds what lists of named items lost between two states of an object.
  *
- * @param patch only lists that it writes are looked at
+ * @param patch only the lists that this patch writes are checked
  */
 export function lostItems(patch: unknown, before: unknown, after: unknown, path = ''): LostItems[] {
   if (Array.isArray(patch)) {
@@ -67,7 +66,7 @@ function lossOf(
   return items.length + fields.length === 0 ? undefined : { path, items, fields };
 }
 
-/** Fields of a value that another one lacks; changed values are no losses. */
+/** Returns the fields of `before` that `after` lacks. A changed value does not count as lost. */
 function lostFields(before: unknown, after: unknown, path: string): string[] {
   if (hasNames(before)) {
     const left = new Map(
@@ -91,7 +90,7 @@ function lostFields(before: unknown, after: unknown, path: string): string[] {
 
 const MAX_LISTED = 8;
 
-/** Losses for a message: `spec.template.spec.containers lost item "sidecar", and of "web": env, ports`. */
+/** Formats losses for a message: `spec.template.spec.containers: item "sidecar"; fields of "web": env, ports`. */
 export function describeLosses(losses: readonly LostItems[]): string {
   return losses
     .map(({ path, items, fields }) => {
@@ -99,16 +98,15 @@ export function describeLosses(losses: readonly LostItems[]): string {
         items.length === 0
           ? undefined
           : `${items.length === 1 ? 'item' : 'items'} ${listed(items.map((name) => JSON.stringify(name)))}`,
-        ...fields.slice(0, MAX_LISTED).map((one) => `of ${JSON.stringify(one.item)}: ${listed(one.fields)}`),
+        ...fields.slice(0, MAX_LISTED).map((one) => `fields of ${JSON.stringify(one.item)}: ${listed(one.fields)}`),
       ];
       return `${path}: ${parts.filter((part) => part !== undefined).join('; ')}`;
     })
     .join(', ');
 }
 
-/** How the rest of a list is kept. */
 export const KEEP_THE_REST =
-  'patchType: strategic (for kinds of Kubernetes itself) or operation Apply keep what is not written';
+  'to keep omitted items, use patchType: strategic (built-in kinds only) or operation Apply';
 
 function listed(names: readonly string[]): string {
   const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';

@@ -1,6 +1,6 @@
 /**
- * The names most like a given one, best first: those that begin alike or contain it, and those a few typing errors
- * away. At most `limit` (default 3).
+ * Returns up to `limit` candidates that resemble a name, best first: those that contain it or are contained in it, and
+ * those within a few typos of it.
  */
 export function nearNames(name: string, candidates: readonly string[], limit = 3): string[] {
   const wanted = name.toLowerCase();
@@ -18,7 +18,10 @@ export function nearNames(name: string, candidates: readonly string[], limit = 3
     .map(({ candidate }) => candidate);
 }
 
-/** Fewest insertions, deletions, replacements and swaps of neighbours that turn one text into the other. */
+/**
+ * Returns the minimum number of insertions, deletions, substitutions and adjacent swaps that turn one string into the
+ * other.
+ */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, column) => column);

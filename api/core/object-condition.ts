@@ -11,22 +11,22 @@ import {
 
 const RESERVED = new Set(['object']);
 const ALLOWED =
-  'a CEL condition over object, which is null while there is none, such as object.status.phase == "Ready"';
+  'a CEL condition on object (null if it does not exist), such as object.status.phase == "Ready"';
 
-/** Whether a condition on an object holds; `why` says what keeps it from holding when it could not be judged. */
+/** Whether a condition on an object is true. `why` is the reason if it could not be evaluated. */
 export type ConditionResult = { holds: boolean; why?: string };
 
-/** What is wrong with a condition on an object, for a person; undefined when it can be evaluated. */
+/** Returns a user-facing error for an invalid condition, or undefined if it is valid. */
 export function checkObjectCondition(expression: string): string | undefined {
   const compiled = compile(expression);
   return 'error' in compiled ? compiled.error : undefined;
 }
 
 /**
- * Evaluates a condition on an object. With a field that is not there yet, or a result that is not true, it does not
+ * Evaluates a condition on an object. A missing field or any result other than true means that the condition does not
  * hold.
  *
- * @param object null while it does not exist
+ * @param object null if the object does not exist
  */
 export function judgeObject(expression: string, object: unknown): ConditionResult {
   const compiled = compile(expression);
@@ -35,7 +35,7 @@ export function judgeObject(expression: string, object: unknown): ConditionResul
   try {
     const value = bounded(() => compiled.evaluate(context));
     if (typeof value === 'boolean') return { holds: value };
-    return { holds: false, why: `it gives ${describeValue(value)}; a condition must give true or false` };
+    return { holds: false, why: `it returns ${describeValue(value)}; a condition must return true or false` };
   } catch (error) {
     return { holds: false, why: celReason(error) };
   }
@@ -46,7 +46,7 @@ type Compiled = { evaluate: (context: { object: unknown }) => unknown } | { erro
 function compile(expression: string): Compiled {
   if (expression.length > MAX_CONDITION_LENGTH) {
     return {
-      error: `the condition has ${expression.length} characters; allowed are ${MAX_CONDITION_LENGTH}`,
+      error: `the condition has ${expression.length} characters; the maximum is ${MAX_CONDITION_LENGTH}`,
     };
   }
   const shown = shownCondition(expression);
@@ -58,7 +58,7 @@ function compile(expression: string): Compiled {
     if (!checked.valid) return { error: `${shown}: ${celReason(checked.error)}; write ${ALLOWED}` };
     if (checked.type !== 'bool' && checked.type !== 'dyn') {
       return {
-        error: `${shown} gives ${checked.type ?? 'something else'}; a condition must give true or false`,
+        error: `${shown} returns ${checked.type ?? 'something else'}; a condition must return true or false`,
       };
     }
     return { evaluate: parsed };

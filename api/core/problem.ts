@@ -1,25 +1,24 @@
-/** Something found wrong, or doubtful, in an object. */
+/** A validation error or warning. */
 export interface Problem {
   severity: 'error' | 'warning';
-  /** Where, as a field path: `spec.stages[2].workflows[0].params[1].value`. */
+  /** The field path, such as `spec.stages[2].workflows[0].params[1].value`. */
   path: string;
-  /** Stable CamelCase reason, the same one that conditions and events carry. */
+  /** A stable CamelCase reason, also used in conditions and Events. */
   reason: string;
-  /** What is wrong, what was found and what is allowed, for a person. */
+  /** A user-facing message: what is wrong, what was found and what is allowed. */
   message: string;
 }
 
-/** Problems that make an object unusable. */
 export const errorsOf = (problems: readonly Problem[]): Problem[] =>
   problems.filter((problem) => problem.severity === 'error');
 
-/** All problems in one line each, `path: message`, for conditions and terminals. */
+/** Joins problems as `path: message` on one line, for conditions and CLI output. */
 export const describeProblems = (problems: readonly Problem[]): string =>
   problems
     .map((problem) => (problem.path === '' ? problem.message : `${problem.path}: ${problem.message}`))
     .join('; ');
 
-/** Problems without repetitions: the same list is often read in several uses. */
+/** Removes duplicates, which occur because the same list is often validated for several uses. */
 export function dedupeProblems(problems: readonly Problem[]): Problem[] {
   const seen = new Set<string>();
   return problems.filter((problem) => {

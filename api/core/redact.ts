@@ -1,18 +1,17 @@
-/** Replaces secrets in a text. */
+/** Replaces secret values in a string. */
 export type Redactor = (text: string) => string;
 
-/** What stands in place of a secret. */
 export const REDACTED = '[redacted]';
 
-/** Shorter values cannot be told from ordinary text. */
+/** Shorter values cannot be distinguished from ordinary text. */
 const MIN_LENGTH = 4;
 
-/** Shorter pieces of base64 are found in ordinary text. */
+/** Shorter base64 fragments occur in ordinary text. */
 const MIN_BASE64_LENGTH = 6;
 
 /**
- * Collects secret values that an attempt has read, so that nothing it reports repeats them: not as they are, nor the way
- * JSON, HTML, URLs or base64 write them, base64 also as a part of something longer.
+ * Collects the secret values that an attempt has read and redacts them from everything it reports. It matches the plain
+ * value and its JSON, HTML, URL and base64 encodings, including base64 of a longer string that contains the value.
  */
 export function secretsOf(): { add(value: string): void; redact: Redactor } {
   const forms = new Set<string>();
@@ -24,7 +23,7 @@ export function secretsOf(): { add(value: string): void; redact: Redactor } {
       longestFirst = undefined;
     },
     redact(text) {
-      // So that a secret inside another one does not leave the rest of it behind.
+      // Longest first, so that redacting a secret contained in another one does not expose the rest of the longer one.
       longestFirst ??= [...forms].sort((a, b) => b.length - a.length);
       return longestFirst.reduce((clean, form) => clean.replaceAll(form, REDACTED), text);
     },
@@ -39,7 +38,7 @@ function formsOf(value: string): string[] {
   return [
     value,
     ...[json, json.replaceAll('/', '\\/'), ascii, ascii.replaceAll('/', '\\/')],
-    // As programs in Go write JSON.
+    // Go's JSON encoder escapes these characters.
     json.replaceAll(/[<>&\u2028\u2029]/g, codeOf),
     value.replaceAll(/[&<>"']/g, (character) => HTML[character] ?? character),
     ...[url, url.replaceAll(/%[0-9A-F]{2}/g, (code) => code.toLowerCase()), url.replaceAll('%20', '+')],
@@ -58,7 +57,9 @@ const HTML: Record<string, string> = {
   "'": '&#39;',
 };
 
-/** The base64 of the bytes, and the part of it that stays the same wherever they begin in something longer. */
+/**
+ * Returns the base64 of the bytes, and the fragments that appear when they are encoded at any offset in longer data.
+ */
 function base64FormsOf(bytes: Buffer): string[] {
   const pieces = [0, 1, 2].map((before) => {
     const text = Buffer.concat([Buffer.alloc(before), bytes]).toString('base64');

@@ -1,6 +1,6 @@
-/** Why something that was asked for is not done: nothing of it was begun. */
+/** The reason why a request was rejected before any of it started. */
 export interface Refusal {
-  /** CamelCase, stable: also in conditions, Events and metrics. */
+  /** A stable CamelCase reason, also used in conditions, Events and metrics. */
   reason: string;
   message: string;
 }

@@ -3,7 +3,7 @@ import { z } from 'zod';
 /** A Go-style duration such as `90s`, `5m`, `1h30m`, `500ms`. */
 export const DURATION = /^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$/;
 
-/** Marks a subtree that the API server stores as it is; the bridge checks it. */
+/** Marks a subtree that the API server stores without pruning. The bridge validates it. */
 export const PRESERVE = { 'x-kubernetes-preserve-unknown-fields': true } as const;
 
 /** One CEL rule of a CRD schema. */
@@ -17,7 +17,6 @@ export const cel = (...rules: CelRule[]): { 'x-kubernetes-validations': CelRule[
   'x-kubernetes-validations': rules,
 });
 
-/** A Go-style duration. */
 export const duration = (text: string) =>
   z.string().regex(DURATION, 'must be a duration such as 30s, 5m or 1h30m').max(32).describe(text);
 
@@ -27,20 +26,19 @@ export const objectReferenceSchema = z
     kind: z.string().optional().describe('Kind of the object.'),
     name: z.string().min(1).max(253).describe('Name of the object.'),
     namespace: z.string().max(253).optional().describe('Namespace of the object.'),
-    uid: z.string().optional().describe('Uid of the object.'),
+    uid: z.string().optional().describe('UID of the object.'),
   })
   .describe('A reference to an object.');
-/** A reference to an object. */
 export type ObjectReference = z.infer<typeof objectReferenceSchema>;
 
 export const conditionSchema = z
   .object({
     type: z.string().describe('Type of the condition in CamelCase.'),
     status: z.enum(['True', 'False', 'Unknown']).describe('True, False or Unknown.'),
-    observedGeneration: z.int().optional().describe('Generation of the spec that the condition speaks of.'),
+    observedGeneration: z.int().optional().describe('Generation of the spec that the condition is based on.'),
     lastTransitionTime: z.iso.datetime({ offset: true }).describe('When the status last changed.'),
     reason: z.string().describe('Stable CamelCase reason.'),
-    message: z.string().max(32768).describe('Explanation for a person.'),
+    message: z.string().max(32768).describe('Human-readable details.'),
   })
   .describe('A condition, as in the Kubernetes API conventions.');
 /** A status condition (Kubernetes API conventions). */
@@ -52,10 +50,10 @@ export const conditionsSchema = z
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['type'] })
   .describe('Conditions of the object.');
 
-/** A moment, RFC 3339. */
+/** An optional RFC 3339 timestamp. */
 export const time = (text: string) => z.iso.datetime({ offset: true }).optional().describe(text);
 
-/** What Kubernetes keeps about every object; only what Drover reads. */
+/** The fields of Kubernetes object metadata that Drover reads. */
 export interface ObjectMeta {
   name: string;
   namespace?: string;

@@ -1,34 +1,32 @@
 /**
- * Seals: what bridge and worker vouch for when it passes through hands that are trusted to store it but not to
- * authorise it, such as Temporal's, or lies where others may write (docs/operate/security.md#seals). A seal is an HMAC-SHA256
- * over a purpose and the canonical JSON of a value, under a key of a ring that only bridge and worker hold.
- *
- * Seam: a voucher says the same by a signature, for programs that must not hold the key: it covers the same purpose and
- * JSON, and is verified beside a seal.
+ * A seal authenticates data that the bridge or a worker passes through a system trusted to store it but not to
+ * authorize it, such as Temporal, or stores where others can write (docs/operate/security.md#seals). It is an
+ * HMAC-SHA256 over a purpose and the canonical JSON of a value, with a key from a keyring that only the bridge and the
+ * workers hold.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { canonicalJson } from './json.js';
 
 /**
- * What a seal may say. A closed list: a seal for one purpose never counts for another, whatever its value.
+ * The closed list of seal purposes. A seal for one purpose is never valid for another, even with the same value.
  *
- * - `run`: who a run is, and how long it may begin
- * - `body`: what an action of a run does, where it is sent along
- * - `undo`: what a step of a revert undoes, and by what
- * - `effect`: what an action has left behind, for a rollback inside its run
- * - `memo`: what a run is to execute, as it is kept beside it
- * - `cluster`: a cluster that an action was found to be carried out in
+ * - `run`: a run's identity and start deadline
+ * - `body`: an action's body, when it is sent with the task
+ * - `undo`: what a revert step undoes, and how
+ * - `effect`: what an action created or changed, for a rollback within its run
+ * - `memo`: what a run is to execute, as stored alongside the run
+ * - `cluster`: a cluster that was resolved as a target of an action
  * - `answer`: an answer to an approval
- * - `cancel`: who asked for a cancel
- * - `settlement`: that what an ended stage has left is to be settled
- * - `prior`, `after`: an object before and after an action, as it is kept for a revert
- * - `name`: makes a name that nobody can guess
+ * - `cancel`: who requested a cancel
+ * - `settlement`: a request to settle the unfinished actions of a terminated stage
+ * - `prior`, `after`: an object's state before and after an action, stored for a revert
+ * - `name`: derives an unguessable name
  * - `admission`: who created an object, and when
- * - `entity`: which workflow looks after an object, in which epoch
- * - `desired`: what an object is to be, as its workflow is told
- * - `retire`: that an object is being deleted, as its workflow is told
- * - `request`: what somebody asked for at an object, as admission has recorded it
- * - `resolve`: a person's word to what a workflow waits for, as the bridge hands it over
+ * - `entity`: which workflow manages an object, and in which epoch
+ * - `desired`: an object's desired state, as sent to its workflow
+ * - `retire`: an object's deletion, as sent to its workflow
+ * - `request`: a manual request on an object, as recorded by admission
+ * - `resolve`: a user's decision for a waiting workflow, as delivered by the bridge
  */
 export const SEAL_PURPOSES = [
   'run',
@@ -50,64 +48,61 @@ export const SEAL_PURPOSES = [
   'request',
   'resolve',
 ] as const;
-/** One of {@link SEAL_PURPOSES}. */
 export type SealPurpose = (typeof SEAL_PURPOSES)[number];
 
-/** A key and its name. */
 export interface SealKey {
-  /** When it was made, as {@link newSealKey} writes it: ids in order are keys in order of age. */
+  /** The creation time, as {@link newSealKey} formats it, so that sorting by ID sorts keys by age. */
   id: string;
   /** 32 bytes. */
   secret: Buffer;
 }
 
-/** The keys of one moment, newest first: the newest signs, all verify. */
+/** The keys, newest first. The newest key signs, and all keys verify. */
 export type SealKeys = readonly [SealKey, ...SealKey[]];
 
-/** Keys that may be rotated while programs run. */
+/** A set of keys that can be rotated at runtime. */
 export interface SealRing {
   current(): SealKeys;
-  /** Reads the keys anew from where they are kept; returns the present ones if that fails. */
+  /** Reloads the keys from their source. Returns the current keys if that fails. */
   again(): Promise<SealKeys>;
 }
 
-/** What a seal is worth. */
+/** The result of verifying a seal. */
 export type SealState =
   | { kind: 'sealed' }
-  /** Made under a key that the ring lacks: the key may be newer than the ring, so this is tried again and shown. */
+  /** The key is not in the keyring. It may be newer than the loaded keyring, so callers retry and report this. */
   | { kind: 'unknownKey'; keyId: string }
-  /** Absent, of another purpose or of another value: final. */
+  /** The seal is missing, or is for another purpose or value. This is permanent. */
   | { kind: 'wrong' };
 
-/** Seals and verifies with the keys of a ring. */
+/** Creates and verifies seals with a keyring. */
 export interface Sealer {
-  /** The seal of a value: `<key id>.<43 characters>`. */
+  /** Returns the seal of a value: `<key id>.<43 characters>`. */
   seal: (purpose: SealPurpose, value: unknown) => string;
-  /** What a seal is worth for a value. For a key that it does not know, it reads the ring anew once. */
+  /** Verifies a seal. If the key is unknown, it reloads the keyring once. */
   verify: (purpose: SealPurpose, value: unknown, seal: unknown) => Promise<SealState>;
   /**
-   * Sixteen hexadecimal digits that only a holder of the ring can work out from a value: with the newest key first,
-   * then with each older one, to find what was named earlier.
+   * Derives 16 hex digits from a value, which only a holder of the keyring can compute. Returns one result per key,
+   * newest first, so that objects named with an older key can be found.
    */
   digits: (value: unknown) => [string, ...string[]];
-  /** Id of the key that signs now. */
+  /** ID of the current signing key. */
   keyId: () => string;
-  /** Whether the ring has a key. */
   knows: (keyId: string) => boolean;
 }
 
-/** A ring that cannot be used; says which entry, and what is allowed. */
+/** The keyring is invalid. The message names the entry and the expected format. */
 export class SealRingError extends Error {
-  override readonly name = 'SealRingError';
+  override readonly name = 'SealKeyringError';
 }
 
 const KEY_BYTES = 32;
-/** The second at which a key was made, in UTC. */
+/** The key's creation time in UTC, to the second. */
 const KEY_ID = /^\d{8}T\d{6}Z$/;
 const SEAL = /^(\d{8}T\d{6}Z)\.([A-Za-z0-9_-]{43})$/;
 const NAME_DIGITS = 16;
 
-/** A new entry for a ring: an id that is newer than those before it, and 32 random bytes in base64. */
+/** Generates a keyring entry: a timestamp ID and 32 random bytes in base64. */
 export function newSealKey(now: Date): { id: string; value: string } {
   return {
     id: `${now.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`,
@@ -115,12 +110,12 @@ export function newSealKey(now: Date): { id: string; value: string } {
   };
 }
 
-/** When a key was made, by its id. */
+/** Returns a key's creation time from its ID. */
 export const sealKeyTime = (id: string): Date =>
   new Date(id.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6Z'));
 
 /**
- * Makes keys of a ring's entries: each is a key's id with 32 bytes in base64.
+ * Parses keyring entries, each of which maps a key ID to 32 bytes in base64.
  *
  * @throws {@link SealRingError}
  */
@@ -128,28 +123,27 @@ export function parseSealKeys(entries: Readonly<Record<string, string>>): SealKe
   const keys = Object.entries(entries).map(([id, value]): SealKey => {
     if (!KEY_ID.test(id)) {
       throw new SealRingError(
-        `entry ${JSON.stringify(id)}: a key is named after the second it was made in, such as 20261129T101500Z`,
+        `entry ${JSON.stringify(id)}: a key must be named after its creation time, such as 20261129T101500Z`,
       );
     }
     const secret = Buffer.from(value.trim(), 'base64');
     if (secret.length !== KEY_BYTES || secret.toString('base64') !== value.trim()) {
       throw new SealRingError(
-        `key "${id}" is not ${KEY_BYTES} bytes in base64; make one with: openssl rand -base64 ${KEY_BYTES}`,
+        `key "${id}" is not ${KEY_BYTES} bytes in base64; generate one with: openssl rand -base64 ${KEY_BYTES}`,
       );
     }
     return { id, secret };
   });
   const [newest, ...older] = keys.sort((a, b) => (a.id < b.id ? 1 : -1));
-  if (newest === undefined) throw new SealRingError('there is no key in the ring');
+  if (newest === undefined) throw new SealRingError('the keyring has no keys');
   return [newest, ...older];
 }
 
-/** The seal of a value under one key. */
 export function seal(key: SealKey, purpose: SealPurpose, value: unknown): string {
   return `${key.id}.${mac(key, purpose, value).toString('base64url')}`;
 }
 
-/** What a seal is worth for a value, by these keys alone. */
+/** Verifies a seal with the given keys, without reloading the keyring. */
 export function verifySeal(keys: SealKeys, purpose: SealPurpose, value: unknown, sealed: unknown): SealState {
   const match = typeof sealed === 'string' ? SEAL.exec(sealed) : null;
   const [, keyId = '', text = ''] = match ?? [];
@@ -160,7 +154,6 @@ export function verifySeal(keys: SealKeys, purpose: SealPurpose, value: unknown,
   return isRight ? { kind: 'sealed' } : { kind: 'wrong' };
 }
 
-/** A sealer over a ring. */
 export function createSealer(ring: SealRing): Sealer {
   return {
     seal: (purpose, value) => seal(ring.current()[0], purpose, value),
@@ -178,7 +171,7 @@ export function createSealer(ring: SealRing): Sealer {
   };
 }
 
-// A purpose has no line break, so that no two pairs of purpose and value give the same text.
+// A purpose never contains a newline, so different pairs of purpose and value never produce the same input.
 const mac = ({ secret }: SealKey, purpose: SealPurpose, value: unknown): Buffer =>
   createHmac('sha256', secret)
     .update(`${purpose}\n${canonicalJson(value)}`)
