@@ -1,28 +1,28 @@
-/** What fields a kind has, as a cluster's OpenAPI says. */
+/** The fields of a kind, according to a cluster's OpenAPI document. */
 import { isObject } from './json.js';
 
-/** The form of a value. What is absent here is not known, and anything may stand there. */
+/** The structure of a value. An absent property means unknown, so any value is accepted. */
 export interface Shape {
-  /** Of a map: the fields that it may have. */
+  /** For a map: its declared fields. */
   fields?: Map<string, Shape>;
-  /** Of a map: what stands under names of the author's own. */
+  /** For a map: the shape of values under arbitrary keys. */
   values?: Shape;
-  /** Of a map with fields: whether the server keeps others too. */
+  /** For a map with fields: whether the API server preserves unknown fields. */
   isOpen?: boolean;
-  /** Of a list. */
+  /** For a list: the shape of its items. */
   items?: Shape;
   type?: 'map' | 'list' | 'string' | 'boolean' | 'integer' | 'number';
 }
 
-/** The shape of a kind; undefined where it is not known. */
+/** Returns the shape of a kind, or undefined if it is unknown. */
 export type Definitions = (apiVersion: string, kind: string) => Shape | undefined;
 
 const REF = '#/components/schemas/';
-/** What says that a schema allows more than one form. */
+/** Keywords that let a schema accept more than one shape. */
 const OPEN_ENDED = ['oneOf', 'anyOf', 'not', 'x-kubernetes-int-or-string'] as const;
 
 /**
- * The shapes of the kinds in the schemas of one group and version (OpenAPI v3), by kind.
+ * Builds the shape of each kind from the OpenAPI v3 schemas of one group and version.
  *
  * @param schemas `components.schemas` of the document
  */
@@ -31,7 +31,7 @@ export function shapesIn(schemas: Record<string, unknown>, apiVersion: string): 
   const named = (name: string): Shape => {
     const found = known.get(name);
     if (found !== undefined) return found;
-    // A schema may hold itself: it is known before it is filled.
+    // A schema can be recursive, so register the shape before filling it in.
     const shape: Shape = {};
     known.set(name, shape);
     const schema = schemas[name];
@@ -84,22 +84,22 @@ export function shapesIn(schemas: Record<string, unknown>, apiVersion: string): 
   return kinds;
 }
 
-/** A place where a value does not have the form of its kind. */
+/** A location where a value does not match its shape. */
 export type ShapeFault =
   | { kind: 'unknown'; path: (string | number)[]; known: string[] }
   | { kind: 'type'; path: (string | number)[]; wanted: NonNullable<Shape['type']>; value: unknown };
 
-/** Objects are never deeper; what nests deeper was refused before. */
+/** Validation has already rejected anything nested deeper. */
 const MAX_DEPTH = 64;
 const MAX_FAULTS = 20;
-/** What every object has, whatever its schema says. */
+/** Fields that every object has, regardless of its schema. */
 const OF_EVERY_OBJECT: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
 /**
- * The places where a value does not have the form of its kind. Null fits anywhere.
+ * Finds the locations where a value does not match its shape. Null matches any shape.
  *
- * @param options.isOpen whether a value is not known yet, so that nothing is said about it
- * @param options.isStrategic keys that begin with `$` are directives of a strategic merge patch
+ * @param options.isOpen whether a value is not known yet and must be skipped
+ * @param options.isStrategic treat keys that start with `$` as strategic merge patch directives
  */
 export function faultsIn(
   value: unknown,

@@ -1,11 +1,10 @@
 /**
- * Ed25519 signatures over a purpose and canonical JSON. They do for programs outside the installation what seals do inside:
- * whoever verifies one cannot make one.
+ * Ed25519 signatures over a purpose and canonical JSON. They replace seals for remote components, because a verifier
+ * cannot forge a signature.
  */
 import { createPrivateKey, createPublicKey, sign, verify } from 'node:crypto';
 import { canonicalJson } from './json.js';
 
-/** A value with the signature of whoever states it. */
 export interface Signed<T> {
   value: T;
   /** base64url */
@@ -19,14 +18,14 @@ export interface Signer {
   sign<T>(purpose: string, value: T): Signed<T>;
 }
 
-/** Length of the secret that a key is made from. */
+/** Length of the secret seed from which a key is derived. */
 export const SEED_BYTES = 32;
-/** What precedes the seed in the PKCS #8 form of an Ed25519 key (RFC 8410). */
+/** The bytes before the seed in the PKCS #8 encoding of an Ed25519 key (RFC 8410). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 
 const messageOf = (purpose: string, value: unknown): Buffer => Buffer.from(canonicalJson([purpose, value]));
 
-/** Makes the signer of a seed. @throws Error when the seed has another length than {@link SEED_BYTES} */
+/** @throws Error if the seed is not {@link SEED_BYTES} bytes long */
 export function createSigner(seed: Uint8Array): Signer {
   if (seed.length !== SEED_BYTES)
     throw new Error(`a signing key must have ${SEED_BYTES} bytes; this one has ${seed.length}`);
@@ -40,7 +39,7 @@ export function createSigner(seed: Uint8Array): Signer {
   };
 }
 
-/** Whether one of the keys has signed the value for this purpose. Malformed keys and signatures count as wrong ones. */
+/** Whether one of the keys signed the value for this purpose. Malformed keys and signatures do not match. */
 export function isSignedBy(publicKeys: readonly string[], purpose: string, signed: Signed<unknown>): boolean {
   return publicKeys.some((x) => {
     try {

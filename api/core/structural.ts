@@ -38,9 +38,10 @@ const INT32_MAX = 2 ** 31 - 1;
 type JsonSchema = Record<string, unknown>;
 
 /**
- * The structural schema of a zod schema, as a CRD needs it: one type a node, no `anyOf` of types, no closed objects.
+ * Converts a Zod schema to the structural schema that a CRD needs: one type per node, no `anyOf` of types and no closed
+ * objects.
  *
- * @throws Error on a construct that has no structural counterpart, so that it is met here and not in a cluster
+ * @throws Error for a construct with no structural equivalent, so that it fails here and not in a cluster
  */
 export function structuralSchema(schema: z.ZodType): StructuralSchema {
   return convert(z.toJSONSchema(schema, { io: 'input' }), '');
@@ -51,7 +52,7 @@ function convert(node: JsonSchema, path: string): StructuralSchema {
   const out = Object.fromEntries(kept) as StructuralSchema;
   const open = node['x-kubernetes-preserve-unknown-fields'] === true;
   if (open) out['x-kubernetes-preserve-unknown-fields'] = true;
-  // Beside a type, alternatives are checks of the value, which a structural schema may have.
+  // Next to a type, `anyOf` only validates the value, which a structural schema allows.
   if (node.type === 'string' && node.anyOf !== undefined) out.anyOf = node.anyOf;
   if (Array.isArray(node.type) || (node.anyOf !== undefined && out.anyOf === undefined)) {
     if (!open) throw new Error(`${path}: several types need x-kubernetes-preserve-unknown-fields`);
@@ -89,7 +90,7 @@ function objectParts(node: JsonSchema, path: string, open: boolean): Partial<Str
 }
 
 function integerParts(node: JsonSchema): Partial<StructuralSchema> {
-  // Bounds at the edge of what a double holds are zod's way of saying "integer", not a rule of ours.
+  // Zod expresses "integer" with safe-integer bounds. They are not real constraints.
   const bound = (value: unknown): number | undefined =>
     typeof value === 'number' && Math.abs(value) < Number.MAX_SAFE_INTEGER ? value : undefined;
   const minimum = bound(node.minimum);
@@ -103,7 +104,7 @@ function integerParts(node: JsonSchema): Partial<StructuralSchema> {
 
 function stringParts(node: JsonSchema, out: StructuralSchema): Partial<StructuralSchema> {
   if (node.format !== 'date-time') return {};
-  // The API server checks the format itself; zod's pattern for it would only be long.
+  // The API server validates the format, so Zod's long pattern is unnecessary.
   delete out.pattern;
   return { format: 'date-time', pattern: undefined };
 }

@@ -1,22 +1,25 @@
-/** A text from outside without control characters, which a terminal or a status might act on; line ends become spaces. */
+/**
+ * Sanitizes untrusted text for a terminal or a status: removes control characters and collapses whitespace, including
+ * newlines.
+ */
 export function printable(text: string): string {
   return withoutControls(text).replace(/\s+/g, ' ').trim();
 }
 
-/** A text from outside with its line ends and tabs, but without other control characters and what steers terminals. */
+/** Removes terminal escape sequences and control characters from untrusted text, but keeps newlines and tabs. */
 export function withoutControls(text: string): string {
   return (
     text
-      // oxlint-disable-next-line no-control-regex -- colours and movements of terminals begin with one
+      // oxlint-disable-next-line no-control-regex -- terminal escape sequences start with ESC
       .replace(/\x1b\[[0-?]*[ -/]*[@-~]/g, '')
-      // oxlint-disable-next-line no-control-regex -- control characters are what is removed
+      // oxlint-disable-next-line no-control-regex -- the pattern removes control characters
       .replace(/[\x00-\x08\x0b-\x1f\x7f-\x9f]/g, '')
   );
 }
 
-/** Cuts a text to at most this many characters, never in the middle of one. */
+/** Truncates text to at most this many characters without splitting a surrogate pair. */
 export function cutText(text: string, characters: number, end = ''): string {
-  // Two code units hold any character, so the first cut leaves enough and the second removes a half one.
+  // A character has at most two code units, so the first slice keeps enough and the second drops any split pair.
   const all = [...text.slice(0, (characters + 1) * 2)];
   return all.length <= characters ? text : all.slice(0, characters).join('') + end;
 }

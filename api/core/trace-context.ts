@@ -1,28 +1,28 @@
 /**
- * A place in a trace as it travels between programs: W3C Trace Context. It decides nothing; whoever makes one up is shown
- * in a trace, and no more.
+ * A W3C Trace Context, as propagated between components. It never affects behavior: a forged one only shows up in a
+ * trace.
  */
 export interface TraceContext {
   /** `00-<trace id>-<span id>-<flags>`. */
   readonly traceparent: string;
-  /** What vendors of tracing add. */
+  /** Vendor-specific trace data. */
   readonly tracestate?: string;
 }
 
-/** The parts of a `traceparent`, in lower-case hexadecimal digits. */
+/** The parts of a `traceparent`, in lowercase hex. */
 export interface TraceParts {
   readonly traceId: string;
   readonly spanId: string;
-  /** Two digits; the last bit says that the trace is recorded. */
+  /** Two digits. The lowest bit is the sampled flag. */
   readonly flags: string;
 }
 
 const TRACEPARENT = /^(?!ff)[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})$/;
-/** What receivers must be able to pass on, in characters. */
+/** The length that receivers must be able to propagate, in characters. */
 const MAX_TRACESTATE = 512;
 const TRACESTATE = /^[\x20-\x7e]+$/;
 
-/** The parts of a `traceparent`; undefined for anything that is none. */
+/** Parses a `traceparent`. Returns undefined if it is invalid. */
 export function readTraceparent(text: unknown): TraceParts | undefined {
   if (typeof text !== 'string') return undefined;
   const [, traceId, spanId, flags] = TRACEPARENT.exec(text) ?? [];
@@ -30,11 +30,12 @@ export function readTraceparent(text: unknown): TraceParts | undefined {
   return { traceId, spanId, flags };
 }
 
-/** The `traceparent` of its parts. */
 export const writeTraceparent = ({ traceId, spanId, flags }: TraceParts): string =>
   `00-${traceId}-${spanId}-${flags}`;
 
-/** Reads what somebody has sent as the place in a trace; undefined where that is none. A bad `tracestate` is left out. */
+/**
+ * Parses an untrusted trace context. Returns undefined if `traceparent` is invalid, and drops an invalid `tracestate`.
+ */
 export function readTraceContext(sent: {
   traceparent?: unknown;
   tracestate?: unknown;
@@ -46,9 +47,9 @@ export function readTraceContext(sent: {
   return { traceparent, ...(isState && { tracestate }) };
 }
 
-/** A request over HTTP as a trace shows it: never its path, query, headers or body, which may hold anything. */
+/** What a span records about an HTTP request. It omits the path, query, headers and body, which may be sensitive. */
 export interface TracedRequest {
-  /** Default: the method. */
+  /** Defaults to the method. */
   readonly name?: string;
   readonly method: string;
   /** Base URL of the server. */
@@ -56,14 +57,14 @@ export interface TracedRequest {
 }
 
 /**
- * Sends a request as a step of the trace that the caller is in.
+ * Sends a request in a span of the caller's trace.
  *
- * @param send is given the headers that carry the trace on, none where there is no trace, and says what was answered
+ * @param send receives the propagation headers (empty without a trace) and a callback to report the response status
  */
 export type TraceRequest = <T>(
   request: TracedRequest,
   send: (headers: Readonly<Record<string, string>>, answered: (status: number) => void) => Promise<T>,
 ) => Promise<T>;
 
-/** Sends requests outside of any trace. */
+/** Sends requests without tracing. */
 export const untraced: TraceRequest = (_, send) => send({}, () => undefined);

@@ -5,15 +5,15 @@ import type { Problem } from './problem.js';
 
 const MAX_PROBLEMS = 100;
 
-/** Schema of a field that is checked more closely than its own schema says; undefined where that counts. */
+/** Returns a stricter schema for a field, or undefined to use the field's own schema. */
 export type CloserSchema = (field: string) => z.ZodType | undefined;
 
 /**
- * Fields of a value that its schema does not have. The API server drops them without a word unless the client asks for
- * strict checks, so a misspelt field does nothing: only what is read from files can still hold them. Reason
- * `UnknownField`, warnings, at most 100.
+ * Returns up to 100 `UnknownField` warnings for fields that the schema does not declare. The API server silently prunes
+ * such fields unless the client requests strict validation, so a misspelled field has no effect. Only objects read from
+ * files can still contain them.
  *
- * @param value a checked value, or any other
+ * @param value any value, validated or not
  */
 export function unknownFieldsIn(
   schema: z.ZodType,
@@ -37,7 +37,7 @@ export function unknownFieldsIn(
     }
     if (!(within instanceof z.ZodObject)) return;
     const { shape } = within;
-    // A catch-all marks a block that is stored as it is.
+    // A catch-all marks a block that is stored without pruning.
     const isOpen = within.def.catchall !== undefined;
     for (const [key, item] of Object.entries(found)) {
       const where = member(at, key);
@@ -59,11 +59,11 @@ function unknown(path: string, key: string, fields: readonly string[]): Problem 
   return warning(
     path,
     'UnknownField',
-    `is no field of this object: kubectl refuses it, and other clients drop it${hint}`,
+    `is an unknown field: kubectl rejects it, and other clients drop it${hint}`,
   );
 }
 
-/** One letter more, less, other, or two swapped. */
+/** Whether two strings differ by at most one insertion, deletion, substitution or adjacent swap. */
 function isNear(a: string, b: string): boolean {
   if (Math.abs(a.length - b.length) > 1) return false;
   let at = 0;

@@ -1,6 +1,6 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
 
-/** Modes whose case does not matter (the original lower-cases them). */
+/** Modes that are case-insensitive, because bcs-drplan-controller lowercases them. */
 const MODES = new Set(['install', 'upgrade', 'delete', 'rollback']);
 const COMPARISONS = new Set(['==', '!=', '<', '<=', '>', '>=', 'in']);
 
@@ -31,7 +31,6 @@ export function childrenOf(node: ASTNode): ASTNode[] {
   }
 }
 
-/** All nodes of a condition. */
 export function nodesOf(ast: ASTNode): ASTNode[] {
   const nodes: ASTNode[] = [];
   const open = [ast];
@@ -49,7 +48,7 @@ export function usesMode(ast: ASTNode): boolean {
 
 const isMode = (node: ASTNode): boolean => node.op === 'id' && node.args === 'mode';
 
-/** With the original `operation == "install"` asks for the mode; an operation of ours is never called so. */
+/** In bcs-drplan-controller, `operation == "install"` tests the mode. No Drover operation is named like a mode. */
 function isLegacyMode(node: ASTNode): boolean {
   if (node.op !== '==' && node.op !== '!=') return false;
   const [left, right] = node.args;
@@ -58,12 +57,12 @@ function isLegacyMode(node: ASTNode): boolean {
   return name.op === 'id' && name.args === 'operation' && MODES.has(text);
 }
 
-/** Operators that bind weaker than a member access, and are put in parentheses wherever they are an operand. */
+/** Operators with lower precedence than member access. They are parenthesized whenever they are an operand. */
 const COMPOUND = new Set(['||', '&&', '?:', '+', '-', '*', '/', '%', '!_', '-_', ...COMPARISONS]);
 
 /**
- * Writes a condition anew so that comparisons on `mode` ignore the case of the known modes, or are true while no mode
- * is set. The CEL library's own `serialize` is of no use: it rounds fractions and drops parentheses that matter.
+ * Rewrites a condition so that comparisons on `mode` ignore the case of known modes, or are true if no mode is set. The
+ * CEL library's `serialize` cannot be used: it rounds fractions and drops significant parentheses.
  */
 export function adaptMode(ast: ASTNode, unset: boolean): string {
   const write = (node: ASTNode, compared: boolean): string => {
@@ -108,7 +107,7 @@ export function adaptMode(ast: ASTNode, unset: boolean): string {
   return write(ast, false);
 }
 
-/** One of the known modes in lower case, anything else as it is. */
+/** Lowercases a known mode and returns any other string unchanged. */
 export function knownMode(text: string): string {
   const lower = text.toLowerCase();
   return MODES.has(lower) ? lower : text;

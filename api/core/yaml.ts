@@ -1,27 +1,26 @@
-/** How every YAML text is read: as kubectl reads it, and within bounds that no object reaches. */
+/** Parses YAML the way kubectl does, with limits that no real object reaches. */
 import { isAlias, isCollection, isNode, isScalar, parseAllDocuments, visit } from 'yaml';
 import type { Document, DocumentOptions, Node, ParseOptions, ScalarTag, SchemaOptions } from 'yaml';
 import { errorMessage } from './errors.js';
 import { isObject } from './json.js';
 
-/** Most expansions of aliases in one document: a few bytes of YAML can stand for gigabytes. */
+/** Maximum number of alias expansions per document. A few bytes of YAML can expand to gigabytes. */
 export const MAX_YAML_ALIASES = 100;
-/** Most levels of maps and lists in one document, with aliases written out. The deepest definitions have about 60. */
+/** Maximum nesting depth of a document after alias expansion. The deepest CRDs have about 60 levels. */
 export const MAX_YAML_DEPTH = 100;
-/** Most values in one document, with aliases written out. */
+/** Maximum number of values in a document after alias expansion. */
 const MAX_VALUES = 200_000;
 
 const TOO_DEEP = `is nested more than ${MAX_YAML_DEPTH} levels deep; flatten it`;
 
-/** What is wrong at an offset of a text. */
 export interface YamlFault {
   offset: number;
   message: string;
 }
 
 /**
- * Finds what must not be turned into values: an alias of something that it stands in, which would have no end, and more
- * levels than {@link MAX_YAML_DEPTH}. Takes time linear in the size of the document.
+ * Finds what is unsafe to convert to values: a recursive alias, or nesting deeper than {@link MAX_YAML_DEPTH}. It runs
+ * in time linear in the size of the document.
  */
 export function findUnbounded(document: Document): YamlFault | undefined {
   const anchored = new Map<string, unknown>();
@@ -32,7 +31,7 @@ export function findUnbounded(document: Document): YamlFault | undefined {
       if (isAlias(node)) {
         const target = anchored.get(node.source);
         if (target === undefined || !path.some((parent) => parent === target)) return undefined;
-        const message = `alias *${node.source} stands inside what &${node.source} names, which would have no end; write out what is meant`;
+        const message = `alias *${node.source} is inside its own anchor &${node.source} and would expand forever; replace it with the value`;
         fault = { offset: offsetOf(node), message };
         return visit.BREAK;
       }
@@ -47,9 +46,9 @@ export function findUnbounded(document: Document): YamlFault | undefined {
 }
 
 /**
- * Finds what aliases have made too deep or too large.
+ * Checks whether alias expansion made a value too deep or too large.
  *
- * @param value of a document in which {@link findUnbounded} has found nothing
+ * @param value the value of a document that passed {@link findUnbounded}
  */
 export function findExcess(value: unknown): string | undefined {
   let values = 0;
@@ -57,7 +56,7 @@ export function findExcess(value: unknown): string | undefined {
   for (let depth = 0; level.length > 0; depth += 1) {
     values += level.length;
     if (depth > MAX_YAML_DEPTH) return TOO_DEEP;
-    if (values > MAX_VALUES) return `holds more than ${MAX_VALUES} values; split it`;
+    if (values > MAX_VALUES) return `has more than ${MAX_VALUES} values; split it`;
     level = level.flatMap((item): unknown[] => {
       if (Array.isArray(item)) return item as unknown[];
       return isObject(item) ? Object.values(item) : [];
@@ -66,7 +65,7 @@ export function findExcess(value: unknown): string | undefined {
   return undefined;
 }
 
-/** Finds a key that stands twice in its map, whatever it is called once placeholders are filled in. */
+/** Finds a duplicate key in a map, including keys that become equal after placeholder substitution. */
 export function findDuplicateKey(document: Document): YamlFault | undefined {
   let fault: YamlFault | undefined;
   visit(document, {
@@ -76,7 +75,7 @@ export function findDuplicateKey(document: Document): YamlFault | undefined {
         const name = isScalar(key) ? String(key.value) : String(key);
         if (seen.has(name)) {
           const offset = isScalar(key) ? (key.range?.[0] ?? 0) : 0;
-          const message = `the key "${name}" stands twice in its map; keys must differ, also once placeholders are filled in`;
+          const message = `duplicate key "${name}"; the keys of a map must be unique, also after placeholders are substituted`;
           fault = { offset, message };
           return visit.BREAK;
         }
@@ -88,10 +87,10 @@ export function findDuplicateKey(document: Document): YamlFault | undefined {
   return fault;
 }
 
-/** The first document of a text, or why it cannot be read, in one line. */
+/** The first document of a text, or a one-line parse error. */
 export type ReadYaml = { ok: true; value: unknown } | { ok: false; problem: string };
 
-/** Reads YAML or JSON that holds no placeholders. Never throws. */
+/** Parses YAML or JSON that has no placeholders. Never throws. */
 export function readYaml(text: string): ReadYaml {
   try {
     const documents = parseAllDocuments(text, KUBECTL_YAML);
@@ -117,7 +116,7 @@ export function readYaml(text: string): ReadYaml {
 
 const firstLine = (text: string): string => text.split('\n', 1)[0]?.slice(0, 300) ?? '';
 
-/** What kubectl's YAML reads differently from YAML 1.2. */
+/** Scalars that kubectl parses differently from YAML 1.2. */
 const KUBECTL_TAGS: ScalarTag[] = [
   {
     tag: 'tag:yaml.org,2002:bool',
@@ -145,14 +144,14 @@ function integer(text: string): bigint {
   return text.startsWith('-') ? -value : value;
 }
 
-/** Options with which the YAML library reads text as kubectl does. Keys that stand twice are for the caller to find. */
+/** Options that make the YAML library parse like kubectl. The caller must check for duplicate keys. */
 export const KUBECTL_YAML: ParseOptions & DocumentOptions & SchemaOptions = {
   version: '1.2',
   schema: 'core',
   merge: true,
   intAsBigInt: true,
   prettyErrors: false,
-  // The library's own check takes quadratic time, and cannot see what placeholders become.
+  // The library's check takes quadratic time and does not see substituted placeholders.
   uniqueKeys: false,
   logLevel: 'silent',
   customTags: (tags) => [...KUBECTL_TAGS, ...tags],

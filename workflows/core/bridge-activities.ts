@@ -4,10 +4,11 @@ import { taskQueues } from './contract.js';
 import { cutSummary } from './text.js';
 
 /**
- * Activities of the bridge, for one cluster: quick, and never given up. While the bridge is away a run goes on, status is
- * late and never lost, and what waits for an answer waits for the bridge.
+ * Returns a proxy for the bridge's activities in one cluster. They are short and are retried forever. While the bridge
+ * is unavailable, a run continues, its status is delayed but never lost, and any step that needs a result from the
+ * bridge waits.
  *
- * @param summary what the Web UI shows of the activity
+ * @param summary the activity's summary in the Temporal Web UI
  */
 export function bridgeActivities<Activities>(
   { cluster }: { cluster: string },
@@ -16,8 +17,8 @@ export function bridgeActivities<Activities>(
   return proxyActivities<Activities>({
     taskQueue: taskQueues(cluster).bridge,
     startToCloseTimeout: '30s',
-    // Of a bridge that has died while it worked: another one goes on. Bridges of earlier releases give no sign of life, and
-    // what takes one longer than this is done again.
+    // Lets another bridge take over from one that crashed mid-activity. Bridges of earlier releases do not heartbeat,
+    // so an activity that takes them longer than this is retried.
     heartbeatTimeout: '8s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '5s' },

@@ -3,25 +3,25 @@ import type { CancellationScope } from '@temporalio/workflow';
 import { SIGNALS } from './contract.js';
 import type { CancelRecord, CancelRequest } from './contract.js';
 
-/** Signal `cancel`: nothing, a string, or a {@link CancelRequest}, as different clients send it. */
+/** The `cancel` signal. Depending on the client, its argument is absent, a string or a {@link CancelRequest}. */
 export const cancelSignal = defineSignal<[unknown?]>(SIGNALS.cancel);
 
-/** The one path by which a workflow is cancelled. */
+/** A workflow's cancellation state. Every kind of cancel request goes through it. */
 export interface Cancellation {
   /** Set once, by the first request. */
   readonly record: CancelRecord | undefined;
   /** Whether a request asked to abort a rollback too. */
   readonly forced: boolean;
-  /** Takes over a request that reached another workflow of the run. */
+  /** Accepts a request that another workflow of the run received. */
   accept(request: CancelRequest, via: string): void;
 }
 
 /**
- * Listens for a cancel by signal and by Temporal's own cancel request. Both take the same path, and any number of them
- * has the effect of one. Call it before the first await, once everything that `onCancel` touches exists.
+ * Handles both the `cancel` signal and Temporal's cancellation request, in the same way and idempotently. Call it
+ * before the first await, after everything that `onCancel` uses is initialized.
  *
- * @param root the workflow's root scope: the only one that Temporal's cancel request reaches.
- * @param onCancel called on the first request, and again when a later one is the first to force.
+ * @param root the workflow's root scope, which is the only scope that Temporal's cancellation request reaches
+ * @param onCancel called for the first request, and again for the first forced request
  */
 export function listenForCancel(
   root: CancellationScope,
@@ -58,7 +58,7 @@ export function listenForCancel(
 
 const VIA = ['Annotation', 'Signal', 'CancelRequest', 'Delete'] as const;
 
-/** Reads whatever a person typed behind `--input`; a cancel is never refused for its argument. */
+/** Parses whatever a user passed to `--input`. A malformed argument never causes a cancel to be rejected. */
 export function readRequest(argument: unknown): CancelRequest {
   if (typeof argument === 'string') return argument === '' ? {} : { reason: argument };
   if (typeof argument !== 'object' || argument === null) return {};

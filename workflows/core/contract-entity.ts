@@ -1,47 +1,47 @@
-/** What the programs agree on for entities of every kind: objects that are looked after as long as they live. */
+/** The contract between components for entities, which are long-lived objects that each have their own workflow. */
 import type { MirrorEnvelope, MirrorPace } from './contract.js';
 
 /** Signals that an entity's workflow receives. */
 export const ENTITY_SIGNALS = {
-  /** A {@link Desired}: its spec has changed. */
+  /** The spec changed. The argument is a {@link Desired}. */
   desired: 'desired',
-  /** A {@link Retirement}: its object is being deleted. It begins what clears up, so it is sealed. */
+  /** The object is being deleted. The argument is a {@link Retirement}, which is sealed because it starts cleanup. */
   retire: 'retire',
-  /** Something that it watches has changed; without an argument. */
+  /** The refresh signal: a watched object changed. It has no argument. */
   look: 'look',
 } as const;
 
-/** Who an entity's workflow is: travels with everything that it says and does. */
+/** The identity of an entity's workflow, sent with all its updates and activities. */
 export interface EntityIdentity {
-  /** First eight characters of the kube-system namespace's uid. */
+  /** The first eight characters of the kube-system namespace's UID. */
   cluster: string;
   kind: string;
   namespace: string;
   name: string;
   uid: string;
-  /** Counts the workflows that have looked after the object, from 1. Continuing as new is no new epoch. */
+  /** Numbers the workflows that have managed the object, from 1. Continue-as-new does not start a new epoch. */
   epoch: number;
   workflowId: string;
-  /** The bridge's seal of all of the above. */
+  /** The bridge's seal over the other fields. */
   seal: string;
 }
 
-/** What an object is to be. */
+/** An object's desired state. */
 export interface Desired<S = unknown> {
-  /** `metadata.generation` of the object that said so. */
+  /** The `metadata.generation` of this spec. */
   generation: number;
   spec: S;
-  /** Who asked for it, where admission has verified it. */
+  /** The requester, if admission verified it. */
   requestedBy?: string;
-  /** The bridge's seal of all of the above, for this object. */
+  /** The bridge's seal over the other fields, bound to this object. */
   seal: string;
 }
 
-/** Argument of signal `retire`. */
+/** The argument of the `retire` signal, which reports that the object is being deleted. */
 export interface Retirement {
   reason: string;
   requestedBy?: string;
-  /** The bridge's seal of all of the above, for this object. */
+  /** The bridge's seal over the other fields, bound to this object. */
   seal: string;
 }
 
@@ -49,58 +49,59 @@ export interface Retirement {
 export interface EntityInput<S = unknown, C = unknown> {
   entity: EntityIdentity;
   desired: Desired<S>;
-  /** Whether the object was being deleted when this epoch began. */
+  /** Set if the object was already being deleted when this epoch started. */
   retire?: Retirement;
-  /** What the workflow has handed to itself when it continued as new. Absent at the start of an epoch. */
+  /** State carried across continue-as-new. It is absent at the start of an epoch. */
   carried?: {
     sequence: number;
     state: C;
-    /** Something had come that the run before had not looked at. */
+    /** The previous run received a change or a refresh signal that it had not handled yet. */
     news?: true;
   };
 }
 
-/** How an entity's workflow ends by itself; every other end is followed by the next epoch. */
+/** The result of an entity's workflow that ends normally. After any other end, the bridge starts the next epoch. */
 export type EntityEnd =
-  /** Its object was deleted, and the finalizer is off. */
+  /** The object was deleted and its finalizer removed. */
   | { kind: 'retired' }
-  /** The kind lets its entities end: nobody looks after the object any more. */
+  /** The kind allows its entities to end, and the object is no longer managed. */
   | { kind: 'ended'; reason: string; message: string };
 
-/** What an entity says in an envelope: its content, and who it is. */
+/** The payload of an entity's envelope: its content and its identity. */
 export interface EntitySaid<U = unknown> {
   entity: EntityIdentity;
   content: U;
-  /** Updates of status that come before it, oldest first. Each is written by itself. */
+  /** Status updates to write first, oldest first. Each is a separate write. */
   earlier?: { sequence: number; update: unknown }[];
 }
 
-/** What `record` writes, and answers only once it is written. */
+/** The update that `record` writes before it returns. */
 export interface RecordUpdate<U = unknown> {
-  /** Labels and annotations to set; `null` removes one. The kind says which may be written. */
+  /** Labels and annotations to set, or to remove with `null`. Each kind defines which keys are allowed. */
   labels?: Record<string, string | null>;
   annotations?: Record<string, string | null>;
-  /** Laid into status as an update of `mirror` is. */
+  /** Merged into status like a `mirror` update. */
   status?: U;
 }
 
-/** Activities of the bridge for entities of all kinds. */
+/** The bridge's activities for entities of all kinds. */
 export interface EntityBridgeActivities {
-  /** Lays progress into status. Sent freely: whoever is behind is overtaken, never waited for. */
+  /** Merges progress into status. The workflow does not wait for it, and a newer update supersedes a delayed one. */
   mirror: (said: MirrorEnvelope<EntitySaid>) => Promise<MirrorPace | undefined>;
   /** Writes metadata and status. */
   record: (said: MirrorEnvelope<EntitySaid<RecordUpdate>>) => Promise<void>;
-  /** Takes the finalizer off, once nothing is left to be done for the object. */
+  /** Removes the finalizer after cleanup is complete. */
   release: (said: MirrorEnvelope<EntitySaid<null>>) => Promise<void>;
 }
 
-/** Activities of the worker for entities of all kinds. */
+/** The worker's activities for entities of all kinds. */
 export interface EntityActivities {
-  /** Whether the bridge has said this. A local activity: nobody outside a worker can answer in its place. */
+  /**
+   * Verifies that the bridge sealed a desired state. It is a local activity, so only a worker can supply the result.
+   */
   vouchDesired: (task: { entity: EntityIdentity; desired: Desired }) => Promise<VouchResult>;
-  /** The same of a retirement. */
+  /** Verifies that the bridge sealed a retirement. */
   vouchRetirement: (task: { entity: EntityIdentity; retire: Retirement }) => Promise<VouchResult>;
 }
 
-/** What vouching has found. */
 export type VouchResult = { kind: 'vouched' } | { kind: 'refused'; message: string };

@@ -1,7 +1,6 @@
 /**
- * How a trace travels through Temporal: as a header beside the input of a workflow or an activity, by the name and in the
- * form of Temporal's own interceptors, so that programs of others can carry it on. A header is under no seal and decides
- * nothing.
+ * Propagates a trace through Temporal in a workflow or activity header. The name and format match Temporal's own
+ * interceptors, so third-party code can continue the trace. The header is not sealed and never affects behavior.
  */
 import { defaultPayloadConverter } from '@temporalio/common';
 import type { Headers } from '@temporalio/common';
@@ -10,7 +9,7 @@ import type { TraceContext } from '../../api/core/trace-context.js';
 
 const HEADER = '_tracer-data';
 
-/** The place in a trace that headers carry; undefined where they carry none. Never throws: anybody may send a header. */
+/** Returns the trace context in the headers, if any. It never throws, because headers are untrusted. */
 export function traceOf(headers: Headers): TraceContext | undefined {
   const payload = headers[HEADER];
   if (payload === undefined) return undefined;
@@ -22,25 +21,24 @@ export function traceOf(headers: Headers): TraceContext | undefined {
   }
 }
 
-/** Headers that carry a place in a trace. */
 export const traceHeaders = (context: TraceContext): Headers => ({
   [HEADER]: defaultPayloadConverter.toPayload({ ...context }),
 });
 
-/** A workflow of a trace has ended: what its span is made of outside of the sandbox. */
+/** The data needed to build a finished workflow's span outside the sandbox. */
 export interface EndedWorkflow {
-  /** What has started it. */
+  /** The span that started the workflow. */
   parent: TraceContext;
-  /** Of its own span, by which what it has started knows it. */
+  /** The workflow's own span, which is the parent of its activities and children. */
   spanId: string;
   /** Milliseconds since the epoch. */
   startedAt: number;
   endedAt: number;
-  /** It ended by an error: a run of ours ends so only by a bug. */
+  /** The workflow failed with an error. For a Drover run, that always indicates a bug. */
   failed: boolean;
 }
 
-/** What workflow code tells the worker of traces. */
+/** The sinks through which workflow code reports spans to the worker. */
 export type TraceSinks = {
   trace: { ended(workflow: EndedWorkflow): void };
 };

@@ -1,48 +1,47 @@
 /**
- * What the programs agree on for every kind of run and entity: queues, signals, how a workflow's state travels into
- * status. Workflows, activities, bridge and client import it; it must stay free of anything that cannot run in Temporal's
- * sandbox, and of anything that only one system knows.
+ * The contract between components for every kind of run and entity: task queues, signals and how workflow state is
+ * mirrored into status. Workflows, activities, the bridge and the client all import it, so it must run in Temporal's
+ * sandbox and must contain nothing specific to one system.
  */
 
 /**
- * Signals that workflows of every kind may be sent. `cancel` takes nothing, a string, or a {@link CancelRequest}.
- * What a kind adds stands in its own contract.
+ * Signals that workflows of every kind accept. `cancel` takes no argument, a string or a {@link CancelRequest}.
+ * Kind-specific signals are in each kind's contract.
  */
 export const SIGNALS = {
   cancel: 'cancel',
-  /** Without an argument: something that the workflow waits for has changed. A hint, never the only way to learn of it. */
+  /**
+   * The refresh signal: something that the workflow waits for changed. It has no argument and is only a hint, so
+   * workflows also poll.
+   */
   look: 'look',
 } as const;
 
-/**
- * Task queues of one cluster; two clusters may share a Temporal namespace.
- *
- * Seam: queues of pools, hosts and agents, polled by further worker programs, are named here.
- */
+/** The task queues of one cluster. Several clusters can share a Temporal namespace. */
 export interface TaskQueues {
-  /** Workflow tasks, and what has an effect. */
+  /** Workflow tasks, and activities that have side effects. */
   worker: string;
-  /** Waits for objects, which may last for days: they have slots of their own. */
+  /** Waits for objects. They can last for days, so they have their own slots. */
   waits: string;
-  /** Work that must never queue behind other actions: recording, settling, deciding, undoing. */
+  /** Work that must never queue behind other actions: capturing, settling, deciding and undoing. */
   urgent: string;
-  /** What the bridge does for runs. */
+  /** The bridge's activities. */
   bridge: string;
 }
 
-/** The task queues of a cluster, by the first eight characters of its id. */
+/** @param cluster the eight-character cluster ID */
 export function taskQueues(cluster: string): TaskQueues {
   const worker = `drover-${cluster}`;
   return { worker, waits: `${worker}-waits`, urgent: `${worker}-urgent`, bridge: `drover-bridge-${cluster}` };
 }
 
-/** The task queues of the workers of a site. They have activities only. */
+/** The task queues of a site's workers. They carry only activities. */
 export function siteQueues(cluster: string, site: string): Omit<TaskQueues, 'bridge'> {
   const worker = `drover-${cluster}/site/${site}`;
   return { worker, waits: `${worker}/waits`, urgent: `${worker}/urgent` };
 }
 
-/** The site that a task queue is of; undefined for any other queue. */
+/** Returns the site of a task queue, or undefined if it is not a site's queue. */
 export const siteOfQueue = (queue: string): string | undefined =>
   /^drover-[^/]+\/site\/([^/]+)/.exec(queue)?.[1];
 
@@ -53,71 +52,76 @@ export interface ObjectRef {
   uid: string;
 }
 
-/** One step of an object's state on its way into status (docs/dev/adr/0004-mirror-merge.md). Lower epochs, and sequences of one speaker, are dropped. */
+/**
+ * One status update for an object (docs/dev/adr/0004-mirror-merge.md). The bridge drops updates with an older epoch, or
+ * with an older sequence number from the same source.
+ */
 export interface MirrorEnvelope<U = unknown> {
-  /** Kind of the object: the row of the bridge's table that lays the update into status. */
+  /** The object's kind, which selects the bridge controller that merges the update into status. */
   kind: string;
   object: ObjectRef;
-  /** Rises from 1 each time that a new workflow takes the object over; a run has one, unless a further one is asked for. */
+  /**
+   * Starts at 1 and increases whenever a new workflow takes over the object. A run has one epoch unless another is
+   * requested.
+   */
   epoch: number;
-  /** Who in the run speaks: several workflows may report on one object, each on its own part. */
+  /** The source of the update. Several workflows can report on one object, each on its own part. */
   speaker: string;
-  /** Rises with every update of one speaker. */
+  /** Increases with every update from the same source. */
   sequence: number;
   update: U;
 }
 
 /** How often progress is mirrored. */
 export interface MirrorOptions {
-  /** How long a change waits for further ones: a stage that ends sooner is mirrored once. */
+  /** How long a change waits for further changes. A stage that ends sooner is mirrored only once. */
   debounceMs: number;
-  /** Least time between two mirrors of one workflow. */
+  /** Minimum time between two updates from one workflow. */
   intervalMs: number;
-  /** What the bridge has last asked for; absent = nothing. */
+  /** The pace that the bridge last requested, if any. */
   pace?: MirrorPace;
 }
 
-/** How slow the bridge wants mirrors to be for now, given the number of live runs: its answer to every mirror. */
+/** The rate limit that the bridge returns for every update, based on the number of active runs. */
 export interface MirrorPace {
-  /** Least time from the start of a workflow to its first mirror, in milliseconds. */
+  /** Minimum time from the start of a workflow to its first update, in milliseconds. */
   beginMs: number;
-  /** Least time between two mirrors of one workflow, in milliseconds. */
+  /** Minimum time between two updates from one workflow, in milliseconds. */
   intervalMs: number;
 }
 
-/** Activities of the bridge that every kind has, on the bridge's queue. What a kind adds stands in its own contract. */
+/** The bridge activities that every kind has. Kind-specific activities are in each kind's contract. */
 export interface SharedBridgeActivities<Update, End> {
   /**
-   * Lays an update into status. Safe to repeat.
+   * Merges an update into status. Idempotent.
    *
-   * @returns how slow further updates should be; undefined leaves the pace as it is
+   * @returns the pace for further updates, or undefined to keep the current pace
    */
   mirror: (update: Update) => Promise<MirrorPace | undefined>;
-  /** Writes how a run or an epoch ended, and does what has to follow. Safe to repeat. */
+  /** Writes the result of a run or an epoch and does any follow-up work. Idempotent. */
   finish: (end: End) => Promise<void>;
 }
 
-/** Time bounds of whatever has effects; all are flags of the bridge. */
+/** Time limits for operations that have side effects. Each is a bridge flag. */
 export interface EffectBounds {
-  /** Longest time of one settle step with all its attempts (default 5 min). */
+  /** Time limit for one settle step, including all attempts (default 5 min). */
   settleMs: number;
   /**
-   * How long past the end of their grace the pods of a Job that was stopped are waited for (default 5 min). Absent in runs
-   * that an earlier release began.
+   * How long to wait for a stopped Job's pods after their grace period ends (default 5 min). Absent in runs started by
+   * an earlier release.
    */
   stopWaitMs?: number;
 }
 
-/** Argument of signal `cancel`. */
+/** The argument of the `cancel` signal. */
 export interface CancelRequest {
   reason?: string;
   requestedBy?: string;
   via?: 'Annotation' | 'Signal' | 'CancelRequest' | 'Delete';
-  /** Also aborts what a cancel lets finish: in a run of a plan, a rollback. */
+  /** Also aborts work that an ordinary cancel lets finish, such as a plan run's rollback. */
   force?: boolean;
 }
 
-/** A cancel as it was recorded. */
 export interface CancelRecord {
   reason?: string;
   requestedBy?: string;

@@ -26,52 +26,52 @@ import type {
 } from './contract-entity.js';
 import { startMirror } from './mirror.js';
 
-/** The workflow that looks after an object, as its own code sees it. */
+/** The interface that an entity's workflow code uses to receive changes and report status. */
 export interface Entity<S, C, U> {
   readonly identity: EntityIdentity;
-  /** The newest state that the bridge has asked for. */
+  /** The latest desired state from the bridge. */
   desired: () => Desired<S>;
-  /** Why the object goes, once it is being deleted. */
+  /** The retirement, once the object is being deleted. */
   retiring: () => Retirement | undefined;
   /**
-   * Waits until something is new: another desired state, a retirement, or something that is watched.
+   * Waits for a new desired state, a retirement or a refresh signal.
    *
-   * @param ms waits no longer than this: a look may be lost. Undefined waits without a timer, for who has nothing to miss
-   * @param also whether something of the kind's own is new
+   * @param ms the timeout, needed because a refresh signal can be lost. Pass undefined to wait without a timer if no
+   *   change can be missed.
+   * @param also an additional, kind-specific condition that ends the wait
    */
   news: (ms: number | undefined, also?: () => boolean) => Promise<void>;
-  /** Drops the looks that have come: for who is about to look anyway. */
+  /** Clears pending refresh signals. Call it before reading the cluster. */
   forgetLooks: () => void;
-  /** An envelope for what the kind asks of the bridge itself. `earlier`: updates that are to be written before. */
+  /** Builds an envelope for a kind-specific bridge activity. `earlier` lists status updates to write first. */
   say: <T>(content: T, earlier?: readonly U[]) => MirrorEnvelope<EntitySaid<T>>;
-  /** Says that there is something to mirror. */
+  /** Schedules a status update. */
   touch: () => void;
   /** Writes metadata and status, and resolves once they are written. */
   record: (update: RecordUpdate<U>) => Promise<void>;
-  /** Takes the finalizer off: the last step of a retirement. */
+  /** Removes the finalizer. This is the last step of a retirement. */
   release: () => Promise<void>;
   /** Whether the history is long enough to continue as new. */
   isLong: () => boolean;
-  /** Continues as new with what the next run needs. Never returns. */
+  /** Continues as new with the state that the next run needs. Never returns. */
   carryOn: (state: C) => Promise<never>;
 }
 
-/** What an entity is opened with. */
 export interface EntitySetup<U> {
-  /** How often progress is mirrored. */
   mirror: MirrorOptions;
-  /** What changed since the last call; undefined when there is nothing to say. */
+  /** Returns the changes since the last call, or undefined if there are none. */
   collect: () => U | undefined;
-  /** Events of history after which it continues as new (default: when Temporal suggests it). */
+  /** The number of history events after which to continue as new. By default, Temporal's suggestion is used. */
   maxEvents?: number;
 }
 
 const SPEAKER = 'entity';
 
 /**
- * Opens the workflow of an entity: verifies what it was started with, listens, and mirrors. Call it once, first of all.
+ * Initializes an entity's workflow: verifies its input, registers signal handlers and starts the mirror. Call it once,
+ * before anything else.
  *
- * @throws ApplicationFailure `NotSealed`, which ends the workflow, when the bridge has not asked for it
+ * @throws ApplicationFailure `NotSealed`, which fails the workflow, if the bridge did not start it
  */
 export async function openEntity<S, C, U>(
   input: EntityInput<S, C>,
@@ -81,14 +81,14 @@ export async function openEntity<S, C, U>(
   const bridge = bridgeActivities<EntityBridgeActivities>(entity, 'status');
   const inbox = listen(input);
   const isVouched =
-    // Only a run of the entity itself hands on what the next one is to know.
+    // Carried state is valid only if it comes from a previous run through continue-as-new.
     (carried === undefined) === (workflowInfo().continuedFromExecutionRunId === undefined) &&
     (await vouch(entity, { desired: input.desired })) &&
     (input.retire === undefined || (await vouch(entity, { retire: input.retire })));
   if (!isVouched)
     throw ApplicationFailure.nonRetryable(`nobody vouches for ${entity.workflowId}`, 'NotSealed');
   let last = carried?.sequence ?? 0;
-  // By the clock, so that a run which was reset speaks with numbers that its status has not seen.
+  // Sequence numbers follow the clock, so that after a reset they are still higher than any already in status.
   const next = (): number => (last = Math.max(last + 1, Date.now()));
   const say = <T>(content: T, updates: readonly U[] = []): MirrorEnvelope<EntitySaid<T>> => {
     const { kind, namespace, name, uid, epoch } = entity;
@@ -96,8 +96,8 @@ export async function openEntity<S, C, U>(
     const update = { entity, content, ...(earlier.length > 0 && { earlier }) };
     return { kind, object: { namespace, name, uid }, epoch, speaker: SPEAKER, sequence: next(), update };
   };
-  // Nothing is done before the bridge has recorded the epoch. A stranger's copy ends here, also one that a workflow of his own
-  // has handed something on to.
+  // Do nothing until the bridge has recorded the epoch. An unauthorized copy of the workflow fails here, even if it was
+  // continued as new from another unauthorized workflow.
   await bridge.record(say({}));
   const mirror = startMirror<U>({
     options: setup.mirror,
@@ -112,7 +112,7 @@ export async function openEntity<S, C, U>(
     forgetLooks: inbox.forgetLooks,
     say,
     touch: mirror.touch,
-    // A step of the mirror that overtook it would make it an older one, which is dropped.
+    // Run exclusively: if a mirror update overtook this one, the bridge would drop this one as stale.
     record: (update) => mirror.alone(() => bridge.record(say(update))),
     release: () => mirror.alone(() => bridge.release(say(null))),
     isLong() {
@@ -120,7 +120,7 @@ export async function openEntity<S, C, U>(
       return setup.maxEvents === undefined ? continueAsNewSuggested : historyLength > setup.maxEvents;
     },
     async carryOn(state) {
-      // What was not sent yet, and a signal that has come, would be lost with this run.
+      // Unsent updates and signals that are still being handled would be lost when this run ends.
       await mirror.finish();
       await condition(allHandlersFinished);
       const retire = inbox.retiring();
@@ -134,7 +134,10 @@ export async function openEntity<S, C, U>(
   };
 }
 
-/** What comes from outside. It counts once the bridge vouches for it: anybody may send a signal, with anything in it. */
+/**
+ * Registers the signal handlers. Any Temporal client can send any payload, so a payload is accepted only after its seal
+ * is verified.
+ */
 function listen<S>(input: EntityInput<S>) {
   const { entity } = input;
   let desired = input.desired;
@@ -145,7 +148,7 @@ function listen<S>(input: EntityInput<S>) {
   setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.desired), async (said) => {
     if (!isObject(said) || typeof said.generation !== 'number') return;
     const wanted = said as unknown as Desired<S>;
-    // Signals may come twice and out of order.
+    // Signals can be duplicated or arrive out of order.
     if (wanted.generation <= desired.generation || !(await vouch(entity, { desired: wanted }))) return;
     if (wanted.generation <= desired.generation) return;
     desired = wanted;
@@ -187,7 +190,7 @@ async function vouch(
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
   });
-  // A kind may outlive a cancel, and signals are handled in the scope that was cancelled.
+  // An entity can outlive a cancel, and signal handlers run in the canceled scope.
   const found = await CancellationScope.nonCancellable(() =>
     'desired' in said ? vouchDesired({ entity, ...said }) : vouchRetirement({ entity, ...said }),
   );

@@ -1,4 +1,4 @@
-/** The innermost message of an error that came over Temporal, which wraps what an activity or a child says. */
+/** Returns the message of an error's root cause. Temporal wraps the errors of activities and child workflows. */
 export function innermost(error: Error): string {
   return error.cause instanceof Error ? innermost(error.cause) : error.message;
 }

@@ -1,6 +1,6 @@
 import type { Cause } from './outcome.js';
 
-/** Runs `body` for each item, in order, up to `limit` at once. Rejects when one of them does. */
+/** Runs `body` for each item in order, at most `limit` at a time. Rejects if any call rejects. */
 export async function inLanes<Item>(
   items: readonly Item[],
   limit: number,
@@ -8,32 +8,34 @@ export async function inLanes<Item>(
 ): Promise<void> {
   const queue = items.values();
   const lane = async (): Promise<void> => {
-    // All lanes draw from the one iterator.
+    // All slots share one iterator.
     for (const item of queue) await body(item);
   };
   await Promise.all(Array.from({ length: Math.min(limit, items.length) }, lane));
 }
 
-/** What becomes of an item that has not begun: it begins as soon as a lane is free, waits, or never begins and why. */
+/** The decision for a pending item: start it when a slot is free, keep waiting, or skip it with a cause. */
 export type Turn = 'start' | 'wait' | Cause;
 
-/** Items that begin when it is their turn, and how. */
 export interface Turns {
-  /** In list order. Only those whose phase is Pending are looked at: `start` and `skip` change it before they return. */
+  /**
+   * The items in list order. Only Pending items are considered, so `start` and `skip` must change the phase
+   * synchronously.
+   */
   items: readonly { readonly phase: string }[];
-  /** Most items that run at once. */
+  /** Maximum number of items that run concurrently. */
   limit: number;
-  /** Called before each pass over the items, for what stays the same during the pass. */
+  /** Called before each pass over the items. It returns the function that decides on each item during that pass. */
   judge: () => (index: number) => Turn;
   start: (index: number) => Promise<void>;
   skip: (index: number, cause: Cause) => void;
-  /** Some item has ended; called before the pass that follows. */
+  /** Called after an item ends, before the next pass. */
   ended?: () => void;
 }
 
 /**
- * Starts items as their turn comes and a lane is free, until none runs and none may begin. What to wait for, and when to
- * stop, is for `judge` to say: after a stop it answers a cause for every item that is left.
+ * Starts items as they become ready and slots become free, until none is running and none can start. `createDecider`
+ * determines what waits and when to stop. To stop, it returns a cause for every remaining item.
  */
 export async function runInTurn({ items, limit, judge, start, skip, ended }: Turns): Promise<void> {
   const running = new Map<number, Promise<void>>();
@@ -54,7 +56,7 @@ export async function runInTurn({ items, limit, judge, start, skip, ended }: Tur
         skipped = true;
       }
     }
-    // Dependants that stand earlier in the list are decided in another pass.
+    // Dependents that come earlier in the list need another pass.
     if (skipped) continue;
     if (running.size === 0) return;
     await Promise.race(running.values());

@@ -1,49 +1,51 @@
 import { condition } from '@temporalio/workflow';
 import type { MirrorOptions, MirrorPace } from './contract.js';
 
-/** Sends a workflow's own state into status, at most one step at a time. */
+/** Copies a workflow's state into status, with at most one update in flight. */
 export interface Mirror<Content, Options extends MirrorOptions = MirrorOptions> {
-  /** Says that there is something new. */
+  /** Schedules an update. */
   touch: () => void;
-  /** Sends at once and waits: only for what must be in status before the workflow goes on. */
+  /**
+   * Sends an update immediately and waits for it. Use it only if status must be written before the workflow continues.
+   */
   flush: (content: Content) => Promise<void>;
-  /** Does something else that counts as an update, and sends nothing meanwhile. */
+  /** Runs another status write, and sends no update until it ends. */
   alone: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Sends what is still to be said, waits until it is in status, and stops sending. */
+  /** Sends pending changes, waits until they are in status and stops the mirror. */
   finish: () => Promise<void>;
-  /** Stops sending. A step under way is left to end by itself. */
+  /** Stops the mirror without waiting for an update in flight. */
   close: () => void;
-  /** Number for the next update of this speaker. */
+  /** Allocates the next sequence number of this source. */
   nextSequence: () => number;
-  /** The options as the bridge has them now, for workflows that are started from here. */
+  /** The options with the bridge's current pace, to pass to child workflows. */
   options: () => Options;
-  /** Takes over the pace that the bridge has asked of a workflow started from here. */
+  /** Adopts the pace that the bridge requested from a child workflow. */
   follow: (pace: MirrorPace) => void;
 }
 
-/** What a mirror is made of. */
 export interface MirrorSetup<Content, Options extends MirrorOptions = MirrorOptions> {
   options: Options;
-  /** What changed since the last call; undefined when there is nothing to say. */
+  /** Returns the changes since the last call, or undefined if there are none. */
   collect: () => Content | undefined;
   /**
-   * Hands a step to the bridge, never giving up: status is late while the bridge is away, never lost.
+   * Sends an update to the bridge and retries forever. While the bridge is unavailable, status is delayed but never
+   * lost.
    *
-   * @param sequence rises with every step, from 1
-   * @returns the pace that the bridge asks for; undefined leaves it as it is
+   * @param sequence starts at 1 and increases with every update
+   * @returns the pace that the bridge requests, or undefined to keep the current pace
    */
   send: (content: Content, sequence: number) => Promise<MirrorPace | undefined>;
-  /** What `collect` or `flush` gave is in status. */
+  /** Called once the content from `collect` or `flush` is in status. */
   sent?: (content: Content) => void;
 }
 
 /**
- * Starts mirroring. Must be called inside a non-cancellable scope: progress must be shown above all while a run is
- * being cancelled.
+ * Starts mirroring. Call it inside a non-cancellable scope, because progress matters most while a run is being
+ * canceled.
  *
- * A change waits `debounceMs`, so that changes that come together share a step; the first one waits until `beginMs`, so
- * that a workflow which is over by then costs no step of its own; steps are at least `intervalMs` apart. A step is never
- * awaited by the workflow (measured: awaiting them costs a quarter to a half of a short run's time).
+ * A change waits for `debounceMs` so that nearby changes share an update. The first update waits until `beginMs`, so a
+ * workflow that ends by then sends none. Updates are at least `intervalMs` apart. The workflow never awaits an update:
+ * in measurements, doing so took a quarter to a half of a short run's time.
  */
 export function startMirror<Content, Options extends MirrorOptions = MirrorOptions>(
   setup: MirrorSetup<Content, Options>,
@@ -54,7 +56,7 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
   let dirty = false;
   let closed = false;
   let busy = false;
-  /** Who wants to be alone, and whether somebody is. */
+  /** The number of callers that hold or await the mutex, and whether it is held. */
   let held = 0;
   let taken = false;
 
@@ -67,7 +69,7 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
     setup.sent?.(content);
   }
 
-  /** How long the change that has just come waits, `last` being when the step before it was begun. */
+  /** Returns the delay for a new change. `last` is the start time of the previous update. */
   function waitMs(last: number | undefined): number {
     const { debounceMs, intervalMs, pace } = options;
     const earliest =
@@ -82,7 +84,7 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
       if (closed) return;
       await condition(() => closed, waitMs(last), { summary: 'gather changes' });
       if (closed) return;
-      // No await where nothing is held: recorded histories have none.
+      // Await only if the mutex is in use, because recorded histories have no await here.
       while (held > 0) await condition(() => held === 0);
       if (closed) return;
       last = Date.now();
@@ -92,7 +94,7 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
     }
   }
 
-  // A step is retried for ever and cannot be cancelled here, so this only rejects when the workflow is torn down.
+  // Updates are retried forever and cannot be canceled here, so this rejects only when the workflow is torn down.
   loop().catch(() => undefined);
 
   return {
@@ -100,13 +102,13 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
       dirty = true;
     },
     flush: async (content) => {
-      // Two steps at once could overtake each other, and the older one would be dropped.
+      // Concurrent updates could be reordered, and the bridge would drop the older one.
       await condition(() => !busy);
       await send(content);
     },
     async alone(work) {
       held += 1;
-      // Conditions that become true together are not looked at again by those who waited.
+      // Check again after waking, because waiters whose conditions become true together all resume.
       while (busy || taken) await condition(() => !busy && !taken);
       taken = true;
       try {

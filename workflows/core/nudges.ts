@@ -1,20 +1,20 @@
 import { defineSignal, setHandler } from '@temporalio/workflow';
 import { SIGNALS } from './contract.js';
 
-/** Says that something which the workflow waits for has changed. */
+/** The refresh signal, named `look`: something that the workflow waits for changed. */
 export const lookSignal = defineSignal(SIGNALS.look);
 
-/** What signals have told a workflow about what it waits for. */
+/** Tracks the signals that tell a waiting workflow to poll early. */
 export interface Nudges {
-  /** How often it was told to look. */
+  /** The number of refreshes requested so far. */
   count: () => number;
   /** Whether a cancel was forced. */
   forced: () => boolean;
-  /** Records that a cancel was forced, which is a reason to look. */
+  /** Records a forced cancel, which also counts as a refresh. */
   force: () => void;
 }
 
-/** Listens for signal `look`. It is only a hint: a change that is missed is seen at the next regular look. */
+/** Handles the refresh signal. It is only a hint: the next regular poll finds any missed change. */
 export function createNudges(): Nudges {
   const state = { count: 0, forced: false };
   setHandler(lookSignal, () => {

@@ -1,22 +1,20 @@
 /** Payloads stay well below the server's limit of 2 MiB. */
 const MAX_BATCH_CHARACTERS = 700_000;
 
-/** Parts of a run whose last word is not yet known to be in status; of one part the latest word counts. */
+/** The latest update for each part of a run, kept until it is known to be in status. */
 export interface Outbox<Update extends { index: number }> {
   put: (update: Update) => void;
-  /** The next payload of a step: what was never sent, as much as fits. It stays here until it is acknowledged. */
+  /** Returns as many unsent updates as fit in one payload. They stay in the outbox until they are acknowledged. */
   take: () => Update[];
-  /** What `take` gave is in status. */
+  /** Records that a batch from `take` is in status. */
   acknowledge: (batch: readonly Update[]) => void;
-  /** Whether something was never sent. */
   hasUnsent: () => boolean;
-  /** Everything that is not acknowledged: a step under way may be dropped once the terminal status is there. */
+  /** Returns all unacknowledged updates, because one in flight can be dropped once the terminal status is written. */
   rest: () => Update[];
-  /** Whether the rest is too large for one payload. */
+  /** Whether the unacknowledged updates exceed one payload. */
   isTooLarge: () => boolean;
 }
 
-/** An empty outbox. */
 export function createOutbox<Update extends { index: number }>(): Outbox<Update> {
   const waiting = new Map<number, { update: Update; sent: boolean }>();
   const rest = (): Update[] => [...waiting.values()].map((entry) => entry.update);

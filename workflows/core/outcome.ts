@@ -1,15 +1,15 @@
-/** How an outcome becomes a status: the rules that hold for whatever has effects, in runs of any kind. */
+/** Rules for writing an outcome to status, shared by everything that has side effects in any kind of run. */
 
-/** Why something was not started, or was cut short: a stable CamelCase reason, and words for a person. */
+/** Why an item was skipped or interrupted: a stable CamelCase reason and a user-facing message. */
 export interface Cause {
   reason: string;
   message: string;
 }
 
-/** Whether an effect is there, is not, or may be. */
+/** Whether a side effect happened, did not happen or may have happened. */
 export type Effect = 'Done' | 'None' | 'Unknown';
 
-/** The part of a status that says how far an item is. */
+/** The progress fields of an item's status. */
 export interface ItemStatus {
   phase: string;
   reason?: string | undefined;
@@ -17,24 +17,23 @@ export interface ItemStatus {
   completionTime?: string | undefined;
 }
 
-/** The status of something that has an effect. */
+/** The status of an item that has a side effect. */
 export interface EffectStatus extends ItemStatus {
   round?: number | undefined;
   retryCount?: number | undefined;
   effect?: Effect | undefined;
 }
 
-/** How something that has an effect ended. */
+/** The outcome of an item that has a side effect. */
 export type Ended = { message?: string; round: number; retryCount: number } & (
   | { phase: 'Succeeded' }
   | { phase: 'Skipped'; reason: string }
   | { phase: 'Failed'; reason: string; effect: Effect }
 );
 
-/** The moment of the workflow task, RFC 3339 with milliseconds. */
+/** The time of the current workflow task, in RFC 3339 with milliseconds. */
 export const now = (): string => new Date().toISOString();
 
-/** Marks something that never began. */
 export function skip(item: ItemStatus, { reason, message }: Cause): void {
   item.phase = 'Skipped';
   item.reason = reason;
@@ -42,7 +41,7 @@ export function skip(item: ItemStatus, { reason, message }: Cause): void {
   item.completionTime = now();
 }
 
-/** Writes an outcome into a status; a reason and a message from before go. */
+/** Writes an outcome to a status, clearing the previous reason and message. */
 export function writeOutcome(status: EffectStatus, outcome: Ended): void {
   status.phase = outcome.phase;
   status.completionTime = now();
@@ -60,12 +59,12 @@ export function writeOutcome(status: EffectStatus, outcome: Ended): void {
       return;
     case 'Failed':
       status.reason = outcome.reason;
-      // An earlier round may have had its effect although this one had none.
+      // An earlier round may have had an effect even if this one had none.
       status.effect = strongest([status.effect ?? 'None', outcome.effect]);
   }
 }
 
-/** What is known of several effects taken together; of none: None. */
+/** Combines effects: Done outranks Unknown, which outranks None. An empty list gives None. */
 export function strongest(effects: readonly Effect[]): Effect {
   if (effects.includes('Done')) return 'Done';
   return effects.includes('Unknown') ? 'Unknown' : 'None';

@@ -1,19 +1,19 @@
 /**
- * What the seals of an entity cover: the same for whoever seals and whoever verifies. This file knows no keys, and it is
- * no part of workflow code.
+ * Defines what an entity's seals cover, for both the signer and the verifier. This file has no access to keys and is
+ * not workflow code.
  */
 import type { Desired, EntityIdentity, Retirement } from './contract-entity.js';
 
-/** What the seal of an identity covers: all that it says. */
+/** The seal of an identity covers all its other fields. */
 export const sealedEntity = ({ seal: _, ...entity }: EntityIdentity): Omit<EntityIdentity, 'seal'> => entity;
 
-/** What the seal of a desired state covers: it is for one object, in whatever epoch. */
+/** The seal of a desired state is bound to one object and is valid in any epoch. */
 export const sealedDesired = (
   { cluster, kind, namespace, name, uid }: Omit<EntityIdentity, 'seal'>,
   { seal: _, ...desired }: Omit<Desired, 'seal'> & { seal?: string },
 ): unknown => ({ cluster, kind, namespace, name, uid, desired });
 
-/** What the seal of a retirement covers: it is for one object, in whatever epoch. */
+/** The seal of a retirement is bound to one object and is valid in any epoch. */
 export const sealedRetirement = (
   {
     cluster,

@@ -1,11 +1,10 @@
 /**
- * Carries a trace on from what has started a workflow to what the workflow starts.
+ * Propagates a trace from a workflow's caller to its activities and child workflows.
  *
- * It is part of all workflow code, whether traces are wanted or not, and must never be seen in what that code does: a run
- * that was begun with traces is carried on by a worker without them, and the other way round, and is replayed by either.
- * So nothing here waits, makes a random number or puts anything between a promise and whoever awaits it: each method
- * returns the very promise that it was given, and the id of a workflow's span follows from its run id. Temporal's own
- * interceptors wrap each promise, and draw ids from the numbers of the workflow (docs/dev/adr/0007-traces.md).
+ * These interceptors are always bundled and must never affect what workflow code does, because workers with and without
+ * tracing continue and replay each other's runs. So nothing here awaits, draws a random number or wraps a promise: each
+ * method returns the same promise that it received, and a workflow's span ID is derived from its run ID. Temporal's own
+ * interceptors wrap every promise and draw IDs from the workflow's random numbers (docs/dev/adr/0007-traces.md).
  */
 import { ContinueAsNew, proxySinks, workflowInfo } from '@temporalio/workflow';
 import type {
@@ -21,9 +20,9 @@ import type { TraceSinks } from './contract-trace.js';
 
 const SPAN_ID_LENGTH = 16;
 
-/** Made anew for each workflow. */
+/** Temporal calls this once for each workflow. */
 export function interceptors(): WorkflowInterceptors {
-  /** Headers of whatever the workflow starts; undefined where it belongs to no trace. */
+  /** Headers for the workflow's activities and children. Undefined if the workflow is not traced. */
   let onward: ReturnType<typeof traceHeaders> | undefined;
 
   function execute(
@@ -70,10 +69,10 @@ export function interceptors(): WorkflowInterceptors {
   };
 }
 
-/** The place of this workflow below what has started it. */
+/** Derives this workflow's span from its parent span. */
 function ownPlace(parent: TraceContext): { spanId: string; context: TraceContext } | undefined {
   const parts = readTraceparent(parent.traceparent);
-  // The end of a run id is random in every version of UUID.
+  // The end of a run ID is random in every UUID version.
   const spanId = workflowInfo().runId.replaceAll('-', '').slice(-SPAN_ID_LENGTH);
   const traceparent = parts && writeTraceparent({ ...parts, spanId });
   if (traceparent === undefined || readTraceparent(traceparent) === undefined) return undefined;
