@@ -20,10 +20,10 @@ import type { SeriesSetup } from './series.js';
 import { withFallback, withLastResort } from './site.js';
 import { carryOutStep } from './step.js';
 
-/** A cancel no longer waits for the end of a wait; in runs begun before 0.2 it does. */
+/** With this patch, a cancel abandons a wait activity. Runs started before 0.2 wait for the activity to end. */
 const WAIT_LETS_GO = 'wait-lets-go';
 
-/** The part of a task that comes from its action. */
+/** Returns the task fields that come from the action. */
 export const taskPart = ({
   name,
   type,
@@ -48,9 +48,9 @@ export const taskPart = ({
 });
 
 /**
- * Carries out one action: records prior state where the action changes existing objects, attempts the effect, and
- * settles an attempt that ended without an outcome. Always returns an outcome; a cancel of the current scope gives
- * Failed, `Cancelled`. Starts nothing in a scope that is already cancelled.
+ * Runs one action: captures prior state if the action changes existing objects, attempts the effect, and settles an
+ * attempt that ended without an outcome. It always returns an outcome, which is Failed with reason `Cancelled` if the
+ * current scope is canceled. It starts nothing in a scope that is already canceled.
  */
 export async function executeAction(series: SeriesSetup): Promise<ActionOutcome> {
   const { step, optional, cleanup } = series.input;
@@ -69,7 +69,9 @@ export async function executeAction(series: SeriesSetup): Promise<ActionOutcome>
   return { phase: 'Skipped', reason: 'NotDelivered', message, round, retryCount };
 }
 
-/** Adds what was in the way of an action, and may still run, to what the action itself reports as unconfirmed. */
+/**
+ * Adds leftovers that were deleted before the action, but may still be running, to the action's own `stopUnconfirmed`.
+ */
 function alsoUnconfirmed(outcome: ActionOutcome, places: readonly string[]): ActionOutcome {
   if (outcome.phase === 'Skipped') return outcome;
   const { outputs } = outcome;
@@ -79,13 +81,13 @@ function alsoUnconfirmed(outcome: ActionOutcome, places: readonly string[]): Act
   };
 }
 
-/** Deletes what is in the way of a hook, or returns how the action ends without having begun. */
+/** Deletes leftovers that block a hook, or returns the outcome of an action that cannot start. */
 function makeRoom({ task, bounds }: SeriesSetup): ReturnType<typeof prepareEffect<CleanupOutcome>> {
   return prepareEffect(
     task,
     () =>
       withFallback(withStop(task, bounds), (sent) =>
-        helperActivities(`make room: ${task.name}`, { task: sent, bounds }).cleanUp({
+        helperActivities(`delete leftovers: ${task.name}`, { task: sent, bounds }).cleanUp({
           ...sent,
           moment: 'before',
         }),
@@ -93,12 +95,14 @@ function makeRoom({ task, bounds }: SeriesSetup): ReturnType<typeof prepareEffec
     {
       cancelled: 'cancelled before the hook was created',
       reason: 'HookCleanupFailed',
-      problem: 'what an earlier run has left is in the way and could not be removed',
+      problem: 'cannot delete conflicting objects left by an earlier run',
     },
   );
 }
 
-/** Deletes what a hook has created, where its outcome calls for that. The outcome keeps its phase. */
+/**
+ * Deletes a hook's objects if its cleanup policy requires that for this outcome. The outcome's phase does not change.
+ */
 async function removeMade(
   { input, task, bounds }: SeriesSetup,
   outcome: ActionOutcome,
@@ -127,7 +131,7 @@ async function removeMade(
     return cleaned.message === undefined ? outcome : told(cleaned.message);
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error;
-    return told(`what it has created could not be removed: ${innermost(error)}`);
+    return told(`cannot delete the objects that it created: ${innermost(error)}`);
   }
 }
 
@@ -143,7 +147,7 @@ async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
   }
 
   const { type } = task;
-  if (isStepType(type)) throw new Error(`no activity carries out ${type}`);
+  if (isStepType(type)) throw new Error(`action type ${type} has no activity`);
   const withPrior = withStop(prior === undefined ? task : { ...task, prior }, series.bounds);
   const letsGo = traitsOf(type).isWait === true && patched(WAIT_LETS_GO);
   const options = { scheduleToCloseMs: series.totalMs ?? serverTotal(input), letsGo };
@@ -160,11 +164,11 @@ async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
   }
 }
 
-/** A wait changes nothing, so an abandoned one needs no settling. */
+/** A wait has no side effects, so an abandoned one does not need to be settled. */
 const abandonWait = ({ round }: ActionTask): ActionOutcome => ({
   phase: 'Failed',
   reason: 'Cancelled',
-  message: 'cancelled while it waited',
+  message: 'cancelled while waiting',
   effect: 'None',
   round,
   retryCount: 0,
@@ -172,7 +176,7 @@ const abandonWait = ({ round }: ActionTask): ActionOutcome => ({
 
 const run = <T>(fn: () => Promise<T>): Promise<T> => fn();
 
-/** The activity keeps to the total itself; the server's bound only catches attempts that are lost again and again. */
+/** The activity enforces the total timeout. The server's timeout only catches attempts that are repeatedly lost. */
 const serverTotal = (input: ActionInput): number | undefined =>
   input.totalTimeoutMs === undefined ? undefined : input.totalTimeoutMs + 60_000;
 
@@ -189,22 +193,24 @@ async function recordPrior({
     {
       cancelled: 'cancelled before anything was changed',
       reason: 'CaptureFailed',
-      problem: 'the state before the action could not be recorded, so nothing was changed',
+      problem: 'cannot record the prior state, so nothing was changed',
     },
   );
   if ('ended' in recorded) return recorded;
   return { prior: recorded.ready.kind === 'captured' ? recorded.ready.prior : undefined };
 }
 
-/** An attempt that ended without an outcome may have had its effect: find it, stop it, say what became of it. */
+/**
+ * An attempt that ended without an outcome may have had an effect. Finds that effect, stops it and reports the result.
+ */
 async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Promise<ActionOutcome> {
   const cancelled = isCancellation(cause);
   const because = cancelled ? 'cancelled' : isUnsettled(cause) ? 'timedOut' : 'interrupted';
   const why = cancelled
-    ? { reason: 'Cancelled', message: 'cancelled while it ran' }
+    ? { reason: 'Cancelled', message: 'cancelled while running' }
     : {
         reason: isTimeout(cause) || isUnsettled(cause) ? 'Timeout' : 'Interrupted',
-        message: isUnsettled(cause) ? innermost(cause) : `ended without an answer: ${innermost(cause)}`,
+        message: isUnsettled(cause) ? innermost(cause) : `ended without a result: ${innermost(cause)}`,
       };
   try {
     const outcome = whole(
@@ -217,7 +223,7 @@ async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Prom
     return {
       phase: 'Failed',
       reason: why.reason,
-      message: `${why.message}; whether it had its effect could not be found out: ${innermost(error)}`,
+      message: `${why.message}; cannot determine whether it took effect: ${innermost(error)}`,
       effect: 'Unknown',
       round: task.round,
       retryCount: 0,
@@ -225,13 +231,13 @@ async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Prom
   }
 }
 
-/** The attempt timed out, and leaves what it has begun to `settle`. */
+/** Whether the attempt timed out and left its work for `settle`. */
 const isUnsettled = ({ cause }: Error): boolean =>
   cause instanceof ApplicationFailure && cause.type === UNSETTLED;
 
 const isTimeout = (error: Error): boolean => error.cause instanceof TimeoutFailure;
 
-/** An activity's outcome with the output fields restored that were left out in transit. */
+/** Restores the output fields that an activity omitted to keep its result small. */
 export function whole(outcome: ActionOutcome): ActionOutcome {
   if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
   const { same, outputs, ...rest } = outcome;

@@ -14,10 +14,10 @@ import type { ActionOutputs } from '../../api/plan/types.js';
 import { PLAN_SIGNALS } from './contract.js';
 import type { ActionOutcome, Decision, VouchTask, WorkerActivities } from './contract-tasks.js';
 
-/** Histories without it come from releases that took every answer for one sent by the bridge. */
+/** Histories without this patch come from releases that did not verify that the bridge sent an answer. */
 const SEALED_ANSWERS = 'sealed-answers';
 
-/** A person's answer to an approval of the stage. */
+/** A user's answer to one of the stage's approvals. */
 export const answerSignal = defineSignal<[ApprovalAnswer]>(PLAN_SIGNALS.answer);
 
 const { vouch } = proxyLocalActivities<Pick<WorkerActivities, 'vouch'>>({
@@ -30,12 +30,12 @@ type Ending =
   | Omit<Extract<ActionOutcome, { phase: 'Succeeded' }>, 'round' | 'retryCount'>
   | Omit<Extract<ActionOutcome, { phase: 'Failed' }>, 'round' | 'retryCount'>;
 
-/** The approvals of a stage: several may wait at once. */
+/** A stage's approvals. Several can be pending at once. */
 export interface Approvals {
   /**
-   * Waits until enough persons have approved, one has rejected, or the time is up.
+   * Waits until enough users approve, one rejects or the timeout expires.
    *
-   * @throws CancelledFailure when the current scope is cancelled
+   * @throws CancelledFailure if the current scope is canceled
    */
   wait: (
     at: string,
@@ -44,16 +44,15 @@ export interface Approvals {
   ) => Promise<Ending>;
 }
 
-/** An approval that waits. */
 interface Waiting {
   take: (answer: ApprovalAnswer) => void;
-  /** Says why an answer does not count. */
+  /** Reports why an answer was not counted. */
   refuse: (why: string) => void;
 }
 
 /**
- * Listens for answers. One that comes while its approval is not waiting never counts later: an answer is for the
- * question that was asked when it was given. Only answers sent by the bridge count (S6.20).
+ * Handles answer signals. An answer that arrives while its approval is not pending is never counted later, because it
+ * applies only to the request that was open at the time. Only answers sent by the bridge count (S6.20).
  */
 export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>): Approvals {
   const requester = run.requestedBy;
@@ -67,7 +66,7 @@ export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>
 
   async function vouched(answer: ApprovalAnswer, approval: Waiting | undefined): Promise<void> {
     const outcome = await CancellationScope.nonCancellable(() => vouch({ run, stage, answer }));
-    // The approval has ended, or another one waits at its place by now.
+    // In the meantime, the approval may have ended or been replaced by another at the same position.
     const asked = waiting.get(answer.at) === approval ? approval : undefined;
     if (outcome.kind === 'vouched') take(answer, asked);
     else asked?.refuse(outcome.message);
@@ -80,7 +79,8 @@ export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>
       take(answer, approval);
       return;
     }
-    // The bridge repeats an answer until it knows that it has arrived; a forged one must not block the genuine one.
+    // The bridge resends an answer until delivery is confirmed. The key includes the seal so that a forged answer
+    // cannot block the real one.
     const key = `${answer.id} ${answer.seal ?? ''}`;
     if (seen.has(key)) return;
     seen.add(key);
@@ -101,7 +101,7 @@ export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>
         answers: [],
       };
       let refused: string | undefined;
-      // Status keeps the object it is given, so each call passes a new one.
+      // Status keeps a reference to the object, so pass a copy each time.
       const show = (): void =>
         say?.(describe(state, refused), { approval: { ...state, answers: [...state.answers] } });
       waiting.set(at, {
@@ -123,7 +123,7 @@ export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>
       try {
         const decided = (): boolean => outcomeOf(state) !== undefined;
         if (timeoutMs === undefined) await condition(decided);
-        else await condition(decided, timeoutMs, { summary: 'waits for an approval' });
+        else await condition(decided, timeoutMs, { summary: 'waiting for approval' });
       } finally {
         waiting.delete(at);
       }
@@ -134,7 +134,7 @@ export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>
 
 function describe({ message, quorum, answers }: ApprovalState, refused: string | undefined): string {
   const words = [
-    `waits for approval (${answers.length}/${quorum}): ${message}`,
+    `waiting for approval (${answers.length}/${quorum}): ${message}`,
     answers.length === 0 ? '' : `approved by ${answers.map(nameOf).join(', ')}`,
     refused === undefined ? '' : `not counted: ${refused}`,
   ];
@@ -153,7 +153,7 @@ function endingOf(state: ApprovalState, request: Extract<Decision, { kind: 'appr
       return {
         phase: 'Failed',
         reason: 'Rejected',
-        message: `rejected by ${rejection === undefined ? 'somebody' : nameOf(rejection)}${why}`,
+        message: `rejected by ${rejection === undefined ? 'an unknown user' : nameOf(rejection)}${why}`,
         outputs,
         effect: 'None',
       };
@@ -161,11 +161,11 @@ function endingOf(state: ApprovalState, request: Extract<Decision, { kind: 'appr
     case undefined: {
       const seen = `${state.answers.length} of ${state.quorum} had approved after ${formatDuration(request.timeoutMs ?? 0)}`;
       return request.defaultOutcome === 'Approve'
-        ? { phase: 'Succeeded', message: `${seen}; it counts as approved by default`, outputs }
+        ? { phase: 'Succeeded', message: `${seen}; approved by default`, outputs }
         : {
             phase: 'Failed',
             reason: 'ApprovalExpired',
-            message: `${seen}; it counts as rejected`,
+            message: `${seen}; treated as rejected`,
             outputs,
             effect: 'None',
           };

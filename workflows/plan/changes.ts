@@ -2,17 +2,17 @@ import type { StageStatus } from '../../api/plan/types.js';
 import type { StageUpdate, WorkflowChange } from './contract-updates.js';
 
 /**
- * The changes of a stage since its last update. A step carries only these: with whole statuses, a history would grow
- * with the square of the number of actions.
+ * Tracks a stage's changes since its last update. An update carries only the changes, because sending the whole status
+ * would make the history grow quadratically with the number of actions.
  */
 export interface Changes {
-  /** Something of a workflow changed; with an action, that action too. */
+  /** Marks a workflow as changed, and optionally one of its actions. */
   mark: (workflow: number, action?: number) => void;
-  /** What to send now. Taking it loses nothing: a step is retried until it is in status. */
+  /** Returns and clears the changes. Nothing is lost, because an update is retried until it is in status. */
   take: () => StageUpdate;
 }
 
-/** Follows the changes of one stage, whose status is changed in place. */
+/** @param status the stage's status, which the caller mutates in place */
 export function followChanges(index: number, status: StageStatus): Changes {
   const changed = new Map<number, Set<number>>();
   return {
@@ -43,7 +43,6 @@ export function followChanges(index: number, status: StageStatus): Changes {
   };
 }
 
-/** A stage's status without its workflows. */
 export function shellOf(status: StageStatus): StageStatus {
   const { workflowExecutions: _, ...shell } = status;
   return shell;

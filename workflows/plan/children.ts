@@ -20,25 +20,26 @@ import type { RunContext } from './run-context.js';
 
 type Child = (input: StageRunInput | StageRollbackInput) => Promise<StageResult>;
 
-/** What child workflows need of their run. */
 export interface ChildrenSetup {
   /** Name of the plan, for the Web UI. */
   plan: string;
   stages: readonly StageStatus[];
-  /** A cancel reached a child only. */
+  /** Called when a cancel reached only a child. */
   onCancelled: (record: CancelRecord) => void;
-  /** The pace that the bridge last asked of a child. */
+  /** Called with the pace that the bridge last requested from a child. */
   onPace: (pace: MirrorPace) => void;
 }
 
 interface Extras {
-  /** Workflow ids of all children that were asked for. */
+  /** Workflow IDs of all children that the run tried to start. */
   begun: ReadonlySet<string>;
-  /** Tells children that a cancel is meant for rollbacks too: Temporal's own request cannot say so. */
+  /**
+   * Signals the children that a cancel also applies to rollbacks, which Temporal's cancellation request cannot express.
+   */
   force: (record: CancelRecord | undefined) => void;
 }
 
-/** Starts stages as child workflows and passes a person's decisions on to them. */
+/** Starts stages as child workflows and forwards user decisions to them. */
 export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild'> & Extras {
   const { stages } = setup;
   const begun = new Set<string>();
@@ -48,7 +49,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
       const targets = [...running].filter(
         ([index]) => resolution?.stage === undefined || stages[index]?.name === resolution.stage,
       );
-      // A stage that has just ended refuses the signal: there is nothing left to decide.
+      // Signaling a stage that has just ended fails, which is harmless because nothing is left to decide.
       await Promise.allSettled(targets.map(([, child]) => child.signal(signal, resolution)));
     });
   }
@@ -63,7 +64,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
         force: true,
       };
       void CancellationScope.nonCancellable(() =>
-        // One that has just ended has no nested plan any more.
+        // Ignore failures: a stage that has just ended has no nested plan left to cancel.
         Promise.allSettled([...running.values()].map((child) => child.signal(cancelSignal, request))),
       );
     },
@@ -80,7 +81,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
         );
         running.set(index, child);
         const ended = await child.result();
-        // Whoever cancels one stage means the run (S5.30).
+        // Canceling one stage cancels the whole run (S5.30).
         if (ended.cancelled !== undefined) setup.onCancelled(ended.cancelled);
         if (ended.pace !== undefined) setup.onPace(ended.pace);
         return ended;
@@ -88,13 +89,13 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
         if (isCancellation(error)) return { interrupted: 'the run was cancelled' };
         if (error instanceof WorkflowExecutionAlreadyStartedError) {
           return {
-            interrupted: `a workflow "${workflowId}" runs already; end it and create a new execution`,
+            interrupted: `workflow "${workflowId}" is already running; stop it and create a new execution`,
           };
         }
         if (error instanceof ChildWorkflowFailure) {
           const cause = error.cause?.message ?? error.message;
           return {
-            interrupted: `the stage's workflow was ended from outside: ${cause}`,
+            interrupted: `the stage's workflow was terminated externally: ${cause}`,
             settled: await settleLeft(workflowId, { ...input, cluster: input.run.cluster }),
           };
         }
@@ -107,8 +108,8 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
 }
 
 /**
- * Starts a child whose id may be taken: after a reset of the run, the earlier stage goes on to its end. It is waited
- * for, so that the two never act at once; a cancel meanwhile reaches it too.
+ * Starts a child whose ID may be in use, because a stage keeps running after its run is reset. It waits for that stage
+ * so that the two never act concurrently, and forwards any cancel to it in the meantime.
  */
 async function startFree<T>(workflowId: string, start: () => Promise<T>): Promise<T> {
   let taken: WorkflowExecutionAlreadyStartedError | undefined;
@@ -131,5 +132,5 @@ async function startFree<T>(workflowId: string, start: () => Promise<T>): Promis
     }
     throw error;
   }
-  throw taken ?? new Error('a start without a child');
+  throw taken ?? new Error('the child workflow did not start');
 }

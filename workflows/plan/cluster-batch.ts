@@ -1,8 +1,8 @@
 /**
- * Actions that are carried out in each of their clusters separately. Consecutive actions per cluster make a batch: a
- * cluster goes through them in order, independently of the others, and what comes after the batch waits for all
- * clusters. The clusters are found once, before the first of them is touched; each part is an activity of its own, so
- * that nothing that has ended is ever repeated.
+ * Runs per-cluster actions. Consecutive per-cluster actions form a batch. Each cluster runs the batch in order,
+ * independently of the other clusters, and the actions after the batch wait for all clusters. The clusters are resolved
+ * once, before any of them is changed. Each action runs as a separate activity in each cluster, so finished work is
+ * never repeated.
  */
 import { CancellationScope } from '@temporalio/workflow';
 import { MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
@@ -28,35 +28,33 @@ import { failedItself } from './outcome.js';
 import { prepareEffect } from './preparation.js';
 import type { Vouchers } from './vouchers.js';
 
-/** One action of a batch. */
 export interface BatchAction {
   input: ActionInput;
-  /** Changed in place; every change is followed by `changed`. */
+  /** Mutated in place. Call `changed` after every change. */
   status: ActionStatus;
-  /** The task without what belongs to a cluster. */
+  /** The task without its cluster-specific fields. */
   task: ActionTask;
   changed: () => void;
-  /** All its clusters have ended. */
+  /** Called when the action has ended in all its clusters. */
   ended: (outcome: ActionOutcome) => void;
 }
 
-/** What a batch runs in. */
 export interface Batch {
-  /** In the order that a cluster goes through them. */
+  /** The actions in the order in which each cluster runs them. */
   actions: BatchAction[];
   bounds: RunBounds;
   vouchers: Vouchers;
-  /** How many more actions the clusters yet to be found may add to the run. */
+  /** How many more actions the run can gain from clusters that are not resolved yet. */
   clustersLeft: () => number;
-  /** Whether one failed cluster keeps others from starting. */
+  /** Whether a failure in one cluster prevents others from starting. */
   failFast: boolean;
-  /** Why the current scope was cancelled, once it is. */
+  /** Returns the cause once the current scope is canceled. */
   interruption: () => Cause;
 }
 
 const FAIL_FAST: Cause = { reason: 'FailFast', message: 'another cluster failed before it' };
 
-/** Runs a batch in the current scope, until every action has ended. Must be called in a cancellable scope. */
+/** Runs a batch until every action has ended. Call it in a cancellable scope. */
 export async function runClusterBatch(batch: Batch): Promise<void> {
   const scope = CancellationScope.current();
   const state = { failed: false };
@@ -84,7 +82,7 @@ export async function runClusterBatch(batch: Batch): Promise<void> {
   };
   for (const action of ready) if (open.get(action) === 0) end(action, conclude(action));
 
-  /** Why nothing more is started in a cluster for an action. */
+  /** Returns the reason why an action must not start in any more clusters, if any. */
   const obstacle = (action: BatchAction): Cause | undefined => {
     if (scope.consideredCancelled) return batch.interruption();
     return state.failed && batch.failFast && action.input.perCluster?.independent !== true
@@ -124,7 +122,7 @@ export async function runClusterBatch(batch: Batch): Promise<void> {
   await inLanes(clusters, limit, runOne);
 }
 
-/** Finds the clusters of an action, or how it ends without any. An action that is tried again keeps its clusters. */
+/** Resolves an action's clusters, or returns its outcome if it cannot run. A retried action keeps its clusters. */
 async function resolve(
   action: BatchAction,
   { bounds, vouchers, clustersLeft }: Batch,
@@ -141,7 +139,7 @@ async function resolve(
     {
       cancelled: 'cancelled before anything was changed',
       reason: 'ClustersUnknown',
-      problem: 'the clusters could not be found out, so nothing was changed',
+      problem: 'cannot resolve the target clusters, so nothing was changed',
     },
   );
   if ('ended' in found) return found.ended;
@@ -152,7 +150,7 @@ async function resolve(
       phase: 'Failed',
       reason: 'TooManyClusters',
       effect: 'None',
-      message: `${clusters.length} clusters match, and the run has room for ${Math.max(0, room)} more: it may come to ${MAX_ACTIONS} actions, where one per cluster counts once for each; split the plan`,
+      message: `${clusters.length} clusters match, but the run can take only ${Math.max(0, room)} more: the limit is ${MAX_ACTIONS} actions, and a per-cluster action counts once for each cluster; split the plan`,
       retryCount: 0,
       round: task.round,
     };
@@ -184,7 +182,7 @@ async function runPart(action: BatchAction, status: ClusterActionStatus, batch: 
   applyInCluster(status, outcome);
   if (outcome.phase === 'Failed' && outcome.reason === 'Cancelled')
     status.reason = batch.interruption().reason;
-  // Nothing is left to do in a cluster that was removed before its turn.
+  // A cluster that was removed before the action started there needs no work.
   if (outcome.phase === 'Failed' && outcome.reason === 'ClusterGone' && status.effect === 'None') {
     status.phase = 'Skipped';
   }

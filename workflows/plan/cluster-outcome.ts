@@ -1,4 +1,4 @@
-/** What becomes of an action that is carried out in each of its clusters, given what became of it in each. */
+/** Derives the outcome of a per-cluster action from its outcome in each cluster. */
 import { isTerminalItem } from '../../api/core/phase.js';
 import type { ObjectReference } from '../../api/core/schema.js';
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../../api/plan/types.js';
@@ -7,19 +7,18 @@ import { cutText } from '../core/text.js';
 import type { ActionOutcome } from './contract-tasks.js';
 import { failedItself, isInterrupted } from './outcome.js';
 
-/** Clusters that are named in the message of an action. */
+/** Maximum number of clusters named in an action's message. */
 const NAMED = 3;
 const MAX_MESSAGE = 2000;
-/** Shorter: there may be one for each cluster. */
+/** Shorter, because each cluster can have a message. */
 const MAX_CLUSTER_MESSAGE = 400;
 
-/** A cluster whose turn has come. */
 export function beginInCluster(status: ClusterActionStatus): void {
   status.phase = 'Running';
   status.startTime = now();
 }
 
-/** A part that has failed, or was cut off, gets its turn again; one that has succeeded is left alone. */
+/** Resets a failed or interrupted cluster to Pending for a retry. A cluster that succeeded is unchanged. */
 export function reopenInCluster(status: ClusterActionStatus): void {
   if (status.phase === 'Succeeded' || status.reason === 'ClusterGone') return;
   status.phase = 'Pending';
@@ -28,7 +27,6 @@ export function reopenInCluster(status: ClusterActionStatus): void {
   delete status.message;
 }
 
-/** Writes an outcome into the status of a cluster. */
 export function applyInCluster(status: ClusterActionStatus, outcome: ActionOutcome): void {
   const { message } = outcome;
   writeOutcome(status, {
@@ -41,7 +39,7 @@ export function applyInCluster(status: ClusterActionStatus, outcome: ActionOutco
   if (priorRef !== undefined) status.priorRef = priorRef;
 }
 
-/** Adds what an action has made in a cluster to what it has made in others. */
+/** Merges the objects that an action created in one cluster into its outputs. */
 export function addOutputs(status: ActionStatus, outcome: ActionOutcome): void {
   const { subscriptionRef, created = [] } = outcome.phase === 'Skipped' ? {} : (outcome.outputs ?? {});
   const added: ActionOutputs = {
@@ -54,13 +52,13 @@ export function addOutputs(status: ActionStatus, outcome: ActionOutcome): void {
   if (Object.keys(added).length > 0) status.outputs = added;
 }
 
-/** References in order of their first appearance; of one object the later counts. */
+/** Merges references by name. A later reference replaces an earlier one. */
 function joined(known: readonly ObjectReference[] = [], more: readonly ObjectReference[]): ObjectReference[] {
   const names = new Set(more.map((one) => one.name));
   return [...known.filter((one) => !names.has(one.name)), ...more];
 }
 
-/** How an action ends whose clusters have all ended. */
+/** Returns an action's outcome once it has ended in all clusters. */
 export function concludeClusters(
   clusters: readonly ClusterActionStatus[],
   round: number,
@@ -96,7 +94,7 @@ export function concludeClusters(
     return {
       phase: 'Failed',
       reason: cut.reason ?? 'Cancelled',
-      message: `${worked}; ${cut.message ?? 'the others were cut off'}`,
+      message: `${worked}; ${cut.message ?? 'the others were interrupted'}`,
       effect,
       ...withOutputs,
       ...counts,
@@ -111,18 +109,17 @@ export function concludeClusters(
       ...counts,
     };
   }
-  const passed = skipped === undefined ? '' : `; not in ${skipped.cluster}: ${skipped.message ?? ''}`;
+  const passed = skipped === undefined ? '' : `; skipped in ${skipped.cluster}: ${skipped.message ?? ''}`;
   return { phase: 'Succeeded', message: `${worked}${passed}`, ...withOutputs, ...counts };
 }
 
-/** How far the clusters are, for a person. */
 export const describeClusters = (clusters: readonly ClusterActionStatus[]): string =>
-  `${clusters.filter((one) => isTerminalItem(one.phase)).length} of ${clusters.length} clusters ended`;
+  `${clusters.filter((one) => isTerminalItem(one.phase)).length} of ${clusters.length} clusters finished`;
 
-/** Whether something was to be done there, and was not: a person's retry brings it back. */
+/** Whether the cluster still has work that was not done, which a manual retry will run. */
 const isCut = (status: ClusterActionStatus): boolean =>
   isInterrupted(status) || status.reason === 'DependencyFailed';
 
-/** Whether there is, or may be, something to undo in a cluster. */
+/** Whether the cluster has, or may have, an effect to undo. */
 export const mayHaveEffect = ({ phase, effect }: ClusterActionStatus): boolean =>
   phase === 'Succeeded' || (effect ?? (phase === 'Failed' ? 'Unknown' : 'None')) !== 'None';

@@ -2,10 +2,12 @@ import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ClusterActionStatus } from '../../api/plan/types.js';
 import type { ActionTask, ClusterTarget } from './contract-tasks.js';
 
-/** Most clusters worked on at once, unless an action sets fewer: each part that waits holds a slot in a worker. */
+/**
+ * Maximum number of clusters processed concurrently, unless an action sets a lower limit. Each one holds a worker slot
+ * while it waits.
+ */
 export const MAX_CLUSTERS_AT_ONCE = 100;
 
-/** The task of an action in one of its clusters. */
 export function taskInCluster(
   task: ActionTask,
   part: ClusterTarget | ClusterActionStatus,
@@ -15,7 +17,7 @@ export function taskInCluster(
   return { ...task, at: { ...task.at, cluster: part.cluster }, clusterId, round };
 }
 
-/** The Web UI tells the parts of an action apart by this name. */
+/** Adds the cluster to the action's name, which distinguishes its activities in the Web UI. */
 export const inputInCluster = (input: ActionInput, { cluster }: ClusterActionStatus): ActionInput => ({
   ...input,
   name: `${input.name} @ ${cluster}`,

@@ -11,8 +11,9 @@ import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from './contract-tasks.js';
 
 /**
- * Undoes an action in each cluster that it was carried out in, by its custom rollback or by the automatic inverse.
- * Every cluster is tried: each is a site of its own, and what is already undone is only checked the next time.
+ * Undoes an action in each cluster where it ran, with its custom rollback or the automatic inverse. Every cluster is
+ * attempted even if one fails, because each is an independent site and a later retry only verifies what is already
+ * undone.
  */
 export async function undoInClusters(undo: {
   input: ActionInput;
@@ -22,7 +23,7 @@ export async function undoInClusters(undo: {
   bounds: RunBounds;
   totalMs: number;
   changed: () => void;
-  /** Seals of the part in a cluster. */
+  /** Returns the seals for one cluster. */
   sealsOf: (at: ActionAddress) => TaskSeals;
 }): Promise<ActionOutcome> {
   const { input, status, task, forward, bounds, totalMs, changed, sealsOf } = undo;

@@ -1,15 +1,17 @@
-/** What lines of the log and traces say of the activities of a run: names and positions, never what an action holds. */
+/**
+ * Log and trace attributes for a run's activities. They contain names and positions, never the content of an action.
+ */
 import type { ActionTask } from './contract-tasks.js';
 import type { RunIdentity } from './contract.js';
 
-/** What an activity is about, by its input. Whatever came through Temporal is read with care: what is no text is left out. */
+/** Extracts attributes from an activity's input. The input is untrusted, so values that are not strings are omitted. */
 export function aboutActivity(input: unknown): Record<string, string> {
   const { task, update } = fieldsOf(input);
   const inner = fieldsOf(task ?? update ?? input) as Partial<ActionTask>;
   return textsOf({ ...aboutRun(fieldsOf(inner.run)), ...aboutAction(inner) });
 }
 
-/** How an activity's result says that what it was about has failed: the reason, a word of ours. */
+/** Returns the reason if an activity's result reports a failure. */
 export function failureOf(result: unknown): string | undefined {
   const { phase, kind, reason } = fieldsOf(result);
   const hasFailed = phase === 'Failed' || kind === 'failed';

@@ -1,44 +1,43 @@
-/** What the bridge does for runs of plans, on its own queue. Part of the contract of plans. */
+/** The bridge's activities for plan runs. Part of the plan contract. */
 import type { ActionOutputs } from '../../api/plan/types.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
 import type { FinishUpdate, MirrorUpdate, RunSaid } from './contract-updates.js';
 
-/** The execution of a nested plan, as it was last seen. */
+/** The last observed state of a nested plan's execution. */
 export type NestedRef = NonNullable<ActionOutputs['planExecutionRef']>;
 
-/** The run of a workspace, as it was last seen. */
+/** The last observed state of a workspace's run. */
 export type NestedRun = NonNullable<ActionOutputs['run']>;
 
-/** A look at a nested plan, or at the run of a workspace, which also does whatever has to be done next. */
+/** The input for one reconcile of a nested plan or a workspace run. */
 export interface NestedTask {
   task: ActionTask;
-  /** What an earlier look has seen: when it is gone, it is not created again. */
+  /** The execution that an earlier reconcile observed. If it is gone, it is not recreated. */
   known?: NestedRef;
-  /** The same of the run of a workspace. */
+  /** Like `known`, for a workspace run. */
   knownRun?: NestedRun;
-  /** Creates no execution, and ends the one that exists. */
+  /** Stop the existing execution and do not create one. */
   stop?: true;
-  /** With `stop`: a rollback that is under way is ended too. */
+  /** With `stop`: also abort a rollback in progress. */
   force?: true;
 }
 
-/** What a look has found. */
+/** The result of one reconcile. */
 export type NestedState =
   | { kind: 'waiting'; ref: NestedRef; message: string }
   | { kind: 'waiting'; run: NestedRun; message: string }
   | { kind: 'ended'; outcome: NestedOutcome };
 
-/** How a nested plan ended. */
 export type NestedOutcome = WithoutCounts<ActionOutcome>;
 type WithoutCounts<T> = T extends unknown ? Omit<T, 'round' | 'retryCount'> : never;
 
-/** What a stage that was ended from outside has begun and not ended. */
+/** The work that an externally terminated stage started and did not finish. */
 export interface Unfinished {
   /** Tasks of activities that have no outcome. */
   actions: ActionTask[];
-  /** Tasks of nested plans, whether they have ended or not. */
+  /** Tasks of nested plans, whether or not they have ended. */
   plans: ActionTask[];
 }
 
@@ -48,13 +47,13 @@ export interface BridgeActivities extends SharedBridgeActivities<
   MirrorEnvelope<RunSaid<FinishUpdate>> | FinishUpdate
 > {
   /**
-   * Reads from the history of a stage, or of its rollback, what it has left half done: of the run of that workflow id, or
-   * of the newest that the run which asks has started.
+   * Reads the unfinished work from the history of a stage or its rollback. It uses `runId` if given, and otherwise the
+   * latest Temporal run that the calling run started.
    */
   unfinished: (ended: { workflowId: string; runId?: string; run?: RunIdentity }) => Promise<Unfinished>;
   /**
-   * Brings the execution of a nested plan forward, or the run of a workspace, as the type of the action says, and says how far
-   * it is. Level-triggered: safe to repeat.
+   * Reconciles a nested plan's execution or a workspace's run, depending on the action type, and returns its progress.
+   * It is level-triggered and idempotent.
    */
   nestedPlan: (look: NestedTask) => Promise<NestedState>;
 }

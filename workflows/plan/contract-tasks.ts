@@ -1,4 +1,4 @@
-/** What activities of a worker are given by runs of plans, and what they answer. Part of the contract of plans. */
+/** The inputs and results of worker activities for plan runs. Part of the plan contract. */
 import type { ActivityName } from '../../api/plan/actions/traits.js';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { ActionAddress, ActionBody, OutputViews, Retry, Site } from '../../api/plan/snapshot/run.js';
@@ -12,120 +12,125 @@ import type {
 import type { SameOutput } from '../../api/plan/undo/lean-outputs.js';
 import type { EffectVoucher, RunIdentity } from './contract.js';
 
-/** One attempt series of one action: input of every action activity. */
+/** The input of every action activity. It describes one series of attempts at one action. */
 export interface ActionTask {
   run: RunIdentity;
   at: ActionAddress;
   direction: 'forward' | 'undo';
-  /** First round of this series; a definite failure of an attempt raises it (S3.8). */
+  /** The first round of this series. Each definite failure of an attempt increments the round (S3.8). */
   round: number;
   name: string;
-  /** Type that is executed: for an undo with a custom rollback the rollback's. */
+  /** The type to execute. For an undo with a custom rollback, this is the rollback's type. */
   type: ActionType;
   timeoutMs: number;
   totalTimeoutMs?: number;
-  /** Absent: the default (see `DEFAULT_RETRY`). */
+  /** Defaults to `DEFAULT_RETRY`. */
   retry?: Retry;
   body?: ActionBody;
-  /** What the action reads of the outputs of others, by action name. */
+  /** The outputs of other actions that this action reads, by action name. */
   outputs: OutputViews;
-  /** Phases that its `when` asks for, by action name. */
+  /** The phases that `when` refers to, by action name. */
   phases: Record<string, string>;
   /**
-   * Phases of all actions of the workflow, by position, where `when` iterates over them and they are too many to send
-   * by name (see `packPhases`): names are in the snapshot.
+   * The phases of all the workflow's actions, by position (see `packPhases`). Used if `when` iterates over them and
+   * there are too many to send by name. The names are in the snapshot.
    */
   packedPhases?: string;
   /**
-   * The outcome may name its objects only once (see `leanOutputs`): a workflow of an earlier release cannot read that.
+   * Allows the outcome to omit duplicate object references (see `leanOutputs`). Workflows of earlier releases cannot
+   * read that format.
    */
   lean?: true;
   /** What `capture` recorded. */
   prior?: PriorRef;
-  /** Undo: what the forward run recorded. */
+  /** For an undo: what the forward run recorded. */
   forward?: ActionStatus;
   /** With `at.cluster`: the clusterId of that ManagedCluster. */
   clusterId?: string;
-  /** How a Job is stopped. Absent in runs that an earlier release began. */
+  /** Limits for stopping a Job. Absent in runs started by an earlier release. */
   stop?: StopBounds;
   site?: Site;
-  /** Workers of its site may have made attempts before an ordinary one got it; `progress` is their last heartbeat. */
+  /**
+   * Set when the task fell back from its site to a regular worker. The site's workers may have made attempts, and
+   * `progress` is their last heartbeat.
+   */
   takenOver?: { progress?: unknown };
   seals?: TaskSeals;
 }
 
-/** Type of the failure of an attempt that timed out and could not stop what it had begun: `settle` follows. */
+/** The failure type of an attempt that timed out and could not stop its work. The workflow then calls `settle`. */
 export const UNSETTLED = 'TimeoutUnsettled';
 
-/** Bounds on stopping a Job. */
+/** Limits for stopping a Job. */
 export interface StopBounds {
-  /** How long past the end of their grace its pods are waited for, in milliseconds. */
+  /** How long to wait for the pods after their grace period ends, in milliseconds. */
   waitMs: number;
-  /** Consecutive attempts to settle that may fail before settling is given up. Waiting for pods is no failure. */
+  /** How many consecutive settle attempts can fail before giving up. Waiting for pods does not count as a failure. */
   tries: number;
-  /** To settle: why. For messages alone. */
+  /** Why the task is being settled. Used only in messages. */
   because?: SettleCause;
 }
 
-/** Why a task is settled. `interrupted`: it ended without an answer. `stageEnded`: its stage was ended from outside. */
+/**
+ * Why a task is settled. `interrupted`: it ended without a result. `stageEnded`: its stage was terminated externally.
+ */
 export type SettleCause = 'cancelled' | 'timedOut' | 'interrupted' | 'stageEnded';
 
-/** Seals of a task by bridge and worker, besides that of its run; `workflows/plan/sealed.ts` says what each covers. */
+/** A task's seals, in addition to the seal of its run. `workflows/plan/sealed.ts` defines what each covers. */
 export interface TaskSeals {
-  /** Of `body`, by the bridge. */
+  /** The bridge's seal over `body`. */
   body?: string;
-  /** Of a step of a revert, by the bridge. */
+  /** The bridge's seal over a revert step. */
   step?: string;
-  /** Of `at.cluster` and `clusterId`, by the worker that found them. */
+  /** The seal over `at.cluster` and `clusterId`, from the worker that resolved them. */
   cluster?: string;
-  /** Of what an undo inside the run relies on, by the workers that did what is undone. */
+  /** Seals over the effects that a rollback within the run undoes, from the workers that produced them. */
   effects?: EffectVoucher[];
 }
 
-/** A cluster that an action is carried out in by itself. */
+/** One target cluster of a per-cluster action. */
 export interface ClusterTarget {
   /** `namespace/name` of the ManagedCluster. */
   cluster: string;
   clusterId: string;
-  /** The worker's seal: the action is carried out in no other cluster. */
+  /** The worker's seal, which prevents the action from running in any other cluster. */
   seal?: string;
 }
 
-/** How an action ends that something kept from beginning. */
+/** The result for an action that was prevented from starting. */
 export type NotBegun =
   | { kind: 'skipped'; reason: string; message: string }
   | { kind: 'failed'; reason: string; message: string };
 
-/** Clusters of an action per cluster, or how the action ends without them. */
+/** The clusters of a per-cluster action, or the reason why it does not start. */
 export type TargetsOutcome = { kind: 'clusters'; clusters: ClusterTarget[]; message?: string } | NotBegun;
 
 /**
- * What a worker says of an action that has not ended: how its last attempt failed and when it goes on, or what a running
- * attempt waits for.
+ * A worker's progress report for a running action: why the last attempt failed and when the next one starts, or what
+ * the current attempt is waiting for.
  */
 export interface AttemptNote {
   at: ActionAddress;
   message: string;
-  /** Attempts of this series that have failed; absent while the first one runs. */
+  /** The number of failed attempts in this series. Absent during the first attempt. */
   retryCount?: number;
 }
 
-/** Where prior state is kept: a key of a Secret owned by the execution. */
+/** The location of prior state: a key in a Secret that the execution owns. */
 export interface PriorRef {
   name: string;
   key: string;
   digest: string;
 }
 
-/** How an action ended. */
 export type ActionOutcome =
   | {
       phase: 'Succeeded';
       message?: string;
       outputs?: ActionOutputs;
-      /** Fields that the outputs leave out on their way here (see `leanOutputs`). */
+      /** Output fields that were omitted as duplicates (see `leanOutputs`). */
       same?: SameOutput[];
-      /** Seal of what the outputs say was left behind. */
+      /** The seal over the effect that the outputs describe. */
       seal?: string;
       round: number;
       retryCount: number;
@@ -138,40 +143,38 @@ export type ActionOutcome =
       outputs?: ActionOutputs;
       same?: SameOutput[];
       seal?: string;
-      /** Whether the effect may be there. */
+      /** Whether the action took effect. */
       effect: 'Done' | 'None' | 'Unknown';
       round: number;
       retryCount: number;
     };
 
-/** How `capture` ended. */
 export type CaptureOutcome =
   | { kind: 'captured'; prior: PriorRef }
   /** Nothing to record: the rendered operation is Create. */
   | { kind: 'none' }
   | NotBegun;
 
-/** Input of `cleanUp`: a hook's objects are deleted. */
+/** The input of `cleanUp`, which deletes a hook's objects. */
 export interface CleanupTask extends ActionTask {
-  /** `before`: what is in the way of what the action creates. `after`: what it has created. */
+  /** `before`: delete leftovers that conflict with what the action creates. `after`: delete what the action created. */
   moment: 'before' | 'after';
-  /** After: the action's outputs. */
+  /** For `after`: the action's outputs. */
   made?: ActionOutputs;
-  /** The worker's seal of what that says was left behind. */
+  /** The worker's seal over the effect that `made` describes. */
   madeSeal?: string;
 }
 
-/** How `cleanUp` ended. */
 export type CleanupOutcome =
   | {
       kind: 'done';
       message?: string;
-      /** What was in the way is deleted, and may still run. */
+      /** Leftovers that were deleted but may still be running. */
       stopUnconfirmed?: string[];
     }
   | NotBegun;
 
-/** What has to be known before workflow code carries a step out itself; or how the action ends without it. */
+/** The parameters of a step that workflow code runs itself, or the reason why the action does not start. */
 export type Decision =
   | { kind: 'timer'; ms: number }
   | {
@@ -180,7 +183,7 @@ export type Decision =
       approvers: ApprovalAction['approvers'];
       quorum: number;
       excludeRequester: boolean;
-      /** Absent: there is no limit. */
+      /** Absent if there is no timeout. */
       timeoutMs?: number;
       defaultOutcome: 'Reject' | 'Approve';
     }
@@ -190,21 +193,20 @@ export type Decision =
 /** Input of `evaluate`: a stage's `when`. */
 export interface EvaluateTask {
   run: RunIdentity;
-  /** Index of the stage; absent in what an earlier release has asked for. */
+  /** Index of the stage. Absent in tasks from an earlier release. */
   stage?: number;
   expression: string;
-  /** Absent where they are too large to travel: then they are in the snapshot. */
+  /** Absent if they are too large to send, in which case they are read from the snapshot. */
   params?: Record<string, Scalar>;
-  /** Phases of stages that the condition asks for, by name. */
+  /** The stage phases that the condition refers to, by name. */
   phases: Record<string, string>;
   /** Phases of all stages, by position, as {@link ActionTask.packedPhases}. */
   packedPhases?: string;
 }
 
-/** How `evaluate` ended. */
 export type EvaluateOutcome = { value: boolean } | { error: string };
 
-/** Input of `vouch`: an answer to an approval of a stage. */
+/** The input of the `vouch` activity: an approval answer to verify. */
 export interface VouchTask {
   run: RunIdentity;
   /** Index of the stage. */
@@ -212,25 +214,23 @@ export interface VouchTask {
   answer: ApprovalAnswer;
 }
 
-/** How `vouch` ended. */
 export type VouchOutcome = { kind: 'vouched' } | { kind: 'refused'; message: string };
 
-/** Activities that carry out actions: one for each type that workflow code does not carry out itself. */
+/** One activity for each action type that workflow code does not run itself. */
 export type ActionActivities = Record<ActivityName, (task: ActionTask) => Promise<ActionOutcome>>;
 
-/** Activities that the worker offers. */
 export interface WorkerActivities extends ActionActivities {
-  /** Evaluates `when` and fills in the placeholders of a step that workflow code carries out itself. */
+  /** Evaluates `when` and substitutes the placeholders of a step that workflow code runs itself. */
   decide: (task: ActionTask) => Promise<Decision>;
-  /** Evaluates `when` of an action per cluster, and finds its clusters. */
+  /** Evaluates `when` for a per-cluster action and resolves its clusters. */
   targets: (task: ActionTask) => Promise<TargetsOutcome>;
   /** Records the state before the effect. */
   capture: (task: ActionTask) => Promise<CaptureOutcome>;
-  /** Deletes what a hook leaves behind, before or after it (`hookCleanup`). */
+  /** Deletes a hook's objects before or after it runs (`hookCleanup`). */
   cleanUp: (task: CleanupTask) => Promise<CleanupOutcome>;
-  /** Finds an effect whose attempt ended without an outcome, stops it, and says what became of it. */
+  /** Finds the effect of an attempt that ended without an outcome, stops it and reports the result. */
   settle: (task: ActionTask) => Promise<ActionOutcome>;
   evaluate: (task: EvaluateTask) => Promise<EvaluateOutcome>;
-  /** Whether the bridge has sent an answer. A local activity: nobody outside a worker can say so in its place. */
+  /** Verifies that the bridge sent an answer. It is a local activity, so only a worker can supply the result. */
   vouch: (task: VouchTask) => Promise<VouchOutcome>;
 }

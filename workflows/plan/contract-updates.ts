@@ -1,38 +1,38 @@
-/** What runs of plans send on its way into status. Part of the contract of plans. */
+/** The status updates that plan runs send. Part of the plan contract. */
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
 import type { CancelRecord, MirrorEnvelope } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import type { ActionOutcome } from './contract-tasks.js';
 
-/** A stage on its way into status. */
 export interface StageUpdate {
   index: number;
   status: StageStatus;
   /**
-   * The stage was ended from outside and its own detail is lost: keep the workflows and actions that status shows,
-   * and close what is unfinished (running: Failed, `Interrupted`; pending: Skipped, `Interrupted`).
+   * The stage was terminated externally and its details are lost. The bridge keeps the workflows and actions already in
+   * status and closes the unfinished ones with reason `Interrupted`: running items become Failed, and pending items
+   * become Skipped.
    */
   interrupted?: true;
-  /** Interrupted: what became of actions that had not ended, as it was found out afterwards. */
+  /** With `interrupted`: the settled outcomes of unfinished actions. */
   settled?: Settled[];
-  /** Interrupted: actions that had begun, as the bridge has found out, although status may not show it. */
+  /** With `interrupted`: actions that the bridge found had started, even if status does not show it. */
   begun?: { workflow: number; action: number }[];
-  /** Interrupted: how actions had ended, as the bridge has found out, although status may not show it. */
+  /** With `interrupted`: outcomes that the bridge found for finished actions, even if status does not show them. */
   ended?: Settled[];
-  /** `status` is without workflows: these are all that changed since the speaker's last update. */
+  /** The workflows that changed since this source's last update. If set, `status` omits its workflows. */
   changes?: WorkflowChange[];
-  /** `status` is without workflows: the stage's own updates have already written them all. */
+  /** `status` omits its workflows, because the stage's own updates have already written them all. */
   told?: true;
 }
 
-/** How an action ended whose stage could not wait for its end. */
+/** The outcome of an action whose stage ended before it did. */
 export interface Settled {
   workflow: number;
   action: number;
   outcome: ActionOutcome;
 }
 
-/** A workflow of a stage that changed. */
+/** A changed workflow of a stage. */
 export interface WorkflowChange {
   index: number;
   /** Without its actions. */
@@ -40,26 +40,26 @@ export interface WorkflowChange {
   actions: { index: number; status: ActionStatus }[];
 }
 
-/** A subtree of a run's state on its way into status. */
+/** A status update for part of a run. */
 export interface MirrorUpdate {
   run: RunIdentity;
-  /** `run` for the parent, else the index of the stage that speaks. */
+  /** The source: `run` for the parent workflow, or the index of a stage. */
   from: 'run' | number;
-  /** Rises with every update of the same speaker. */
+  /** Increases with every update from the same source. */
   sequence: number;
-  /** Stages that changed; a final one carries a terminal phase. */
+  /** The stages that changed. A stage's final update has a terminal phase. */
   stages: StageUpdate[];
-  /** From the parent only. */
+  /** Sent only by the parent workflow. */
   message?: string;
-  /** A stage that waits for a person; `reminder` counts up with every reminder. */
+  /** Set while a stage waits for a user's decision. `reminder` increases with every reminder. */
   paused?: { stage: string; message: string; reminder: number };
   cancelRequest?: CancelRecord;
 }
 
-/** The last word of a run. */
+/** A run's final update. */
 export interface FinishUpdate {
   run: RunIdentity;
-  /** Id of this run in Temporal: after a reset it is not the one that was started. */
+  /** The Temporal run ID. After a reset, it differs from the ID of the run that was started. */
   runId?: string;
   sequence: number;
   phase: 'Succeeded' | 'Failed' | 'Cancelled';
@@ -67,27 +67,29 @@ export interface FinishUpdate {
   message: string;
   startTime: string;
   completionTime: string;
-  /** Stages whose last state was not yet mirrored. */
+  /** Stages whose final state has not been mirrored yet. */
   stages: StageUpdate[];
   cancelRequest?: CancelRecord;
-  /** Revert: what was undone and what was not, as stage/workflow/action positions. */
+  /** For a Revert: the stage/workflow/action positions that were and were not undone. */
   undone?: string[];
   unreverted?: string[];
-  /** onFailure: Rollback: whether everything was undone. */
+  /** For onFailure: Rollback: whether everything was undone. */
   rolledBack?: {
     complete: boolean;
     message: string;
-    /** Member clusters, as `namespace/name`, and pods in which what the rollback removed may still run. */
+    /**
+     * Member clusters (as `namespace/name`) and pods where workloads that the rollback removed may still be running.
+     */
     stopUnconfirmed?: string[];
   };
 }
 
-/** What an envelope of a run carries: an update or an end, without what the envelope says itself. */
+/** The payload of a run's envelope: an update without the fields that the envelope itself has. */
 export type RunSaid<U extends MirrorUpdate | FinishUpdate> = Omit<U, 'from' | 'sequence'>;
 
 /**
- * An envelope of a run of a plan. Its speakers are `run` and `s<index of the stage>`. Runs that a release without envelopes
- * has begun send the update itself, with who says it, so that workers and bridge may be replaced in either order.
+ * Wraps a plan run's update in an envelope. The source is `run` or `s<stage index>`. Runs started by a release without
+ * envelopes send the bare update instead, so that workers and the bridge can be upgraded in either order.
  */
 export function envelopeOf<C extends object>(
   run: RunIdentity,

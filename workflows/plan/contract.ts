@@ -1,8 +1,7 @@
 /**
- * What the programs agree on for runs of plans: names and ids, who a run is, the inputs and results of its workflows. It
- * must stay free of anything that cannot run in Temporal's sandbox, and so must its further parts: `contract-tasks.ts`
- * (what activities of a worker are given and answer), `contract-updates.ts` (what goes into status) and
- * `contract-bridge.ts` (what the bridge does for runs).
+ * The contract between components for plan runs: names and IDs, a run's identity, and workflow inputs and results. It
+ * must run in Temporal's sandbox, as must its other parts: `contract-tasks.ts` (worker activities),
+ * `contract-updates.ts` (status updates) and `contract-bridge.ts` (bridge activities).
  */
 import type { Nesting } from '../../api/plan/order/nesting.js';
 import type { StageInput, UndoStageInput } from '../../api/plan/snapshot/run.js';
@@ -18,40 +17,37 @@ export const WORKFLOW_TYPES = {
   stageSettlement: 'drStageSettlement',
 } as const;
 
-/** Signals that only runs of plans have, besides those that every workflow has. */
+/** Signals specific to plan runs. */
 export const PLAN_SIGNALS = {
   retry: 'retry',
   skip: 'skip',
   abort: 'abort',
-  /** To a stage: an `ApprovalAnswer`. */
+  /** Sent to a stage with an `ApprovalAnswer`. */
   answer: 'answer',
-  /** To a stage, its rollback, or the run that settles what one has left: an `AttemptNote`. Shown, never acted on. */
+  /** Sent with an `AttemptNote` to a stage, its rollback or the run that settles them. It is only displayed. */
   note: 'note',
 } as const;
 
 /**
- * Query names. `progress` answers {@link RunProgress} on a run, `waitsFor` a text, or nothing, on a settlement: what it
- * waits for.
+ * Query names. On a run, `progress` returns a {@link RunProgress}. On a settlement, `waitsFor` returns a description of
+ * what it is waiting for, if anything.
  */
 export const QUERIES = { progress: 'progress', waitsFor: 'waitsFor' } as const;
 
 /** Search attributes of a run, all of type Keyword. */
 export const SEARCH_ATTRIBUTES = ['DrCluster', 'DrNamespace', 'DrPlan', 'DrOperation', 'DrPhase'] as const;
 
-/** Workflow id of a stage of a run. */
 export const stageWorkflowId = (runId: string, stage: number): string => `${runId}/s${stage}`;
-/** Workflow id of the rollback of a stage inside a run. */
 export const rollbackWorkflowId = (runId: string, stage: number): string => `${runId}/r${stage}`;
-/** Workflow id of the settlement of a stage, or of its rollback, whose run was ended from outside. */
+/** The ID of the workflow that settles a stage or rollback whose run was terminated externally. */
 export const settlementWorkflowId = (stageId: string): string => `${stageId}${SETTLEMENT_SUFFIX}`;
 
-/** What ids of settlements end with. */
 export const SETTLEMENT_SUFFIX = '/settle';
 
-/** Execute or Revert (in the original: operationType). */
+/** Called `operationType` in bcs-drplan-controller. */
 export type Operation = 'Execute' | 'Revert';
 
-/** Where the snapshot of a run is kept: `parts` ControllerRevisions named `name`, `name-1`, … */
+/** The location of a run's snapshot: `parts` ControllerRevisions named `name`, `name-1` and so on. */
 export interface SnapshotRef {
   name: string;
   namespace: string;
@@ -60,67 +56,68 @@ export interface SnapshotRef {
   parts: number;
 }
 
-/** Who a run is: travels with every activity. */
+/** A run's identity, sent with every activity. */
 export interface RunIdentity {
-  /** First eight characters of the kube-system namespace's uid. */
+  /** The first eight characters of the kube-system namespace's UID. */
   cluster: string;
   namespace: string;
   name: string;
   uid: string;
   plan: { name: string; namespace: string; uid: string };
   operation: Operation;
-  /** Absent: the execution sets none. A Revert has Rollback. */
+  /** Absent if the execution sets no mode. A Revert has mode Rollback. */
   mode?: string;
   runMode: string;
-  /** Who asked for the run, where admission has verified it. */
+  /** The requester, if admission verified it. */
   requestedBy?: string;
-  /** Account in the plan's namespace that actions act as; absent = the controller's own identity. */
+  /** The ServiceAccount in the plan's namespace that actions run as. If absent, they use the controller's identity. */
   serviceAccountName?: string;
-  /** Revert: the execution that is undone. Its uid is part of every undo's key. */
+  /** For a Revert: the execution to undo. Its UID is part of the idempotency key of every undo. */
   target?: {
     name: string;
     uid: string;
-    /** Of a restored copy: uid of the execution that it is a copy of, which effects and what is kept are marked with. */
+    /** For a restored copy: the UID of the original execution, which labels its effects and stored state. */
     origin?: string;
     mode?: string;
-    /** Key that it was sealed under; absent of one that a release without seals has begun. */
+    /** The key that sealed it. Absent if a release without seals started it. */
     sealKey?: string;
   };
-  /** The action of another run that this one is part of. */
+  /** The parent run's action that started this run. */
   nesting?: Nesting;
   snapshot: SnapshotRef;
   /**
-   * Workflow id of the run: only it, its stages and their rollbacks act for the run. This and the fields below are
-   * absent in runs that a release without seals began.
+   * The run's workflow ID. Only this workflow, its stages and their rollbacks may act for the run. This field and those
+   * below are absent in runs started by a release without seals.
    */
   workflowId?: string;
   /**
-   * SHA-256 of the run's input without this identity and the actions' bodies, hex: it fixes stages, order and deadline.
+   * The hex SHA-256 of the run's input without this identity and the action bodies. It pins the stages, their order and
+   * the deadline.
    */
   inputDigest?: string;
-  /** A failure is rolled back: only then does an Execute undo anything. */
+  /** Set if a failure is rolled back. Only then may an Execute undo anything. */
   rollsBack?: true;
-  /** The bridge's seal of all of the above (docs/operate/security.md#seals). */
+  /** The bridge's seal over the other fields (docs/operate/security.md#seals). */
   seal?: string;
 }
 
 /**
- * The uid that marks what an undo of this run undoes: that of the target, or of the execution that the target is a
- * restored copy of (S5.60); inside a run that rolls back, its own.
+ * Returns the UID that labels the effects this run undoes. That is the target's UID, or the original's if the target is
+ * a restored copy (S5.60). For a rollback within a run, it is the run's own UID.
  */
 export const undoneUid = ({ uid, target }: Pick<RunIdentity, 'uid' | 'target'>): string =>
   target?.origin ?? target?.uid ?? uid;
 
-/** How often the progress of a run is mirrored, and in which form. */
+/** How often a run's progress is mirrored, and in which format. */
 export interface RunMirrorOptions extends MirrorOptions {
-  /** Whether the bridge that began the run reads envelopes. Absent in runs that an earlier release began. */
+  /** Set if the bridge that started the run accepts envelopes. Absent in runs started by an earlier release. */
   envelope?: true;
 }
 
 /** Input of `drPlanExecution`. */
 export interface RunInput {
   run: RunIdentity;
-  /** RFC 3339. The first workflow task after this moment ends the run without starting anything. */
+  /** RFC 3339. If the first workflow task runs after this time, the run ends without starting anything. */
   startDeadline: string;
   failurePolicy: 'Stop' | 'Continue';
   onFailure: 'Stop' | 'Pause' | 'Rollback';
@@ -129,23 +126,26 @@ export interface RunInput {
   stages: StageInput[];
   /** Revert: the stages to undo, in the order to undo them. */
   undo: UndoStageInput[];
-  /** Revert: initial state of the target's stages, by index; those without an undo are Skipped, others only named. */
+  /**
+   * Revert: the initial status of the target's stages, by index. Stages with nothing to undo are Skipped, and the
+   * others have only a name.
+   */
   undoStatuses?: StageStatus[];
   mirror: RunMirrorOptions;
   bounds: RunBounds;
-  /** Whether the search attributes are registered; upserting others would fail the workflow task. */
+  /** Whether the search attributes are registered. Upserting unregistered attributes would fail the workflow task. */
   searchAttributes: boolean;
 }
 
-/** Time bounds of a run; all are flags of the bridge (S5.55). */
+/** A run's time limits. Each is a bridge flag (S5.55). */
 export interface RunBounds extends EffectBounds {
-  /** Longest time of one undo step with all its attempts (default 15 min). */
+  /** Time limit for one undo step, including all attempts (default 15 min). */
   undoStepMs: number;
-  /** Time between two reminders of a paused stage (default 10 min). */
+  /** Time between reminders for a paused stage (default 10 min). */
   pauseReminderMs: number;
   /**
-   * By when an attempt of a stage that was ended from outside has given up (default 10 s): less than it takes for a lost
-   * attempt to be noticed is for tests alone. Absent in runs that an earlier release began.
+   * How long the attempts of an externally terminated stage take to give up (default 10 s). Only tests may set it below
+   * the time needed to detect a lost attempt. Absent in runs started by an earlier release.
    */
   lastAttemptMs?: number;
 }
@@ -154,15 +154,15 @@ export interface RunBounds extends EffectBounds {
 export interface StageRunInput {
   run: RunIdentity;
   stage: StageInput;
-  /** Phases of stages so far that `when` asks for, by name. */
+  /** The current stage phases that `when` refers to, by name. */
   phases: Record<string, string>;
-  /** Phases of all stages so far, by position, as `packedPhases` of a task. */
+  /** The current phases of all stages, by position, like a task's `packedPhases`. */
   packedPhases?: string;
-  /** Whether a failure that would stop the plan waits for a person. */
+  /** Whether to wait for a user's decision after a failure that would stop the plan. */
   pauseOnFailure: boolean;
   /**
-   * How many more actions the clusters that the stage finds may add to the run; concurrent stages see the same number.
-   * Absent in runs that an earlier release began: any number.
+   * How many more actions the run can gain from the clusters that this stage resolves. Concurrent stages get the same
+   * number. Absent, meaning unlimited, in runs started by an earlier release.
    */
   clustersLeft?: number;
   mirror: RunMirrorOptions;
@@ -172,13 +172,13 @@ export interface StageRunInput {
 /** Result of `drStage` and `drStageRollback`. */
 export interface StageResult {
   status: StageStatus;
-  /** All detail is in status already; `status` has only what a rollback needs. */
+  /** The stage has already mirrored all its details, so `status` has only what a rollback needs. */
   told?: true;
-  /** The cancel that cut the stage short; it may have reached the stage's own workflow only. */
+  /** The cancel that interrupted the stage. It may have reached only the stage's workflow. */
   cancelled?: CancelRecord;
-  /** What the bridge has last asked it for. */
+  /** The pace that the bridge last requested from the stage. */
   pace?: MirrorPace;
-  /** In a run that rolls back: the workers' vouchers for what the stage has done. */
+  /** In a run that rolls back on failure: the workers' seals over the stage's effects. */
   vouchers?: StageVouchers;
 }
 
@@ -186,47 +186,50 @@ export interface StageResult {
 export interface StageRollbackInput {
   run: RunIdentity;
   undo: UndoStageInput;
-  /** Inside a run that rolls back: the workers' vouchers for what the stage has done. */
+  /** For a rollback within a run: the workers' seals over the stage's effects. */
   vouchers?: StageVouchers;
   mirror: RunMirrorOptions;
   bounds: RunBounds;
 }
 
-/** Input of `drStageSettlement`. What it settles is read from the history of the stage, and is vouched for there. */
+/** Input of `drStageSettlement`. The tasks to settle, and their seals, are read from the stage's history. */
 export interface SettlementInput {
-  /** First eight characters of the kube-system namespace's uid. */
+  /** The first eight characters of the kube-system namespace's UID. */
   cluster: string;
-  /** Workflow id of the stage, or rollback, that has ended. */
+  /** The workflow ID of the stage or rollback that ended. */
   workflowId: string;
-  /** The run of that id. Absent where an earlier release has asked. */
+  /** The run ID of that workflow. Absent in input from an earlier release. */
   runId?: string;
   bounds: RunBounds;
-  /** The bridge's seal of all that: by it, it knows its own settlement from a stranger's under the same id. */
+  /**
+   * The bridge's seal over the other fields. It lets the bridge tell its own settlement from a forged one with the same
+   * ID.
+   */
   seal?: string;
 }
 
-/** A worker's word for what an action has left behind. */
+/** A worker's seal over an action's effect. */
 export interface EffectVoucher {
   seal: string;
-  /** What the seal covers, where that is not all that is known of the action. */
+  /** The part of the effect that the seal covers, if it does not cover all of it. */
   trace?: EffectTrace;
 }
 
-/** Vouchers of a stage, by `workflow/action`, and `workflow/action@cluster` for the part in one cluster. */
+/** A stage's seals, keyed by `workflow/action`, or by `workflow/action@cluster` for one cluster. */
 export interface StageVouchers {
   effects: Record<string, EffectVoucher[]>;
-  /** Seals of the clusters of actions per cluster. */
+  /** The seals over the clusters of per-cluster actions. */
   clusters: Record<string, string>;
 }
 
-/** Argument of signals `retry`, `skip` and `abort`: what a paused stage should do. Absent stage = every paused one. */
+/** The argument of the `retry`, `skip` and `abort` signals. Without `stage`, it applies to every paused stage. */
 export interface Resolution {
   stage?: string;
   reason?: string;
   requestedBy?: string;
 }
 
-/** Answer of query `progress`, and what a closed run is projected from. */
+/** The result of the `progress` query. The status of a closed run is also derived from it. */
 export interface RunProgress {
   phase: 'Running' | 'Succeeded' | 'Failed' | 'Cancelled';
   startTime: string;

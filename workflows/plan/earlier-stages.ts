@@ -1,14 +1,14 @@
 import { CancellationScope, getExternalWorkflowHandle, sleep, workflowInfo } from '@temporalio/workflow';
 import { lookSignal } from '../core/nudges.js';
 
-/** How long a stage from before a reset may take to end, and how often it is checked. */
+/** How long to wait for a stage that started before a reset to end, and how often to check. */
 const END = { forMs: 600_000, everyMs: 1_000 };
 
 /**
- * Repeats an attempt that a stage from before a reset blocks: the stage goes on although its run does not.
+ * Retries an attempt that is blocked by a stage that started before a reset. Such a stage outlives its run.
  *
- * @param attempt resolves to undefined while the stage is there
- * @returns undefined when it has not ended within ten minutes
+ * @param attempt resolves to undefined while the stage is still running
+ * @returns undefined if the stage has not ended within ten minutes
  */
 export async function onceEarlierStageHasEnded<T>(
   attempt: () => Promise<T | undefined>,
@@ -17,13 +17,13 @@ export async function onceEarlierStageHasEnded<T>(
   for (;;) {
     const result = await attempt();
     if (result !== undefined || Date.now() >= until) return result;
-    await sleep(END.everyMs, { summary: 'until the stage of before the reset has ended' });
+    await sleep(END.everyMs, { summary: 'waiting for the pre-reset stage to end' });
   }
 }
 
 /**
- * Ends stages from before a reset that this run has not reached: nothing may act after the run has ended. A stage that
- * it has reached has been waited for. Does nothing in a run that was not reset.
+ * Cancels stages that started before a reset and that this run never reached, because nothing may act after the run
+ * ends. The run has already waited for the stages that it did reach. Does nothing if the run was not reset.
  */
 export async function endEarlierStages(workflowIds: readonly string[]): Promise<void> {
   const { runId, originalExecutionRunId } = workflowInfo();
@@ -36,10 +36,10 @@ async function end(workflowId: string): Promise<void> {
   try {
     await handle.cancel();
   } catch {
-    // It has ended, or never was.
+    // The stage has ended or never existed.
     return;
   }
-  // A stage that has ended refuses this signal, which changes nothing in one that runs.
+  // The signal fails once the stage has ended, and is harmless while it runs.
   await onceEarlierStageHasEnded(() =>
     handle.signal(lookSignal).then(
       () => undefined,

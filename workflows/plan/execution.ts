@@ -18,9 +18,9 @@ import { revert, rollBack } from './undoing.js';
 import { judge } from './verdict.js';
 
 /**
- * One run of a plan, or the revert of one. Starts stages as their dependencies allow, each as a child workflow, and
- * ends with one step that frees the plan and writes the terminal status. Never fails as a Temporal workflow: how the
- * run went is its result.
+ * Executes or reverts a plan. It starts each stage as a child workflow when its dependencies allow, and ends with one
+ * activity that releases the plan and writes the terminal status. The Temporal workflow never fails: the run's outcome
+ * is its result.
  */
 export async function drPlanExecution(input: RunInput): Promise<RunResult> {
   checkRunOrigin(input);
@@ -34,7 +34,7 @@ export async function drPlanExecution(input: RunInput): Promise<RunResult> {
   });
 }
 
-/** The work of the run, from its first task to the phase that it ends in. */
+/** Does the run's work and returns its terminal phase. */
 async function carryOut(context: RunContext, startTime: string): Promise<Verdict> {
   const { input, stages } = context;
   if (Date.now() > Date.parse(input.startDeadline)) {
@@ -45,8 +45,7 @@ async function carryOut(context: RunContext, startTime: string): Promise<Verdict
       phase: 'Failed',
       reason: 'StartDeadlineExceeded',
       message:
-        `the run would have started at ${startTime}, after its deadline ${input.startDeadline}: nothing was done; ` +
-        'create a new execution to run the plan now',
+        `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; create a new execution to run the plan now`,
     };
   }
   if (input.run.operation === 'Revert') return revert(context);
@@ -62,14 +61,14 @@ async function carryOut(context: RunContext, startTime: string): Promise<Verdict
   return verdict;
 }
 
-/** After a reset: ends stages from before it that this run has not reached. */
+/** After a reset, cancels the stages that started before it and that this run never reached. */
 function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {
   const idOf = context.input.run.operation === 'Revert' ? rollbackWorkflowId : stageWorkflowId;
   const ids = context.stages.map((_, index) => idOf(workflowInfo().workflowId, index));
   return endEarlierStages(ids.filter((id) => !begun.has(id)));
 }
 
-/** The last step: what is not in status yet, and the end of the run, which frees the plan. */
+/** Sends the remaining status updates and the run's result, which releases the plan. */
 async function finish({ context, mirror, outbox, shown }: OpenRun, verdict: Verdict): Promise<RunResult> {
   const { input, stages } = context;
   const { run } = input;

@@ -8,25 +8,26 @@ import type { Settled } from './contract-updates.js';
 import { HEARTBEAT_TIMEOUT_MS, settleTask } from './options.js';
 
 /**
- * By then an attempt that still runs somewhere has learned that nobody waits for it, or has lost contact and given up.
+ * After this time, any attempt that is still running has learned that it was abandoned, or has lost its connection and
+ * given up.
  */
 const LAST_ATTEMPT_MS = HEARTBEAT_TIMEOUT_MS + 2_000;
-/** Between two looks at a nested plan that is being ended. */
+/** The poll interval for a nested plan that is being stopped. */
 const LOOK = { minMs: 1_000, maxMs: 30_000 };
 
 /**
- * Finds what a stage that was ended from outside has left half done, stops it, and says what became of it. Nobody else
- * would: its own workflow is gone, and what it has begun must not go on after the run. Goes on during a cancel.
+ * Finds the unfinished work of an externally terminated stage, stops it and reports the results. The stage's workflow
+ * is gone and cannot do this, and its work must not outlive the run. A cancel does not interrupt it.
  *
- * @param options.run the run that asks, where it is one
- * @param options.runId which run of the stage's workflow id; absent = the newest that the run which asks has started
+ * @param options.run the calling run, if the caller is a run
+ * @param options.runId the stage's run ID, by default the latest one that the calling run started
  */
 export function settleLeft(
   workflowId: string,
   { cluster, run, runId, bounds }: { cluster: string; run?: RunIdentity; runId?: string; bounds: RunBounds },
 ): Promise<Settled[]> {
   return CancellationScope.nonCancellable(async () => {
-    const bridge = bridgeActivities<BridgeActivities>({ cluster }, 'what the ended stage had begun');
+    const bridge = bridgeActivities<BridgeActivities>({ cluster }, 'find the terminated stage\'s unfinished work');
     const { actions, plans } = await bridge.unfinished({
       workflowId,
       ...(run !== undefined && { run }),
@@ -34,7 +35,7 @@ export function settleLeft(
     });
     if (actions.length + plans.length === 0) return [];
     await sleep(bounds.lastAttemptMs ?? LAST_ATTEMPT_MS, {
-      summary: 'until no attempt of the ended stage is under way',
+      summary: 'waiting for the terminated stage\'s attempts to end',
     });
     const settled = await Promise.all([
       ...actions.map(async (task) => settledOf(task, await settle(task, bounds))),
@@ -44,7 +45,7 @@ export function settleLeft(
   });
 }
 
-/** Nothing for a part in one cluster: status covers it with the action as a whole. */
+/** Returns nothing for a single cluster's task, because status covers it as part of the whole action. */
 const settledOf = ({ at }: ActionTask, outcome: ActionOutcome | undefined): Settled[] =>
   outcome === undefined || at.cluster !== undefined
     ? []
@@ -54,14 +55,14 @@ async function settle(task: ActionTask, bounds: RunBounds): Promise<ActionOutcom
   try {
     return whole(await settleTask(task, bounds, 'stageEnded'));
   } catch (error) {
-    // Without an outcome, status keeps the action as interrupted, of unknown effect.
+    // Without an outcome, status shows the action as interrupted with an unknown effect.
     if (error instanceof ActivityFailure) return undefined;
     throw error;
   }
 }
 
 async function endPlan(task: ActionTask): Promise<ActionOutcome | undefined> {
-  const { nestedPlan } = bridgeActivities<BridgeActivities>(task.run, `look: ${task.name}`);
+  const { nestedPlan } = bridgeActivities<BridgeActivities>(task.run, `poll: ${task.name}`);
   for (let pauseMs = LOOK.minMs; ; pauseMs = Math.min(pauseMs * 2, LOOK.maxMs)) {
     try {
       const found = await nestedPlan({ task, stop: true });
@@ -70,6 +71,6 @@ async function endPlan(task: ActionTask): Promise<ActionOutcome | undefined> {
       if (error instanceof ActivityFailure) return undefined;
       throw error;
     }
-    await sleep(pauseMs, { summary: 'until the nested execution has ended' });
+    await sleep(pauseMs, { summary: 'waiting for the nested execution to end' });
   }
 }

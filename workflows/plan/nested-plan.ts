@@ -7,28 +7,28 @@ import type { BridgeActivities, NestedOutcome, NestedState, NestedTask } from '.
 import type { ActionOutcome } from './contract-tasks.js';
 import type { SeriesSetup } from './series.js';
 
-/** Looks become rarer with time, so that a run of many days stays below the limits of a history. */
+/** The poll interval grows over time, so that a run of many days stays within Temporal's history limits. */
 const LOOK = { minMs: 2_000, maxMs: 900_000 };
-/** Pauses between looks once the nested plan has been asked to end. */
+/** The poll interval after the nested plan has been asked to stop. */
 const LOOK_AT_STOP = { minMs: 1_000, maxMs: 60_000 };
 
 type Stop = 'Cancelled' | 'Timeout';
 type NestedStep = Extract<StepInput, { kind: 'plan' | 'terraform' }>;
 
 /**
- * Runs a nested plan in an execution of its own, or a workspace in a run of its own (T14.1), or undoes what such a run did,
- * and waits for the end (S3.58). The bridge does what has to be done, one look at a time; between two looks nothing waits but a timer.
+ * Runs a nested plan as its own execution, or a workspace as its own run (T14.1), or undoes such a run, and waits for
+ * it to end (S3.58). The bridge does the work, one reconcile per poll. Between polls, only a timer is pending.
  *
- * A cancel and the timeout end the nested execution and wait for that: when this returns, nothing of it acts any more.
+ * A cancel or a timeout stops the nested execution and waits for it, so nothing is still running when this returns.
  */
 export async function carryOutNested(series: SeriesSetup, step: NestedStep): Promise<ActionOutcome> {
   const { input, task, nudges, say } = series;
   const nudged = (): number => nudges?.count() ?? 0;
   const counts = { round: task.round, retryCount: 0 };
   const outer = CancellationScope.current();
-  if (outer.consideredCancelled) return { ...ended('Cancelled', 'cancelled before it began'), ...counts };
+  if (outer.consideredCancelled) return { ...ended('Cancelled', 'cancelled before it started'), ...counts };
   const timeoutMs = timeOf(series, step);
-  const bridge = bridgeActivities<BridgeActivities>(task.run, `look: ${task.name}`);
+  const bridge = bridgeActivities<BridgeActivities>(task.run, `poll: ${task.name}`);
 
   return CancellationScope.nonCancellable(async () => {
     const { clock, state } = armStop({ outer: input.interruptible ? outer : undefined, timeoutMs });
@@ -52,11 +52,11 @@ export async function carryOutNested(series: SeriesSetup, step: NestedStep): Pro
           }),
         );
       } catch (error) {
-        // The stop came before this look was answered: the next look carries it.
+        // A stop interrupted this poll. The next poll sends the stop.
         if (isCancellation(error) && asked !== state.stop) continue;
         if (!(error instanceof ActivityFailure)) throw error;
         clock.cancel();
-        const why = `what became of ${WHAT[step.kind]} could not be found out: ${innermost(error)}`;
+        const why = `cannot determine the result of ${WHAT[step.kind]}: ${innermost(error)}`;
         return { ...ended('NotDecided', why, 'Unknown'), ...counts };
       } finally {
         delete state.looking;
@@ -65,7 +65,7 @@ export async function carryOutNested(series: SeriesSetup, step: NestedStep): Pro
         clock.cancel();
         return { ...explain(found.outcome, asked, timeoutMs), ...counts };
       }
-      // The message holds name and phase.
+      // The message includes the name and phase, so comparing messages is enough.
       const shown = 'run' in found ? { run: found.run } : { planExecutionRef: found.ref };
       if (said !== found.message) say?.(found.message, shown);
       said = found.message;
@@ -73,30 +73,30 @@ export async function carryOutNested(series: SeriesSetup, step: NestedStep): Pro
       const { minMs, maxMs } = asked === undefined ? LOOK : LOOK_AT_STOP;
       const pauseMs = Math.min(Math.max((Date.now() - since) / 4, minMs), maxMs);
       await condition(() => nudged() !== seen || state.stop !== asked, Math.round(pauseMs), {
-        summary: 'until the nested execution changes',
+        summary: 'waiting for the nested execution to change',
       });
     }
   });
 }
 
-const WHAT = { plan: 'the nested plan', terraform: 'the run of the workspace' } as const;
+const WHAT = { plan: 'the nested plan', terraform: 'the workspace run' } as const;
 
-/** What ends a nested plan before its own end. */
+/** The state for stopping a nested plan early. */
 interface Stopping {
-  /** Holds the timer of the timeout; to be cancelled when the nested plan has ended. */
+  /** The scope of the timeout timer. Cancel it when the nested plan ends. */
   clock: CancellationScope;
   state: {
-    /** Why it is to be ended, once it is. */
+    /** The reason to stop, once there is one. */
     stop?: Stop;
-    /** The look that waits for an answer: a stop cuts it short. */
+    /** The scope of the poll in flight, which a stop cancels. */
     looking?: CancellationScope;
   };
 }
 
 /**
- * Begins to listen for a cancel, and starts the clock.
+ * Watches for a cancel and starts the timeout timer.
  *
- * @param options.outer the scope whose cancel ends the nested plan; undefined where none does
+ * @param options.outer the scope whose cancellation stops the nested plan, or undefined if it cannot be interrupted
  */
 function armStop({
   outer,
@@ -129,8 +129,8 @@ function armStop({
 }
 
 /**
- * An inverse is no attempt of the action: undoing a plan with a timeout of one minute may still take as long as any
- * undo. A plan without a timeout has no limit either way.
+ * An automatic inverse is not an attempt of the action, so undoing a plan with a one-minute timeout may take as long as
+ * any other undo. A plan without a timeout has no limit in either direction.
  */
 function timeOf({ input, task, bounds }: SeriesSetup, { timeoutMs }: NestedStep): number | undefined {
   const isInverse = task.direction === 'undo' && input.rollback === undefined;
@@ -143,7 +143,7 @@ const ended = (
   effect: 'None' | 'Unknown' = 'None',
 ): Extract<NestedOutcome, { phase: 'Failed' }> => ({ phase: 'Failed', reason, message, effect });
 
-/** What was stopped did not fail by itself. */
+/** Attributes a failure to the cancel or timeout that stopped the nested plan. */
 function explain(
   outcome: NestedOutcome,
   stop: Stop | undefined,
@@ -152,7 +152,7 @@ function explain(
   if (stop === undefined || outcome.phase !== 'Failed') return outcome;
   const why =
     stop === 'Cancelled'
-      ? 'cancelled while it ran'
-      : `no end within its timeout of ${formatDuration(timeoutMs ?? 0)}`;
+      ? 'cancelled while running'
+      : `timed out after ${formatDuration(timeoutMs ?? 0)}`;
   return { ...outcome, reason: stop, message: `${why}; ${outcome.message}` };
 }
