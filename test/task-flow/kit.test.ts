@@ -359,7 +359,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
         to,
       ),
     ).toMatchObject({ code: 0 });
-    expect(await readFile(join(to, 'crds.yaml'), 'utf8')).toContain('How many members it has.');
+    expect(await readFile(join(to, 'crds.yaml'), 'utf8')).toContain("Number of members.");
     expect(await readFile(join(to, 'rbac.yaml'), 'utf8')).toContain('caches/status');
     expect(await readFile(join(to, 'reference.md'), 'utf8')).toContain('```mermaid');
   });

@@ -389,7 +389,7 @@ it('old statements neither delete a secured copy nor open the target again [M4.4
   const ask = (step: string, input: object) => perform(world, voucher, { party: 'target', step, input });
   const back = [makeStatement('back', ['a'], { run: voucher.value, now, signer: IDENTITIES.source.signer })];
   expect(await ask('removeCopies', { clusters: ['a'], waitMs: 0, back })).toMatchObject({
-    failed: { a: 'it is secured on the target' },
+    failed: { a: "the target has already taken it over" },
   });
   const old = makeStatement(
     'credential',
