@@ -4,12 +4,12 @@ import type { StageStatus } from '../../api/plan/types.js';
 import { PLAN_SIGNALS } from './contract.js';
 import type { AttemptNote } from './contract-tasks.js';
 
-/** What a worker says of an action that goes on. */
+/** A worker's progress report for a running action. */
 export const noteSignal = defineSignal<[AttemptNote]>(PLAN_SIGNALS.note);
 
 /**
- * Writes what workers say of running actions into the status of a stage, or of its rollback. Ignores a note that comes
- * after its action has ended, and one that cannot be read.
+ * Writes workers' progress reports to the status of a stage or its rollback. Malformed notes and notes for actions that
+ * have ended are ignored.
  *
  * @param changed called with the action that changed
  */
@@ -26,17 +26,17 @@ export function listenForNotes(status: StageStatus, changed: (at: ActionAddress)
   });
 }
 
-/** The run shows what workers say while they settle what an ended stage has left; runs begun before 0.2 show none of it. */
+/** With this patch, a run shows workers' notes while they settle a terminated stage. Runs started before 0.2 do not. */
 const RUN_TELLS = 'run-tells-notes';
 
-/** Shows what workers say to a run in the run's message, as it has no actions of its own. */
+/** Shows workers' notes in the run's message, because the run has no actions of its own. */
 export function listenForRunNotes(say: (message: string) => void): void {
   listenForMessages((message) => {
     if (patched(RUN_TELLS)) say(message);
   });
 }
 
-/** Takes the words alone of what workers say, whatever action they are about. */
+/** Passes on only the message of each note, regardless of its action. */
 export function listenForMessages(say: (message: string) => void): void {
   setHandler(noteSignal, (note: Partial<AttemptNote> | undefined) => {
     if (typeof note?.message === 'string') say(note.message);

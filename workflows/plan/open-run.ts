@@ -18,18 +18,17 @@ import type { RunContext } from './run-context.js';
 import { startRunMirror } from './run-mirror.js';
 import type { RunContent, RunMirror } from './run-mirror.js';
 
-/** Query `progress`: the run as it sees itself. */
 export const progressQuery = defineQuery<RunProgress>(QUERIES.progress);
 
-/** A run under way, and what its end needs of it. */
+/** A run in progress, with the state needed to finish it. */
 export interface OpenRun {
   context: RunContext;
   mirror: RunMirror;
-  /** Stages whose last word is not yet known to be in status. */
+  /** Stages whose final status is not yet known to be written. */
   outbox: Outbox<StageUpdate>;
-  /** Workflow ids of all children that were asked for. */
+  /** Workflow IDs of all children that the run tried to start. */
   begun: ReadonlySet<string>;
-  /** What the run says of itself as a whole. */
+  /** The run-level status fields. */
   shown: Shown;
 }
 
@@ -41,8 +40,8 @@ interface Shown {
 }
 
 /**
- * Opens a run: its stages in their first state, its mirror, and everything that it listens to. Must be called before the
- * first await, inside a non-cancellable scope.
+ * Initializes a run: the initial stage statuses, the mirror and all handlers. Call it before the first await, inside a
+ * non-cancellable scope.
  *
  * @param root the workflow's root scope
  */
@@ -121,7 +120,10 @@ const noticeOf = ({ message, cancelRequest }: Shown): Pick<RunContent, 'message'
   ...(cancelRequest !== undefined && { cancelRequest }),
 });
 
-/** Takes over the last word of stages, and shows meanwhile what settling one that was ended waits for. */
+/**
+ * Returns the function that records a stage's final status. While a terminated stage is being settled, the run's
+ * message shows what that is waiting for.
+ */
 function createSettle(run: {
   stages: StageStatus[];
   outbox: Outbox<StageUpdate>;
@@ -129,7 +131,7 @@ function createSettle(run: {
   touch: () => void;
 }): RunContext['settle'] {
   const { stages, outbox, announce, touch } = run;
-  /** The message shows what settling an ended stage waits for. */
+  /** Whether the run's message currently shows a note about settling. */
   let isTold = false;
   listenForRunNotes((text) => {
     isTold = true;
@@ -146,13 +148,13 @@ function createSettle(run: {
     setCurrentDetails(describe(stages));
     if (isTold && detail === 'interrupted') {
       isTold = false;
-      announce(`what stage "${status.name}" had begun is settled`);
+      announce(`the unfinished work of stage "${status.name}" is settled`);
     }
     touch();
   };
 }
 
-/** The status of a stage to undo comes with its undo; `undoStatuses` has only its name. */
+/** A stage to undo gets its status from `undo`, because `undoStatuses` has only its name. */
 function initialStages({ stages, undo, undoStatuses }: RunInput): StageStatus[] {
   const planned = new Map(undo.map((stage) => [stage.index, stage.status]));
   return undoStatuses?.map((status, index) => planned.get(index) ?? status) ?? stages.map(pendingStage);
@@ -177,7 +179,7 @@ function skipWhole(status: StageStatus, cause: Cause, at: string): StageStatus {
   };
 }
 
-/** What the Web UI shows of a run: a line a stage. Costs no history. */
+/** Formats the run's details for the Web UI, one line per stage. They add nothing to the history. */
 const describe = (stages: readonly StageStatus[]): string =>
   stages
     .map(

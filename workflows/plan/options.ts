@@ -6,25 +6,33 @@ import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, SettleCause, WorkerActivities } from './contract-tasks.js';
 import { routeOf, withFallback, withLastResort } from './site.js';
 
-/** Time that the server grants an attempt beyond its own timeout: the attempt ends itself, so that outputs survive. */
+/**
+ * Extra time that the server allows beyond an attempt's timeout, so that the attempt can end itself and return its
+ * outputs.
+ */
 export const SERVER_GRACE_MS = 30_000;
-/** An attempt that gives no sign of life for this long is lost. */
+/** An attempt that sends no heartbeat for this long is considered lost. */
 export const HEARTBEAT_TIMEOUT_MS = 6_000;
 /**
- * Attempts that may be lost (worker killed, machine gone) on top of those that the retry policy grants. The activity
- * counts what was really tried and ends the series; this bounds an action that kills its worker each time.
+ * The number of attempts that can be lost (to a killed worker or a failed node) in addition to those that the retry
+ * policy allows. The activity counts real attempts and ends the series. This limit stops an action that crashes its
+ * worker every time.
  */
 export const LOST_ATTEMPTS = 50;
 
-/** A wait gives few signs of life: there may be a thousand, and none has an effect that somebody must take over soon. */
+/**
+ * Waits heartbeat rarely: there can be a thousand of them, and none has an effect that another worker must take over
+ * quickly.
+ */
 const WAIT_HEARTBEAT_TIMEOUT_MS = 30_000;
 
 /**
- * Activities of one action: its timeouts, its retries, its name in the Web UI. A failed attempt itself sets the wait
- * that the action's retry policy gives; the interval here is for lost attempts, which need not wait that long.
+ * Returns an activity proxy with one action's timeouts, retries and Web UI summary. A failed attempt sets its own retry
+ * delay from the action's retry policy. The interval here applies to lost attempts, which can be retried sooner.
  *
- * @param options.scheduleToCloseMs bound on all attempts
- * @param options.letsGo whether a cancel does not wait for the attempt to end: for a wait, which has nothing to settle
+ * @param options.scheduleToCloseMs the time limit for all attempts
+ * @param options.abandonOnCancel do not wait for the attempt to end on a cancel. Used for waits, which have nothing to
+ *   settle.
  */
 export function actionActivities(
   action: ActionInput,
@@ -51,17 +59,17 @@ export function actionActivities(
   });
 }
 
-/** Waits never hold up an action, and actions never hold up an undo. */
+/** Separate queues ensure that waits never delay an action and actions never delay an undo. */
 function queueOf({ type, direction }: ActionTask): 'worker' | 'waits' | 'urgent' {
   if (traitsOf(type).isWait === true) return 'waits';
   return direction === 'undo' ? 'urgent' : 'worker';
 }
 
 /**
- * Activities that belong to an action but are not its effect: recording, settling. Quick retries, bounded in number and
- * not in time: without a worker a run waits for one.
+ * Returns a proxy for activities that support an action, such as capturing and settling. Retries are quick and limited
+ * by count, not by time, so a run waits if no worker is available.
  *
- * @param options.endless the activity itself knows when to give up
+ * @param options.endless retry without limit, because the activity decides when to give up
  */
 export function helperActivities(
   label: string,
@@ -86,24 +94,24 @@ const triesOf = (bounds: RunBounds): number => Math.max(5, Math.ceil(bounds.sett
 
 const STOP_WAIT_MS = 300_000;
 
-/** The task with the bounds of its stop, where what it has started may go on after that (a Job). */
+/** Adds stop limits to a task whose work can outlive its attempt, such as a Job. */
 export const withStop = (task: ActionTask, bounds: RunBounds): ActionTask =>
   traitsOf(task.type).lingers === true
     ? { ...task, stop: { waitMs: bounds.stopWaitMs ?? STOP_WAIT_MS, tries: triesOf(bounds) } }
     : task;
 
 /**
- * Settles a task. A Job's pods may take longer to go than any fixed number of attempts: the activity ends that series
- * itself.
+ * Settles a task. A Job's pods can take longer to terminate than any fixed number of attempts, so the activity decides
+ * when to give up.
  *
- * @param because why, as messages say it
+ * @param because the cause to show in messages
  */
 export function settleTask(
   task: ActionTask,
   bounds: RunBounds,
   because: SettleCause,
 ): Promise<ActionOutcome> {
-  // What an action has taken over is its own series, not that of its settling.
+  // `takenOver` applies to the action's attempts, not to the attempts to settle it.
   const { stop, takenOver: _, ...whole } = withLastResort(withStop(task, bounds));
   const endless = traitsOf(task.type).lingers === true;
   return withFallback({ ...whole, ...(stop !== undefined && { stop: { ...stop, because } }) }, (sent) =>

@@ -3,30 +3,29 @@ import { sha256 } from '../../api/core/sha256.js';
 import type { RunIdentity, RunInput } from './contract.js';
 import { digestText } from './run-digest.js';
 
-/** Type of the failure of a workflow that nobody vouches for. */
+/** The failure type for a workflow that cannot be authenticated. */
 const NOT_SEALED = 'NotSealed';
 
 /**
- * Ends a run at once that is not the one it claims to be: its workflow id is another, or its input was changed. Its
- * claim is sealed, and every activity verifies the seal; here the claim is compared with what Temporal has started.
+ * Fails a run immediately if its workflow ID or input differs from its sealed identity. Every activity verifies the
+ * seal; this function only compares the identity with what Temporal started.
  *
- * @throws ApplicationFailure `NotSealed`. Runs that a release without seals began claim nothing, and pass
+ * @throws ApplicationFailure `NotSealed`. Runs started by a release without seals have neither field and pass.
  */
 export function checkRunOrigin(input: RunInput): void {
   const { workflowId, inputDigest } = input.run;
   if (workflowId !== undefined && workflowId !== workflowInfo().workflowId) {
-    throw notSealed(`this is not workflow "${workflowId}", for which the bridge has sealed what it is to do`);
+    throw notSealed(`the bridge sealed this input for a different workflow, "${workflowId}"`);
   }
   if (inputDigest !== undefined && inputDigest !== sha256(digestText(input))) {
-    throw notSealed('its input is not the one that the bridge has sealed');
+    throw notSealed('its input differs from the input that the bridge sealed');
   }
 }
 
 /**
- * Ends a stage, or its rollback, at once if its parent is not the run that it claims to be part of: somebody else has
- * started it.
+ * Fails a stage or its rollback immediately unless its parent is the run that it claims to belong to.
  *
- * @param idOf the workflow id that it has as a child of its run
+ * @param idOf returns the expected child workflow ID for a parent's ID
  * @throws ApplicationFailure `NotSealed`
  */
 export function checkChildOrigin(run: RunIdentity, idOf: (runId: string) => string): void {
@@ -39,9 +38,8 @@ export function checkChildOrigin(run: RunIdentity, idOf: (runId: string) => stri
   if (!isOwn) throw notSealed('it was not started by its run');
 }
 
-/** The failure of a workflow that is not what it claims to be. */
 export const notSealed = (why: string): ApplicationFailure =>
   ApplicationFailure.nonRetryable(
-    `${why}: nothing was done; look who may start workflows in this namespace of Temporal`,
+    `${why}: nothing was done; check who can start workflows in this Temporal namespace`,
     NOT_SEALED,
   );

@@ -1,4 +1,4 @@
-/** How outcomes become the status of actions and workflows, and what they mean for what depends on them. */
+/** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
 import { isTerminalItem } from '../../api/core/phase.js';
 import { between, progressOf } from '../../api/plan/progress.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
@@ -7,28 +7,28 @@ import { now, skip, writeOutcome } from '../core/outcome.js';
 import type { Cause, ItemStatus } from '../core/outcome.js';
 import type { ActionOutcome } from './contract-tasks.js';
 
-/** Reasons of what was cut short by something else, and did not fail by itself. */
+/** Reasons that mean an item was interrupted and did not fail on its own. */
 const INTERRUPTIONS = new Set(['Cancelled', 'FailFast', 'StageFailed']);
 
-/** Whether something else has cut an item short, or kept it from beginning. */
+/** Whether an item was interrupted or prevented from starting. */
 export const isInterrupted = ({ reason }: Pick<ItemStatus, 'reason'>): boolean =>
   INTERRUPTIONS.has(reason ?? '');
 
-/** Whether an item failed by itself, not because it was interrupted. */
+/** Whether an item failed on its own, not because it was interrupted. */
 export const failedItself = (item: ItemStatus): boolean => item.phase === 'Failed' && !isInterrupted(item);
 
-/** Reasons of a skip that satisfies dependants: it was meant. */
+/** Reasons for intentional skips, which satisfy dependents. */
 const MEANT = new Set(['WhenFalse', 'SkippedByUser', 'NotDelivered', 'OtherMode', 'NoDelete']);
 
-/** Whether a skip was meant, so that what depends on the skipped item goes on (S4.10). */
+/** Whether a skip was intentional, so that the item's dependents still run (S4.10). */
 export const isMeantSkip = (reason: string | undefined): boolean => reason !== undefined && MEANT.has(reason);
 
 /**
- * Whether what an item depends on lets it begin; undefined when it does.
+ * Returns `wait` or a cause to skip if an item's dependencies block it, and undefined if it can start.
  *
- * @param needs indices of what it depends on
- * @param options.graph in list order with Continue, the failure of an earlier item is no dependency
- * @param options.what what the items are called in a message
+ * @param needs the indexes of its dependencies
+ * @param options.graph false for list order, where an earlier failure does not block the item under the Continue policy
+ * @param options.what the noun for the items in messages
  */
 export function heldByNeeds(
   needs: readonly number[],
@@ -48,20 +48,19 @@ export function heldByNeeds(
   return undefined;
 }
 
-/** Writes an outcome into an action's status. */
 export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void {
   writeOutcome(status, outcome);
   if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined) status.outputs = outcome.outputs;
 }
 
-/** Skips a use of a workflow with all its actions. */
+/** Skips a workflow and all its pending actions. */
 export function skipWorkflow(status: WorkflowExecutionStatus, cause: Cause): void {
   for (const action of status.actionStatuses ?? []) if (action.phase === 'Pending') skip(action, cause);
   status.progress = progressOf(status.actionStatuses ?? []);
   skip(status, cause);
 }
 
-/** Gives a workflow whose actions have all ended its own phase. */
+/** Sets a workflow's terminal phase after all its actions have ended. */
 export function closeWorkflow(status: WorkflowExecutionStatus): void {
   const actions = status.actionStatuses ?? [];
   const failed = actions.find(failedItself);

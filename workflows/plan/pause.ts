@@ -7,14 +7,14 @@ import type { Resolution, RunBounds } from './contract.js';
 import type { MirrorUpdate } from './contract-updates.js';
 import { isMeantSkip } from './outcome.js';
 
-/** A person's decision about what is paused. */
+/** A user's decisions for a paused stage. */
 export const retrySignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.retry);
 export const skipSignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.skip);
 export const abortSignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.abort);
 
-/** Of a stage, and of all its pauses together (S4.12). */
+/** The limit per stage, across all its pauses (S4.12). */
 const MAX_REMINDERS = 100;
-/** Runs begun before 0.2 may have sent more. */
+/** Runs started before 0.2 may have sent more reminders. */
 const REMINDERS_BOUNDED = 'reminders-bounded';
 
 interface Ruling {
@@ -22,24 +22,26 @@ interface Ruling {
   resolution: Resolution;
 }
 
-/** What pausing needs of its stage. */
 export interface PauseSetup {
   stage: string;
   bounds: RunBounds;
-  /** Ends every pause when it is cancelled. */
+  /** Canceling this scope ends every pause. */
   scope: CancellationScope;
   touch: () => void;
 }
 
-/** The pauses of a stage: several workflows of a parallel stage may wait at once. */
+/** A stage's pauses. Several workflows of a parallel stage can be paused at once. */
 export interface Pauses {
-  /** What status says while something waits. */
+  /** The pause to report in status, if any. */
   current: () => MirrorUpdate['paused'];
-  /** Waits for a person. `again`: the workflow's failed actions are Pending or passed over; `end`: it stays failed. */
+  /**
+   * Waits for a user's decision. `again`: the failed actions are now Pending or Skipped. `end`: the workflow stays
+   * failed.
+   */
   wait: (workflow: WorkflowExecutionStatus) => Promise<'again' | 'end'>;
 }
 
-/** Listens for decisions. One decision is for everything in the stage that waits when it comes. */
+/** Handles the decision signals. A decision applies to every workflow in the stage that is paused when it arrives. */
 export function createPauses(setup: PauseSetup): Pauses {
   const waiting = new Map<WorkflowExecutionStatus, { message: string; ruling?: Ruling }>();
   // Counts pauses and reminders, so that each is reported once.
@@ -66,9 +68,9 @@ export function createPauses(setup: PauseSetup): Pauses {
       while (!decided()) {
         reminder += 1;
         setup.touch();
-        // Every reminder adds to the history; after this many, only status shows the pause.
+        // Every reminder adds to the history. After the limit, the pause is visible only in status.
         if (reminder >= MAX_REMINDERS && patched(REMINDERS_BOUNDED)) await condition(decided);
-        else await condition(decided, setup.bounds.pauseReminderMs, { summary: 'waits for a decision' });
+        else await condition(decided, setup.bounds.pauseReminderMs, { summary: 'waiting for a decision' });
       }
       waiting.delete(workflow);
       delete workflow.message;
@@ -89,7 +91,7 @@ function reopen(workflow: WorkflowExecutionStatus, message: string): void {
   delete workflow.reason;
 }
 
-/** Failed actions are tried again or passed over; what was skipped because of them gets its turn. */
+/** Retries or skips the failed actions, and resets the actions that were skipped because of them to Pending. */
 function resolveFailures(workflow: WorkflowExecutionStatus, { kind, resolution }: Ruling): void {
   const by = resolution.requestedBy === undefined ? '' : ` by ${resolution.requestedBy} (not verified)`;
   const why = resolution.reason === undefined ? '' : `: ${resolution.reason}`;

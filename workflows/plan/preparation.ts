@@ -3,11 +3,11 @@ import { innermost } from '../core/failure.js';
 import type { ActionOutcome, ActionTask, NotBegun } from './contract-tasks.js';
 
 /**
- * Asks an activity for what an effect needs beforehand. Returns it, or how the action ends without having begun.
+ * Calls an activity that prepares an effect. Returns its result, or the outcome of an action that cannot start.
  *
- * @param words.cancelled message when a cancel came first
- * @param words.reason reason of the action when it could not be obtained
- * @param words.problem message when it could not be obtained; the cause is appended
+ * @param messages.cancelled the message if the activity is canceled
+ * @param messages.reason the action's reason if the activity fails
+ * @param messages.problem the message if the activity fails, to which the cause is appended
  */
 export async function prepareEffect<T extends { kind: string }>(
   { round }: Pick<ActionTask, 'round'>,

@@ -1,9 +1,9 @@
-/** What becomes of a stage that is undone, given what became of the steps. */
+/** Derives the status of an undone stage from the outcomes of its steps. */
 import { between, progressOf } from '../../api/plan/progress.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
 import { now, skip } from '../core/outcome.js';
 
-/** Gives a workflow whose actions are undone, or were left, its own phase. One that is Skipped already stays so. */
+/** Sets a workflow's terminal phase after its undo steps have ended. A Skipped workflow stays Skipped. */
 export function closeUndoneWorkflow(workflow: WorkflowExecutionStatus): void {
   delete workflow.currentAction;
   if (workflow.phase === 'Skipped') return;
@@ -26,10 +26,10 @@ export function closeUndoneWorkflow(workflow: WorkflowExecutionStatus): void {
 }
 
 /**
- * Gives a stage whose steps have all ended its own phase.
+ * Sets a stage's terminal phase after all its undo steps have ended.
  *
- * @param how.failed the action whose undo has failed
- * @param how.isCut whether a cancel has kept a step from its turn
+ * @param result.failed the action whose undo failed
+ * @param result.isInterrupted whether a cancel prevented or interrupted a step
  */
 export function closeUndoneStage(
   status: StageStatus,

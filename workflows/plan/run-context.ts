@@ -12,50 +12,48 @@ import type {
 } from './contract.js';
 import type { FinishUpdate, Settled } from './contract-updates.js';
 
-/** What the parts of a run share. */
 export interface RunContext {
   input: RunInput;
   /** State of every stage, by index. */
   stages: StageStatus[];
-  /** Cancelled by any cancel: whatever goes forward, and a Revert. */
+  /** The scope for forward work and for a Revert. Any cancel cancels it. */
   forward: CancellationScope;
-  /** Cancelled only by a cancel with `force`: the rollback inside a run. */
+  /** The scope for a rollback within the run. Only a cancel with `force` cancels it. */
   rollback: CancellationScope;
   isCancelled: () => boolean;
-  /** The workers' vouchers for stages that have ended, by index: a rollback inside the run relies on them. */
+  /** The workers' seals for finished stages, by index. A rollback within the run needs them. */
   vouchers: Map<number, StageVouchers>;
-  /** Next rank in the order of completion. */
+  /** Allocates the next number in completion order. */
   nextOrder: () => number;
-  /** Shows in one line what the run is doing. */
+  /** Sets the run's one-line status message. */
   announce: (message: string | undefined) => void;
   /**
-   * Takes a stage's last word over. `interrupted`: its own detail is lost, status keeps what it shows and closes it;
-   * `told`: status has the detail already.
+   * Records a stage's final status. `interrupted`: the stage's details are lost, so the bridge closes what status
+   * already shows. `told`: status already has the details.
    */
   settle: (
     index: number,
     status: StageStatus,
     detail?: 'interrupted' | 'told',
-    /** Interrupted: what became of actions that had not ended. */
+    /** With `interrupted`: the settled outcomes of unfinished actions. */
     settled?: Settled[],
   ) => void;
-  /** Skips a stage with everything in it that has not ended. */
+  /** Skips a stage and everything in it that has not ended. */
   skip: (index: number, cause: Cause) => void;
-  /** How a stage that is started now mirrors its progress. */
+  /** The mirror options for a stage that starts now. */
   mirrorOptions: () => RunMirrorOptions;
   /** Runs a stage, or its rollback, as a child workflow. */
   runChild: (request: ChildRequest) => Promise<StageResult | InterruptedChild>;
 }
 
-/** A child workflow that has left no result. */
+/** A child workflow that ended without a result. */
 export interface InterruptedChild {
-  /** Why, for a person. */
+  /** A user-facing explanation. */
   interrupted: string;
-  /** What became of actions that had not ended; absent when it has begun nothing. */
+  /** The settled outcomes of unfinished actions. Absent if the child started nothing. */
   settled?: Settled[];
 }
 
-/** A child workflow to run. */
 export interface ChildRequest {
   type: string;
   workflowId: string;
@@ -63,12 +61,12 @@ export interface ChildRequest {
   input: StageRunInput | StageRollbackInput;
 }
 
-/** What a run came to, before it is written to status. */
+/** A run's result before it is written to status. */
 export interface Verdict {
   phase: RunResult['phase'];
   reason: string;
   message: string;
   rolledBack?: FinishUpdate['rolledBack'];
-  /** Positions that a rollback has undone: a later revert leaves them out. */
+  /** The positions that a rollback undid. A later revert skips them. */
   undone?: string[];
 }

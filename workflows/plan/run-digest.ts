@@ -3,8 +3,8 @@ import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import type { RunInput } from './contract.js';
 
 /**
- * What `inputDigest` is the SHA-256 of: everything in the input of a run but its identity, which carries the digest, and
- * the bodies of its actions, which have seals of their own.
+ * Returns the text that `inputDigest` hashes: the run's input without its identity, which contains the digest, and
+ * without the action bodies, which have their own seals.
  */
 export function digestText({ run: _, ...input }: RunInput): string {
   return canonicalJson({

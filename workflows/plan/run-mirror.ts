@@ -6,25 +6,24 @@ import type { BridgeActivities } from './contract-bridge.js';
 import { envelopeOf } from './contract-updates.js';
 import type { MirrorUpdate } from './contract-updates.js';
 
-/** What the run, or one of its stages, says about itself. */
+/** The content of a status update from a run or one of its stages. */
 export type RunContent = Omit<MirrorUpdate, 'run' | 'from' | 'sequence'>;
 
-/** The mirror of a run, or of one of its stages. */
 export type RunMirror = Mirror<RunContent, RunMirrorOptions>;
 
-/** What the mirror of a run is made of. */
 export interface RunMirrorSetup extends Omit<MirrorSetup<RunContent, RunMirrorOptions>, 'send'> {
   run: RunIdentity;
-  /** `run` for the parent, else the index of the stage that speaks. */
+  /** The source: `run` for the parent workflow, or the index of a stage. */
   from: MirrorUpdate['from'];
 }
 
-/** Mirrors a run, or one of its stages, into the status of its execution. The rules are those of {@link startMirror}. */
+/** Mirrors a run or one of its stages into the execution's status. See {@link startMirror}. */
 export function startRunMirror({ run, from, ...setup }: RunMirrorSetup): RunMirror {
   const { mirror } = bridgeActivities<BridgeActivities>(run, 'status');
   return startMirror<RunContent, RunMirrorOptions>({
     ...setup,
-    // A bridge of an earlier release has begun it, and may still be the one that writes.
+    // A run without `envelope` was started by an earlier release's bridge, which may still be the one that writes
+    // status.
     send: (content, sequence) =>
       setup.options.envelope === true
         ? mirror(envelopeOf(run, from, sequence, content))

@@ -1,6 +1,6 @@
 /**
- * What the seals of a run cover, and how a genuine task is told from a forged one (docs/operate/security.md#seals): the same
- * for whoever seals and whoever verifies. This file knows no keys, and it is no part of workflow code.
+ * Defines what a run's seals cover and how a task is authenticated (docs/operate/security.md#seals), for both the
+ * signer and the verifier. This file has no access to keys and is not workflow code.
  */
 import { canonicalJson } from '../../api/core/json.js';
 import type { Refusal } from '../../api/core/refusal.js';
@@ -14,17 +14,17 @@ import { rollbackWorkflowId, settlementWorkflowId, stageWorkflowId } from './con
 import type { RunIdentity, SettlementInput } from './contract.js';
 import type { ActionTask, CleanupTask, ClusterTarget } from './contract-tasks.js';
 
-/** The place of an action, without its cluster. */
+/** An action's position without its cluster. */
 const placeOf = ({ stage, workflow, action }: ActionAddress): ActionAddress => ({ stage, workflow, action });
 
-/** What the seal of a run covers: all that its identity says. */
+/** The seal of a run covers all other fields of its identity. */
 export const sealedRun = ({ seal: _, ...run }: RunIdentity): Omit<RunIdentity, 'seal'> => run;
 
-/** What the seal of a settlement covers: all that it is given. */
+/** The seal of a settlement covers all other fields of its input. */
 export const sealedSettlement = ({ seal: _, ...input }: SettlementInput): Omit<SettlementInput, 'seal'> =>
   input;
 
-/** What the seal of a body covers. */
+/** The value that the seal of a body covers. */
 export const sealedBody = (part: {
   uid: string;
   at: ActionAddress;
@@ -32,7 +32,7 @@ export const sealedBody = (part: {
   body: ActionBody;
 }): unknown => ({ ...part, at: placeOf(part.at) });
 
-/** What the seal of a step of a revert covers; `clusterId` of the part in one cluster. */
+/** The value that the seal of a revert step covers. `clusterId` is set for a step in one cluster. */
 export const sealedStep = (step: {
   uid: string;
   at: ActionAddress;
@@ -42,7 +42,7 @@ export const sealedStep = (step: {
   clusterId?: string | undefined;
 }): unknown => step;
 
-/** What the seal of a cluster of an action covers. */
+/** The value that the seal of an action's cluster covers. */
 export const sealedCluster = (part: {
   uid: string;
   at: ActionAddress;
@@ -54,15 +54,15 @@ export const sealedCluster = (part: {
   clusterId: part.target.clusterId,
 });
 
-/** What the seal of an answer covers: it is for one run. */
+/** The seal of an answer is bound to one run. */
 export const sealedAnswer = (uid: string, { seal: _, ...answer }: ApprovalAnswer): unknown => ({
   uid,
   answer,
 });
 
 /**
- * What the seal of an effect covers. It does not cover nested executions and runs of workspaces: whoever undoes one
- * recognises it by its owner and key.
+ * The value that the seal of an effect covers. It excludes nested executions and workspace runs, which an undo
+ * identifies by their owner and key.
  */
 export const sealedEffect = ({
   uid,
@@ -74,38 +74,39 @@ export const sealedEffect = ({
   trace: EffectTrace;
 }): unknown => ({ uid, at, trace });
 
-/** Whether an action has left nothing behind that an undo would have to take somebody's word for. */
+/** Whether an action left nothing that an undo would need a seal for. */
 export const isTraceless = (trace: EffectTrace | undefined): boolean => marksOf(trace ?? {}).length === 0;
 
-/** Looks at a seal. */
+/** Verifies a seal. */
 export type SealCheck = (
   purpose: 'run' | 'body' | 'undo' | 'cluster' | 'effect',
   value: unknown,
   seal: unknown,
 ) => Promise<{ kind: 'sealed' } | { kind: 'unknownKey'; keyId: string } | { kind: 'wrong' }>;
 
-/** Whether anybody vouches for what is to be done. */
+/** The result of authenticating a run or a task. */
 export type Vouched =
   | { kind: 'vouched' }
-  /** The run has no seal at all: a release without seals began it, or somebody has made it up. */
+  /** The run has no seal: a release without seals started it, or it is forged. */
   | { kind: 'unsealed' }
   | { kind: 'unknownKey'; keyId: string }
-  /** Final. `what` completes the sentence "nobody vouches for …". */
+  /** Permanent. `what` completes the phrase "cannot authenticate …". */
   | { kind: 'refused'; what: string };
 
 const VOUCHED: Vouched = { kind: 'vouched' };
 const refused = (what: string): Vouched => ({ kind: 'refused', what });
 
-/** The workflows of a run that may act on a stage. */
+/** The IDs of a run's workflows that may act on a stage. */
 const workflowsOf = (runId: string, stage: number): string[] => {
   const own = [stageWorkflowId(runId, stage), rollbackWorkflowId(runId, stage)];
   return [runId, ...own, ...own.map(settlementWorkflowId)];
 };
 
 /**
- * Whether a run is vouched for, and speaks from one of its own workflows.
+ * Verifies a run's seal, and that the caller is one of the run's own workflows.
  *
- * @param caller workflow id of the activity, as Temporal states it; undefined where no workflow has scheduled it
+ * @param caller the ID of the workflow that scheduled the activity according to Temporal, or undefined if no workflow
+ *   did
  */
 export async function checkRun(
   run: RunIdentity,
@@ -120,10 +121,10 @@ export async function checkRun(
   const callers = stage === undefined ? [workflowId] : workflowsOf(workflowId, stage);
   return caller !== undefined && callers.includes(caller)
     ? VOUCHED
-    : refused(`what ${caller === undefined ? 'no workflow' : `workflow "${caller}"`} asks for`);
+    : refused(`the request from ${caller === undefined ? 'outside a workflow' : `workflow "${caller}"`}`);
 }
 
-/** Something that a seal has to cover. */
+/** A value that a seal must cover. */
 interface Claim {
   purpose: Exclude<Parameters<SealCheck>[0], 'run'>;
   what: string;
@@ -132,11 +133,11 @@ interface Claim {
 }
 
 /**
- * Whether everything that a task relies on is vouched for: the run, the workflow that asks, the body where it is sent
- * along, the step of a revert, the cluster, and what an undo inside the run relies on. A body read from the snapshot is
+ * Verifies everything that a task relies on: the run, the calling workflow, the body if it is sent with the task, the
+ * revert step, the cluster, and the effects that a rollback within the run undoes. A body read from the snapshot is
  * covered by the snapshot's digest, which is part of the run's identity.
  *
- * Times and retries, which are Temporal's to grant, and the values that actions pass to each other are not covered.
+ * Timeouts and retries, which Temporal controls, and the values that actions pass to each other are not covered.
  */
 export async function checkTask(
   task: ActionTask,
@@ -147,8 +148,8 @@ export async function checkTask(
   const vouched = await checkRun(run, { caller, stage: at.stage }, check);
   if (vouched.kind !== 'vouched') return vouched;
   const isUndo = task.direction === 'undo';
-  // A forged task need not match its type.
-  if (!isUndo && task.direction !== 'forward') return refused('where the task leads');
+  // A forged task may violate its TypeScript type.
+  if (!isUndo && task.direction !== 'forward') return refused('the direction of the task');
   if (isUndo && run.operation === 'Execute' && run.rollsBack !== true)
     return refused('an undo in a run that does not roll back');
   const known = task.forward?.outputs?.priorRef;
@@ -167,17 +168,17 @@ function claimsOf(task: ActionTask | CleanupTask): Claim[] {
   const { uid } = run;
   const claims: Claim[] = [];
   if (body !== undefined) {
-    // A rollback inside a run uses the bodies that the run was given to execute.
+    // A rollback within a run reuses the bodies that were sealed for the forward direction.
     const given = run.operation === 'Execute' ? 'forward' : direction;
     const value = sealedBody({ uid, at, direction: given, body });
-    claims.push({ purpose: 'body', what: 'what the action does', value, seal: seals.body });
+    claims.push({ purpose: 'body', what: 'the action body', value, seal: seals.body });
   }
   const isUndoneByRevert = run.operation === 'Revert' && direction === 'undo';
   if (run.operation === 'Revert') {
-    // A hook around the undoing finds its clusters itself.
+    // A rollback hook resolves its own clusters.
     const step = isUndoneByRevert ? { at, clusterId } : { at: placeOf(at) };
     const value = sealedStep({ uid, direction, forward, outputs, ...step });
-    claims.push({ purpose: 'undo', what: 'the step of the revert', value, seal: seals.step });
+    claims.push({ purpose: 'undo', what: 'the revert step', value, seal: seals.step });
   }
   if (at.cluster !== undefined && !isUndoneByRevert) {
     const target = { cluster: at.cluster, clusterId: clusterId ?? '' };
@@ -188,12 +189,12 @@ function claimsOf(task: ActionTask | CleanupTask): Claim[] {
     const trace = traceOf(task.made) ?? {};
     const value = sealedEffect({ uid, at, trace });
     if (!isTraceless(trace))
-      claims.push({ purpose: 'effect', what: 'what is to be removed', value, seal: task.madeSeal });
+      claims.push({ purpose: 'effect', what: 'the objects to delete', value, seal: task.madeSeal });
   }
   return claims;
 }
 
-/** Whether workers vouch for all that an undo inside the run relies on. */
+/** Verifies that workers sealed every effect that a rollback within the run undoes. */
 async function checkEffects({ run, at, forward, seals }: ActionTask, check: SealCheck): Promise<Vouched> {
   const claimed = traceOf(forward?.outputs) ?? {};
   const vouched = new Set<string>();
@@ -202,10 +203,10 @@ async function checkEffects({ run, at, forward, seals }: ActionTask, check: Seal
     if (found.kind === 'unknownKey') return found;
     if (found.kind === 'sealed') for (const mark of marksOf(trace)) vouched.add(mark);
   }
-  return marksOf(claimed).every((mark) => vouched.has(mark)) ? VOUCHED : refused('what is to be undone');
+  return marksOf(claimed).every((mark) => vouched.has(mark)) ? VOUCHED : refused('the effect to undo');
 }
 
-/** Each single thing that was left behind, as a text. */
+/** Returns one string for each item in an effect. */
 const marksOf = ({ jobRef, created = [], priorRef }: EffectTrace): string[] =>
   [
     ...created.map((one) => ['created', one]),
@@ -214,19 +215,19 @@ const marksOf = ({ jobRef, created = [], priorRef }: EffectTrace): string[] =>
   ].map(canonicalJson);
 
 /**
- * Whether the name and type of a task are those of its action: they decide who carries it out, and how it is found
- * again. Call this once the body is known, which may come from the snapshot.
+ * Verifies that a task's name and type match its action, because they determine which handler runs it and how its
+ * effect is found later. Call it once the body is known, which may require reading the snapshot.
  */
 export function checkAction({ name, type, direction }: ActionTask, { action }: ActionBody): Vouched {
   const rollback = direction === 'undo' ? rollbackOf(action) : undefined;
   return name === action.name && type === (rollback ?? action).type
     ? VOUCHED
-    : refused(`an action "${name}" of type ${type} at its place`);
+    : refused(`action "${name}" of type ${type} at this position`);
 }
 
 /**
- * The task as it is to be carried out: the hooks around what a run rolls back run in mode Rollback, which the identity of
- * the run does not say.
+ * Returns the task with its effective mode. The hooks of a rollback within a run use mode Rollback, which the run's
+ * identity does not record.
  */
 export function inItsMode<T extends ActionTask>(task: T, caller: string | undefined): T {
   const { run, at, direction } = task;
@@ -238,14 +239,14 @@ export function inItsMode<T extends ActionTask>(task: T, caller: string | undefi
   return isHook ? { ...task, run: { ...run, mode: 'Rollback' } } : task;
 }
 
-/** Why nothing is done for now, or at all; stable reasons. */
+/** The reason why a task is rejected, temporarily or permanently. */
 export interface SealRefusal extends Refusal {
   reason: 'NotSealed' | 'SealKeyUnknown';
-  /** Whether trying again cannot help. */
+  /** True if a retry cannot succeed. */
   final: boolean;
 }
 
-/** In words for a person, why nobody vouches; undefined where somebody does. */
+/** Returns a user-facing explanation of a failed verification, or undefined if it succeeded. */
 export function explain(
   vouched: Vouched,
   { namespace, name }: Pick<RunIdentity, 'namespace' | 'name'>,
@@ -257,19 +258,19 @@ export function explain(
     case 'unknownKey':
       return {
         reason: 'SealKeyUnknown',
-        message: `${run} is sealed under key "${vouched.keyId}", which is not in the ring of this program; put the key back into the ring, or cancel the run`,
+        message: `${run} is sealed with key "${vouched.keyId}", which is not in this component's keyring; restore the key to the keyring, or cancel the run`,
         final: false,
       };
     case 'unsealed':
       return {
         reason: 'NotSealed',
-        message: `${run} was begun without seals: by an earlier release, or by somebody who may start workflows in Temporal. If it is yours, let it go on with DROVER_ACCEPT_UNSEALED_UNTIL (24 h at most); else cancel it`,
+        message: `${run} was started without seals, by an earlier release or directly in Temporal. If you trust it, allow it to continue with DROVER_ACCEPT_UNSEALED_UNTIL (24 h at most); otherwise cancel it`,
         final: false,
       };
     case 'refused':
       return {
         reason: 'NotSealed',
-        message: `nobody vouches for ${vouched.what} in ${run}, so nothing was done; look who may start workflows and change them in Temporal`,
+        message: `cannot authenticate ${vouched.what} in ${run}, so nothing was done; check who can start and modify workflows in Temporal`,
         final: true,
       };
   }

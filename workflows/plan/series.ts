@@ -5,18 +5,18 @@ import type { Approvals } from './approvals.js';
 import type { RunBounds } from './contract.js';
 import type { ActionTask } from './contract-tasks.js';
 
-/** What a series of attempts needs: all that one activity tries for one action. */
+/** The inputs for a series of attempts, which is everything that one activity tries for one action. */
 export interface SeriesSetup {
   input: ActionInput;
   /** The task without what `capture` records. */
   task: ActionTask;
   bounds: RunBounds;
-  /** Bound on all attempts of an undo, in milliseconds. */
+  /** The time limit for all attempts of an undo, in milliseconds. */
   totalMs?: number;
-  /** Shows what a step waits for while it does. */
+  /** Reports what a step is waiting for. */
   say?: (message: string, outputs?: ActionOutputs) => void;
-  /** Hears answers to approvals; absent in an undo. */
+  /** Receives answers to approvals. Absent in an undo. */
   approvals?: Approvals;
-  /** Hears of changes of nested executions. */
+  /** Receives refresh signals when a nested execution changes. */
   nudges?: Nudges;
 }

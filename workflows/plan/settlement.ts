@@ -6,21 +6,21 @@ import { settleLeft } from './left-behind.js';
 import { listenForMessages } from './notes.js';
 import { notSealed } from './origin.js';
 
-/** Query `waitsFor`: what settling waits for, where a worker has said so. */
+/** The `waitsFor` query returns what settling is waiting for, if a worker has reported it. */
 export const waitsForQuery = defineQuery<string | undefined>(QUERIES.waitsFor);
 
 /**
- * Settles what a stage, or its rollback, has left half done, where the run itself was ended from outside and can no longer
- * do it. The bridge starts one for each such stage. It shares no history with the run, so that workers whose code cannot go
- * on with the run can carry it out.
+ * Settles the unfinished work of a stage or its rollback when the run was terminated externally and cannot do so
+ * itself. The bridge starts one for each such stage. It shares no history with the run, so workers that cannot replay
+ * the run can still execute it.
  *
- * @returns what became of the actions that had begun and not ended
- * @throws ApplicationFailure `NotSealed` where its workflow id is not that of the settlement of the stage
+ * @returns the outcomes of the unfinished actions
+ * @throws ApplicationFailure `NotSealed` if its workflow ID is not the stage's settlement ID
  */
 export async function drStageSettlement(input: SettlementInput): Promise<Settled[]> {
-  // Bridge and worker know by this id for which stage it may ask.
+  // The bridge and the worker use this ID to determine which stage the workflow may act on.
   if (workflowInfo().workflowId !== settlementWorkflowId(input.workflowId))
-    throw notSealed(`it does not settle "${input.workflowId}" under its own id`);
+    throw notSealed(`its workflow ID is not the settlement ID of "${input.workflowId}"`);
   let waitsFor: string | undefined;
   setHandler(waitsForQuery, () => waitsFor);
   listenForMessages((message) => {

@@ -1,12 +1,12 @@
-/** Sends the activities of an action to the workers of its site, and to the ordinary ones where those are away (S3.60). */
+/** Routes an action's activities to its site's workers, and to the regular workers if those are unavailable (S3.60). */
 import { ActivityFailure, TimeoutFailure, type ActivityOptions } from '@temporalio/workflow';
 import { siteQueues, taskQueues } from '../core/contract.js';
 import type { ActionTask } from './contract-tasks.js';
 
-/** How long what cannot be cancelled waits for a site that has no fallback: a run has to be able to end. */
+/** How long non-cancellable work waits for a site that has no fallback, so that a run can always end. */
 const LAST_RESORT_MS = 30_000;
 
-/** Where an activity of a task is sent, and how long it waits there. */
+/** Returns the task queue for a task's activity, and how long the activity may wait there. */
 export function routeOf(
   { run, site }: Pick<ActionTask, 'run' | 'site'>,
   queue: 'worker' | 'waits' | 'urgent',
@@ -18,7 +18,7 @@ export function routeOf(
   };
 }
 
-/** The task with a fallback in any case, for settling and cleaning up. */
+/** Forces a fallback on a task, for settling and cleanup. */
 export function withLastResort(task: ActionTask): ActionTask {
   const { site } = task;
   if (site === undefined) return task;
@@ -26,12 +26,12 @@ export function withLastResort(task: ActionTask): ActionTask {
 }
 
 /**
- * Calls an activity, and calls it once more without the site where nobody there has taken it in time. That may happen
- * between two attempts, so the second call goes on with the series of the first: its round, and with it its key.
+ * Calls an activity, and calls it again without the site if no worker there picks it up in time. That can happen
+ * between two attempts, so the second call continues the same series, with the same round and idempotency key.
  */
 export function withFallback<T>(task: ActionTask, call: (task: ActionTask) => Promise<T>): Promise<T> {
   const { site, ...ordinary } = task;
-  // No further promise for other tasks: that could change the order of commands in recorded histories.
+  // Do not add a promise for other tasks, because that could reorder the commands in recorded histories.
   if (site?.fallbackMs === undefined) return call(task);
   const began = Date.now();
   return call(task).catch((error: unknown) => {
@@ -41,7 +41,8 @@ export function withFallback<T>(task: ActionTask, call: (task: ActionTask) => Pr
     const { totalTimeoutMs } = task;
     return call({
       ...ordinary,
-      // Also without a heartbeat: Temporal does not tell a task that nobody took from one whose worker died before its first.
+      // Set even without a heartbeat: Temporal cannot distinguish a task that was never picked up from one whose worker
+      // died before its first heartbeat.
       takenOver: { progress },
       ...(totalTimeoutMs !== undefined && {
         totalTimeoutMs: Math.max(0, totalTimeoutMs - (Date.now() - began)),

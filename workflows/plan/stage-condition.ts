@@ -6,7 +6,7 @@ import type { StageRunInput } from './contract.js';
 import type { WorkerActivities } from './contract-tasks.js';
 import { RUN_CANCELLED } from './stage-outcome.js';
 
-/** Whether a stage runs, by its `when`; or why it does not, and whether that is a failure. */
+/** Evaluates a stage's `when`. Returns `run`, or the reason not to run and whether that is a failure. */
 export async function checkCondition(
   input: StageRunInput,
   scope: CancellationScope,

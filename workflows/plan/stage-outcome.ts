@@ -1,17 +1,17 @@
-/** What becomes of a stage, given what became of its workflows. */
+/** Derives a stage's status from the statuses of its workflows. */
 import { between } from '../../api/plan/progress.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
 import { now } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { failedItself, isMeantSkip } from './outcome.js';
 
-/** Why nothing more is started once the run is cancelled. */
+/** The cause for items that are skipped because the run was canceled. */
 export const RUN_CANCELLED: Cause = {
   reason: 'Cancelled',
   message: 'the run was cancelled before it began',
 };
 
-/** Gives a stage whose workflows have all ended its own phase. */
+/** Sets a stage's terminal phase after all its workflows have ended. */
 export function closeStage(status: StageStatus, cancelled: boolean): void {
   const workflows = status.workflowExecutions ?? [];
   const failed = workflows.find(failedItself);
@@ -38,7 +38,7 @@ export function closeStage(status: StageStatus, cancelled: boolean): void {
 const isCut = (workflow: WorkflowExecutionStatus): boolean =>
   workflow.reason === 'Cancelled' || (workflow.phase === 'Skipped' && !isMeantSkip(workflow.reason));
 
-/** Whether a cancel cut anything short: one that comes after the last action changes nothing. */
+/** Whether a cancel interrupted anything. A cancel that arrives after the last action has no effect. */
 export const wasCut = (status: StageStatus): boolean =>
   status.reason === 'Cancelled' ||
   (status.workflowExecutions ?? []).some(

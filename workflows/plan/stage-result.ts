@@ -3,10 +3,13 @@ import type { Changes } from './changes.js';
 import type { StageResult } from './contract.js';
 import type { RunMirror } from './run-mirror.js';
 
-/** A larger result goes into status first, and to the parent without its bulk: payloads have a limit of 2 MiB. */
+/**
+ * A larger result is mirrored to status first and returned to the parent in reduced form, because payloads are limited
+ * to 2 MiB.
+ */
 const MAX_RESULT_CHARACTERS = 250_000;
 
-/** What a stage leaves to its parent, in a size that fits. `mirror` is absent where status does not show the stage. */
+/** Builds a stage's result within the size limit. `mirror` is undefined if status does not show the stage. */
 export async function resultOf(
   status: StageStatus,
   changes: Changes,
@@ -22,7 +25,7 @@ export async function resultOf(
   };
 }
 
-/** What a rollback needs of a stage: no bodies, no messages. */
+/** Keeps only what a rollback needs, dropping response bodies and messages. */
 function withoutBulk(status: StageStatus): StageStatus {
   return {
     ...status,

@@ -22,10 +22,9 @@ import { undoStep } from './undo-step.js';
 import { createVouchers } from './vouchers.js';
 import type { Vouchers } from './vouchers.js';
 
-/** What the steps of a rollback share. */
 interface RollbackContext {
   input: StageRollbackInput;
-  /** Cancelled by any cancel that reaches the rollback: a step that runs is interrupted, and none follows. */
+  /** Any cancel that reaches the rollback cancels this scope, which interrupts the current step and skips the rest. */
   steps: CancellationScope;
   changes: Changes;
   mirror: RunMirror;
@@ -33,20 +32,20 @@ interface RollbackContext {
   vouchers: Vouchers;
   state: {
     cancelled: boolean;
-    /** Rank of the step that ended last. */
+    /** The completion order of the last step that ended. */
     order: number;
   };
 }
 
 /**
- * Undoes one stage, newest effect first. Stops at the first step that fails: going on could open writes on two sites
- * (S5.46). The status it returns is the stage's status in the run that undoes.
+ * Undoes one stage, newest effect first. It stops at the first failed step, because continuing could enable writes on
+ * two sites (S5.46). It returns the stage's status for the undoing run.
  */
 export async function drStageRollback(input: StageRollbackInput): Promise<StageResult> {
   const { undo, run } = input;
   checkChildOrigin(run, (runId) => rollbackWorkflowId(runId, undo.index));
   const { status } = undo;
-  // A rollback inside a failed run is not shown: the stage's status there shows how the run went forward.
+  // A rollback within a failed run is not mirrored, so the stage's status keeps showing the forward run.
   const shown = run.operation === 'Revert';
   const root = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
@@ -100,7 +99,7 @@ function openRollback(input: StageRollbackInput, shown: boolean): RollbackContex
   };
 }
 
-/** Undoes step by step. Returns the action whose undo failed: the steps after it are skipped. */
+/** Runs the undo steps in order. Returns the action whose undo failed, if any, and skips the steps after it. */
 async function undoSteps(rollback: RollbackContext): Promise<ActionStatus | undefined> {
   const { input, steps, changes } = rollback;
   const { undo } = input;
@@ -120,7 +119,7 @@ async function undoSteps(rollback: RollbackContext): Promise<ActionStatus | unde
   return failed;
 }
 
-/** Why a step is not undone; undefined when it is. */
+/** Returns the cause for skipping a step, or undefined if it should run. */
 function whyNot(failed: ActionStatus | undefined, steps: CancellationScope): Cause | undefined {
   if (failed !== undefined) {
     return { reason: 'UndoStopped', message: `not undone: undoing "${failed.name}" failed before it` };
@@ -130,7 +129,7 @@ function whyNot(failed: ActionStatus | undefined, steps: CancellationScope): Cau
     : undefined;
 }
 
-/** Undoes one step, and returns the phase that its action has then. */
+/** Runs one undo step and returns its action's resulting phase. */
 async function runStep(rollback: RollbackContext, step: UndoStep, action: ActionStatus): Promise<string> {
   const { input, steps, changes, mirror, nudges, vouchers, state } = rollback;
   const changed = (): void => {

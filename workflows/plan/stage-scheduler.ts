@@ -12,7 +12,7 @@ import type { RunInput } from './contract.js';
 import { heldByNeeds } from './outcome.js';
 import type { RunContext } from './run-context.js';
 
-/** Starts stages in list order, or as a graph when any has a dependency, until each has ended or is skipped. */
+/** Runs stages in list order, or as a graph if any has a dependency, until each has ended or been skipped. */
 export function runStages(context: RunContext): Promise<void> {
   const { input, stages, forward } = context;
   const graph = isGraph(input.stages);
@@ -85,7 +85,7 @@ async function runStage(context: RunContext, index: number): Promise<void> {
 const hasClusters = ({ workflows }: StageInput): boolean =>
   workflows.some(({ actions }) => actions.some(({ perCluster }) => perCluster !== undefined));
 
-/** Whether a stage has failed whose policy does not let the plan go on. */
+/** Whether a stage has failed with a failure policy that stops the plan. */
 export function stopsPlan(input: RunInput, stages: readonly StageStatus[]): boolean {
   return stages.some(
     (stage, index) => stage.phase === 'Failed' && input.stages[index]?.failurePolicy !== 'Continue',

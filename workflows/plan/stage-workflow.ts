@@ -18,12 +18,11 @@ const SIBLING_FAILED: Cause = {
   message: 'another workflow of the stage failed before it',
 };
 
-/** What the parts of a stage share. */
 export interface StageContext {
   input: StageRunInput;
-  /** Changed in place. */
+  /** Mutated in place. */
   status: StageStatus;
-  /** Everything that a cancel interrupts runs in here. */
+  /** The scope for all work that a cancel interrupts. */
   forward: CancellationScope;
   changes: Changes;
   mirror: RunMirror;
@@ -33,14 +32,14 @@ export interface StageContext {
   vouchers: Vouchers;
   state: {
     cancelled: boolean;
-    /** A workflow has failed, and the stage starts no other. */
+    /** A workflow has failed, so the stage starts no more workflows. */
     stopping: boolean;
-    /** Rank of the action that ended last. */
+    /** The completion order of the last action that ended. */
     order: number;
   };
 }
 
-/** Runs one use of a workflow to its end, pauses included, or skips it when the stage starts nothing more. */
+/** Runs one of the stage's workflows to completion, including pauses, or skips it if the stage is stopping. */
 export async function runWorkflow(stage: StageContext, index: number): Promise<void> {
   const { input, status, forward, changes, mirror, pauses, state } = stage;
   const { failurePolicy, workflows } = input.stage;
@@ -80,7 +79,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
     closeWorkflow(workflow);
     if (!shouldPause(stage, workflow)) break;
     const decision = await pauses.wait(workflow);
-    // Whatever a person decides may change every action.
+    // A user's decision can change any action.
     markActions();
     if (decision === 'end') {
       closeWorkflow(workflow);

@@ -22,8 +22,8 @@ import type { StageContext } from './stage-workflow.js';
 import { createVouchers } from './vouchers.js';
 
 /**
- * One stage of a run: its workflows in order or at once, its failure policy, its part of status. Always ends with a
- * result; a cancel ends in one too.
+ * Runs one stage: it runs the workflows sequentially or in parallel, applies the failure policy and mirrors the stage's
+ * status. It always returns a result, even when canceled.
  */
 export async function drStage(input: StageRunInput): Promise<StageResult> {
   checkChildOrigin(input.run, (runId) => stageWorkflowId(runId, input.stage.index));
@@ -43,7 +43,10 @@ export async function drStage(input: StageRunInput): Promise<StageResult> {
   });
 }
 
-/** Opens a stage: its first state, its mirror, and what it listens to besides a cancel. Nothing of it is cancelled as a whole. */
+/**
+ * Initializes a stage: its initial status, its mirror and all handlers except the cancel handler. None of these is
+ * affected by a cancel.
+ */
 function openStage(input: StageRunInput): StageContext {
   const { stage, run, bounds } = input;
   const status = pendingStage(stage);
@@ -79,7 +82,7 @@ function openStage(input: StageRunInput): StageContext {
   };
 }
 
-/** A cancel interrupts what goes forward; everything else goes on to the result. */
+/** A cancel interrupts only forward work. The stage still returns its result. */
 const listenForStageCancel = (
   { forward, nudges, state }: StageContext,
   root: CancellationScope,
@@ -90,7 +93,7 @@ const listenForStageCancel = (
     forward.cancel();
   });
 
-/** Runs the workflows of a stage, where its condition lets it run, and gives it its phase. */
+/** Runs the stage's workflows if its condition allows it, and sets its terminal phase. */
 async function runStage(context: StageContext): Promise<void> {
   const { input, status, forward, changes, mirror, state } = context;
   const { stage } = input;

@@ -9,8 +9,8 @@ import { helperActivities } from './options.js';
 import type { SeriesSetup } from './series.js';
 
 /**
- * Carries out an action that is a condition of the workflow itself (docs/dev/contracts/plans.md#other-types): nothing waits in a
- * worker meanwhile, so it may take days. Always ends with an outcome; a cancel ends it at once.
+ * Runs an action that waits in the workflow itself (docs/dev/contracts/plans.md#other-types). It holds no worker slot,
+ * so it can take days. It always returns an outcome, and a cancel ends it immediately.
  */
 export async function carryOutStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {
   if (step.kind === 'plan' || step.kind === 'terraform') return carryOutNested(series, step);
@@ -38,7 +38,7 @@ export async function carryOutStep(series: SeriesSetup, step: StepInput): Promis
       }
       case 'timer': {
         const { ms } = decision;
-        series.say?.(`waits until ${new Date(Date.now() + ms).toISOString()}`);
+        series.say?.(`waiting until ${new Date(Date.now() + ms).toISOString()}`);
         await shielded(() => sleep(ms));
         return { phase: 'Succeeded', message: `waited ${formatDuration(ms)}`, ...none };
       }
@@ -48,7 +48,7 @@ export async function carryOutStep(series: SeriesSetup, step: StepInput): Promis
       return {
         phase: 'Failed',
         reason: 'Cancelled',
-        message: 'cancelled while it waited',
+        message: 'cancelled while waiting',
         effect: 'None',
         ...none,
       };
@@ -57,7 +57,7 @@ export async function carryOutStep(series: SeriesSetup, step: StepInput): Promis
     return {
       phase: 'Failed',
       reason: 'NotDecided',
-      message: `what to wait for could not be found out: ${innermost(error)}`,
+      message: `cannot determine what to wait for: ${innermost(error)}`,
       effect: 'None',
       ...none,
     };

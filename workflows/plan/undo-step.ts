@@ -10,14 +10,14 @@ import type { SeriesSetup } from './series.js';
 import { createVouchers } from './vouchers.js';
 import type { Vouchers } from './vouchers.js';
 
-/** Where a step shows how far it is, and what wakes it. */
+/** How an undo step reports progress and receives refresh signals. */
 export interface ShownStep extends Pick<SeriesSetup, 'nudges' | 'say'> {
   status: ActionStatus;
   changed: () => void;
   vouchers: Vouchers;
 }
 
-/** Undoes one action by its custom rollback or the automatic inverse, or runs a hook around the undoing. */
+/** Undoes one action with its custom rollback or the automatic inverse, or runs a rollback hook. */
 export function undoStep(
   input: StageRollbackInput,
   step: UndoStep,
@@ -25,7 +25,7 @@ export function undoStep(
 ): Promise<ActionOutcome> {
   if (step.hook === true) return runHook(input, step, shown);
   const { status, changed, vouchers, ...hooks } = shown;
-  // A custom rollback brings its own times and retries.
+  // A custom rollback has its own timeouts and retries.
   const { rollback } = step.input;
   const rule =
     rollback === undefined
@@ -65,7 +65,10 @@ export function undoStep(
     : executeAction({ input: rule, task, bounds, totalMs, ...hooks });
 }
 
-/** In a revert, the bridge vouches for each step; in a run that rolls back, the workers that did what is undone. */
+/**
+ * In a revert, the bridge seals each step. In a rollback within a run, the seals come from the workers that produced
+ * the effects.
+ */
 function sealsOfStep(step: UndoStep, vouchers: Vouchers, at: ActionAddress): TaskSeals {
   const { bodySeal } = step.input;
   const seal = at.cluster === undefined ? step.seal : step.partSeals?.[at.cluster];
@@ -76,7 +79,7 @@ function sealsOfStep(step: UndoStep, vouchers: Vouchers, at: ActionAddress): Tas
   };
 }
 
-/** A hook around the undoing: carried out as it is written, in the name of the run that undoes. */
+/** Runs a rollback hook in the forward direction, on behalf of the undoing run. */
 async function runHook(
   input: StageRollbackInput,
   step: UndoStep,
@@ -86,7 +89,7 @@ async function runHook(
   const { bounds } = input;
   const part = taskPart(action);
   const task: ActionTask = {
-    // Activities see from the calling workflow that the mode is Rollback.
+    // For a sealed run, activities infer mode Rollback from the calling workflow's ID.
     run: input.run.seal === undefined ? { ...input.run, mode: 'Rollback' } : input.run,
     at,
     direction: 'forward',

@@ -58,7 +58,7 @@ async function undoStages(
   return { left: [] };
 }
 
-/** A Revert: undoes what its target did (docs/dev/contracts/plans.md#revert). */
+/** Runs a Revert, which undoes its target execution (docs/dev/contracts/plans.md#revert). */
 export async function revert(context: RunContext): Promise<Verdict> {
   const { input, stages } = context;
   const { failed, left } = await undoStages(
@@ -82,14 +82,14 @@ export async function revert(context: RunContext): Promise<Verdict> {
     return {
       phase: 'Cancelled',
       reason: 'Cancelled',
-      message: 'cancelled; what was not undone yet can be undone by another Revert',
+      message: 'cancelled; create another Revert to undo the remaining actions',
     };
   }
   if (failed !== undefined) {
     return {
       phase: 'Failed',
       reason: 'UndoFailed',
-      message: `${failed.message ?? `stage "${failed.name}" was not undone`}; correct the cause and create another Revert: it goes on where this one stopped`,
+      message: `${failed.message ?? `stage "${failed.name}" was not undone`}; fix the cause and create another Revert, which resumes where this one stopped`,
     };
   }
   return {
@@ -99,11 +99,12 @@ export async function revert(context: RunContext): Promise<Verdict> {
   };
 }
 
-/** Compensation inside a failed run (`onFailure: Rollback`). Only a forced cancel stops it. */
+/** Rolls back a failed run (`onFailure: Rollback`). Only a forced cancel stops it. */
 export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'rolledBack' | 'undone'>> {
   context.announce('rolling back');
   const plan = planUndo({ stages: context.input.stages, statuses: context.stages, undone: [] });
-  // What a terminated stage did is in its own history and in status, not here: a Revert can undo it.
+  // A terminated stage's effects are recorded in its own history and in status, not here, so only a Revert can undo
+  // them.
   const unknown = context.stages.filter((stage) => stage.reason === 'StageTerminated');
   const ended: { index: number; status: StageStatus }[] = [];
   const { failed, left } = await undoStages(context, plan, context.rollback, ({ index }, status) =>
@@ -114,7 +115,7 @@ export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'roll
     ...plan.flatMap((undo) => (undo.steps.length === 0 ? leftOf(undo.index, undo.status) : [])),
     ...left.flatMap((undo) => undo.steps.map((step) => positionOf(step.at))),
     ...ended.flatMap(({ index, status }) => leftOf(index, status)),
-    ...unknown.map((stage) => `stage "${stage.name}" (ended from outside; revert this execution)`),
+    ...unknown.map((stage) => `stage "${stage.name}" (terminated externally; revert this execution)`),
   ];
   const unconfirmed = ended.flatMap(({ status }) =>
     (status.workflowExecutions ?? []).flatMap((workflow) =>
