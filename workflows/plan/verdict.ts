@@ -3,9 +3,9 @@ import { isMeantSkip } from './outcome.js';
 import type { Verdict } from './run-context.js';
 
 /**
- * The phase of a run whose stages have all ended (S4.8, S4.11, S5.22).
+ * Determines a run's terminal phase after all its stages have ended (S4.8, S4.11, S5.22).
  *
- * @param stops whether a failure of the stage stops the plan
+ * @param stops whether a failure of the given stage stops the plan
  */
 export function judge(
   stages: readonly StageStatus[],
@@ -13,9 +13,9 @@ export function judge(
   stops: (index: number) => boolean,
 ): Verdict {
   if (cancelRequested && stages.some(isCut)) {
-    return { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled; what was done can be reverted' };
+    return { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled; completed actions can be reverted' };
   }
-  // The stage that stopped the plan says more than one that was allowed to fail.
+  // Prefer reporting the stage that stopped the plan over one that was allowed to fail.
   const failed =
     stages.find((stage, index) => stage.phase === 'Failed' && stops(index)) ??
     stages.find((stage) => stage.phase === 'Failed');
@@ -34,7 +34,7 @@ export function judge(
     return {
       phase: 'Failed',
       reason: 'NothingExecuted',
-      message: 'no action was executed and none was meant to be skipped',
+      message: 'no action was executed, and none was skipped intentionally',
     };
   }
   return {
@@ -44,7 +44,7 @@ export function judge(
   };
 }
 
-/** Whether a cancel cut the stage short: one that comes after the last action changes nothing. */
+/** Whether a cancel interrupted the stage. A cancel that arrives after the last action has no effect. */
 const isCut = (stage: StageStatus): boolean =>
   stage.reason === 'Cancelled' ||
   (stage.workflowExecutions ?? []).some(

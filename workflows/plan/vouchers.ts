@@ -3,25 +3,23 @@ import { traceOf } from '../../api/plan/undo/trace.js';
 import type { StageVouchers } from './contract.js';
 import type { ActionOutcome, ClusterTarget, TaskSeals } from './contract-tasks.js';
 
-/** What workers vouch for in a stage: its clusters, and what a rollback inside the run relies on. */
+/**
+ * Stores the seals that workers return in a stage: for its clusters, and for the effects that a rollback within the run
+ * undoes.
+ */
 export interface Vouchers {
-  /** Keeps the seals of the clusters of an action. */
+  /** Stores the seals of an action's clusters. */
   found(at: ActionAddress, clusters: readonly ClusterTarget[]): void;
-  /** Keeps the seal of what an action, or its part in one cluster, has left behind. */
+  /** Stores the seal of an action's effect, either overall or in one cluster. */
   ended(at: ActionAddress, outcome: ActionOutcome): void;
-  /** Seal of the cluster of a part. */
   clusterSeal(at: ActionAddress): string | undefined;
-  /** The seals that an undo inside the run needs. */
+  /** Returns the seals that a rollback within the run needs for an action. */
   undoSeals(at: ActionAddress): Pick<TaskSeals, 'cluster' | 'effects'>;
-  /** Everything, to be handed on; undefined when there is nothing. */
+  /** Returns all seals, or undefined if there are none. */
   all(): StageVouchers | undefined;
 }
 
-/**
- * Keeps vouchers.
- *
- * @param known what the stage has handed on to its rollback
- */
+/** @param known the seals that a stage passed to its rollback */
 export function createVouchers(known: StageVouchers = { effects: {}, clusters: {} }): Vouchers {
   const effects = { ...known.effects };
   const clusters = { ...known.clusters };
@@ -34,7 +32,7 @@ export function createVouchers(known: StageVouchers = { effects: {}, clusters: {
       if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return;
       const { seal, outputs } = outcome;
       const key = keyOf(at);
-      // An action's outputs are replaced as a whole; of a part, what an earlier round has made stays known.
+      // An action's outputs are replaced entirely, but a cluster keeps the objects that earlier rounds created.
       if (at.cluster === undefined) effects[key] = seal === undefined ? [] : [{ seal }];
       else if (seal !== undefined)
         effects[key] = [...(effects[key] ?? []), { seal, trace: traceOf(outputs) ?? {} }];

@@ -17,39 +17,41 @@ import type { ActionOutcome, ActionTask } from './contract-tasks.js';
 import { applyOutcome, failedItself, heldByNeeds, isMeantSkip } from './outcome.js';
 import type { Vouchers } from './vouchers.js';
 
-/** What a use of a workflow runs in. */
+/** The context for running one of a stage's workflows. */
 export interface WorkflowRunner {
   run: RunIdentity;
   stage: number;
   index: number;
   input: WorkflowInput;
-  /** Changed in place; every change is followed by `changed`. */
+  /** Mutated in place. Call `changed` after every change. */
   status: WorkflowExecutionStatus;
   bounds: RunBounds;
-  /** The workflow changed; with an action, that action too. */
+  /** Marks the workflow as changed, and optionally one of its actions. */
   changed: (action?: number) => void;
   approvals: Approvals;
   nudges: Nudges;
   vouchers: Vouchers;
-  /** How many more actions the clusters yet to be found may add to the run. */
+  /** How many more actions the run can gain from clusters that are not resolved yet. */
   clustersLeft: () => number;
-  /** Next rank in the stage's order of completion. */
+  /** Allocates the next number in the stage's completion order. */
   nextOrder: () => number;
-  /** Why the scope was cancelled, once it is. */
+  /** Returns the cause once the scope is canceled. */
   stopCause: () => Cause;
 }
 
 const FAIL_FAST: Cause = { reason: 'FailFast', message: 'an action of the workflow failed before it' };
 
-/** Actions of one graph that run at once: below the server's limit of pending activities a workflow may have. */
+/**
+ * Maximum number of concurrent actions in one graph. It is below Temporal's limit of pending activities per workflow.
+ */
 const MAX_PARALLEL_ACTIONS = 200;
 
 /**
- * Runs the actions of one use of a workflow: in order, or as a graph when any has a dependency. Must be called in a
- * cancellable scope; when that is cancelled nothing new starts and the running actions are interrupted. Leaves every
- * action in a terminal phase; the workflow itself is closed by {@link closeWorkflow}.
+ * Runs a workflow's actions in order, or as a graph if any has a dependency. Call it in a cancellable scope: a cancel
+ * interrupts the running actions and starts no more. Every action ends in a terminal phase, and {@link closeWorkflow}
+ * then closes the workflow.
  *
- * Can be called again after a person's retry: it goes on with the actions that are Pending.
+ * After a manual retry, call it again to run the actions that are Pending.
  */
 export function runActions(runner: WorkflowRunner): Promise<void> {
   const { input, status } = runner;
@@ -73,14 +75,14 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
     if (meant !== undefined && statuses[index]?.phase === 'Pending') pass(index, meant);
   }
 
-  /** Why an action that ran was interrupted. */
+  /** Returns the reason why a running action was interrupted. */
   const interruption = (): Cause => (outer.consideredCancelled ? runner.stopCause() : FAIL_FAST);
 
   return runInTurn({
     items: statuses,
     limit: MAX_PARALLEL_ACTIONS,
     judge: () => {
-      /** Rank of the hooks, or of the others, whose turn it is. */
+      /** The rank of the group (hooks or regular actions) that may run now. */
       const turn = Math.min(...ranks.filter((_, index) => !isTerminalItem(statuses[index]?.phase ?? '')));
       return (index) => {
         if (outer.consideredCancelled) return runner.stopCause();
@@ -105,8 +107,8 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
 }
 
 /**
- * The actions per cluster that are carried out together: this one and, in list order, those after it that read nothing
- * of the batch. Empty when this one is carried out once for all clusters.
+ * Returns the per-cluster actions that run as one batch: this one and the following ones, in list order, that read
+ * nothing from the batch. It is empty if this is not a per-cluster action.
  */
 function batchFrom({ input, status }: WorkflowRunner, index: number, graph: boolean): number[] {
   const batch: number[] = [];
@@ -116,7 +118,7 @@ function batchFrom({ input, status }: WorkflowRunner, index: number, graph: bool
     const own = status.actionStatuses?.[next];
     if (own?.phase === 'Skipped' && isMeantSkip(own.reason)) continue;
     if (action?.perCluster === undefined || own?.phase !== 'Pending') break;
-    // A batch does not mix hooks with other actions: each group waits for all clusters of the one before.
+    // A batch never mixes hooks with other actions, because each group waits for all clusters of the previous group.
     if (rankOf(action) !== rankOf(input.actions[index] ?? action)) break;
     if (readsAny(action, names)) break;
     batch.push(next);
@@ -206,7 +208,7 @@ function taskOf(runner: WorkflowRunner, index: number, action: ActionInput, own:
     run: runner.run,
     at: { stage: runner.stage, workflow: runner.index, action: index },
     direction: 'forward',
-    // A person's retry comes after a definite failure: it is a new round (S3.8).
+    // A manual retry follows a definite failure, so it starts a new round (S3.8).
     round: own.round === undefined ? 0 : own.round + 1,
     ...taskPart(action),
     ...viewsOf(action, runner.status.actionStatuses ?? [], index),
