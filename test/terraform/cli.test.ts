@@ -60,12 +60,12 @@ describe('drover tf', () => {
   it('plans, waits for an approval with code 5, and applies exactly what was approved', async () => {
     const planned = await tf('run', 'network', '--name', 'first', '--yes');
     expect(planned.code, planned.err).toBe(5);
-    expect(planned.err).toContain('the run waits for a person: its plan waits for an approval');
+    expect(planned.err).toContain("the run needs user action: its plan needs approval");
     expect(planned.out).toContain('2 to create, 0 to change, 0 to destroy');
 
     const shown = await ends(0, 'describe', 'first');
     expect(shown).toContain('create  terraform_data.net["a b"]');
-    expect(shown).toContain('whoever has the verb approve on the workspace');
+    expect(shown).toContain("any user with the approve verb on the workspace");
     const digest = await digestOf('first');
     expect(shown).toContain(digest);
     expect(shown).toContain(`tf approve first --digest ${digest.slice(0, 12)}`);
@@ -170,7 +170,7 @@ describe('drover tf', () => {
           spec: { endpointUrl: `http://127.0.0.1:${port}/${name}` },
         });
       expect(await ends(0, 'test', 'good')).toContain('run task good answers');
-      expect(await ends(1, 'test', 'bad')).toContain('run task bad does not: NotAnswered');
+      expect(await ends(1, 'test', 'bad')).toContain("run task bad failed the test: NotAnswered");
       expect(asked).toEqual(expect.arrayContaining(['/good', '/bad']));
     } finally {
       service.close();

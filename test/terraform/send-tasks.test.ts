@@ -582,7 +582,7 @@ describe('the task of the examples', () => {
     await send('post_plan');
     expect(await ended()).toMatchObject({
       status: 'passed',
-      message: '0 of 1 resources are destroyed; 0 may be',
+      message: "0 of 1 resources will be destroyed; 0 may be",
     });
     const destroying = {
       ...PLAN_OF_ONE,
