@@ -6,7 +6,7 @@ import type { DataPaths } from '../local/paths.js';
 /** The data directory of demos, relative to the current directory. */
 export const DEMO_DATA_DIR = '.drover-demo';
 
-/** Marks a data directory that the next demo may delete. */
+/** The file that marks a data directory as safe for the next demo to delete. */
 const MARKER = 'created-by-demo';
 
 /** @throws Error if the directory holds anything but an earlier demo, such as the data of `drover up` */

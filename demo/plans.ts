@@ -11,7 +11,7 @@ export async function demoPlans(tools: DemoTools): Promise<void> {
   const { kube, paths, out, heading, report, mustEnd } = tools;
   const traffic = await startTrafficProcess(paths.root);
   const places: Places = { kube, trafficManager: traffic.url };
-  out(`a traffic manager is listening on ${traffic.url}`);
+  out(`  a traffic manager is listening on ${traffic.url}`);
 
   heading('2. Set up the web shop on site-a, and the plan that moves it');
   for (const file of ['00-setup.yaml', '10-workflows.yaml', '20-plan.yaml'])
