@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { packageRoot } from '../runtime/package-root.js';
 import { versions } from './versions.js';
 
-/** A program that `go build` makes from a module committed here. */
+/** A binary that `go build` compiles from a Go module in this repository. */
 export interface BuildRecipe {
-  /** Name of the program. */
   name: 'kubernetes' | 'etcd' | 'kwok' | 'helm' | 'opentofu' | 'promtool' | 'temporal' | 'rclone';
   /** The folder under `local/build/` that holds its Go module. Defaults to the name. */
   module?: string;
@@ -16,26 +15,27 @@ export interface BuildRecipe {
   /** The Go package to build. */
   target: string;
   ldflags: string;
-  /** Build tags. */
   tags?: string;
-  /** Patterns of packages that compile without optimization, which is much quicker. For programs that do little work. */
+  /**
+   * Patterns of packages to compile without optimization, which is much faster. Use it for binaries that do little
+   * work.
+   */
   unoptimized?: readonly string[];
-  /** Names under which the program is to be found besides its own; it acts by the name it is called by. */
+  /** Additional names for the binary. It chooses its behavior by the name that it is invoked with. */
   aliases: readonly string[];
-  /** For a person who waits: what a first build takes. */
+  /** The expected cost of a first build, shown to the waiting user. */
   expectation: string;
 }
 
 const [major, minor] = versions.kubernetes.split('.');
 const versionPackage = 'k8s.io/component-base/version';
 
-/** The recipes, by name. */
 export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
   kubernetes: {
     name: 'kubernetes',
     version: versions.kubernetes,
     target: '.',
-    // Without its version the API server calls itself v0.0.0 and clients misbehave.
+    // Without a version, the API server reports v0.0.0 and clients misbehave.
     ldflags: [
       '-s -w',
       `-X ${versionPackage}.gitVersion=v${versions.kubernetes}`,
@@ -45,7 +45,7 @@ export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
     aliases: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'],
     expectation: 'a first build takes 4 to 10 minutes, about 2.5 GB of disk and 3 GB of memory',
   },
-  // For when the Kubernetes programs come from elsewhere.
+  // Used when the Kubernetes binaries come from another source.
   etcd: {
     name: 'etcd',
     module: 'kubernetes',
@@ -76,7 +76,7 @@ export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
     name: 'opentofu',
     version: versions.opentofu,
     target: 'github.com/opentofu/opentofu/cmd/tofu',
-    // Otherwise its version ends in -dev, and `latest` passes over what is no release.
+    // Otherwise the version ends in -dev, and `latest` skips versions that are not releases.
     ldflags: '-s -w -X github.com/opentofu/opentofu/version.dev=no',
     aliases: ['tofu'],
     expectation: 'a first build takes 3 to 10 minutes',
@@ -86,7 +86,7 @@ export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
     version: versions.prometheus,
     target: 'github.com/prometheus/prometheus/cmd/promtool',
     ldflags: `-s -w -X github.com/prometheus/common/version.Version=${versions.prometheus}`,
-    // It finds no targets here: what it would need for that is left out.
+    // Leave out service discovery, which is not needed here.
     tags: 'remove_all_sd',
     aliases: [],
     expectation: 'a first build takes 3 to 6 minutes',
@@ -109,12 +109,12 @@ export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
   },
 };
 
-/** Where a recipe's committed module is. */
+/** Returns the directory of a recipe's Go module. */
 export function recipeFolder(recipe: BuildRecipe): string {
   return join(packageRoot(), 'local', 'build', recipe.module ?? recipe.name);
 }
 
-/** A short digest of everything that decides what a recipe builds, so that a changed recipe is built anew. */
+/** Returns a short digest of a recipe's build inputs, so that a changed recipe is rebuilt. */
 export async function recipeDigest(recipe: BuildRecipe): Promise<string> {
   const hash = createHash('sha256').update(JSON.stringify(recipe.ldflags));
   if (recipe.tags !== undefined) hash.update(recipe.tags);
@@ -134,7 +134,7 @@ export async function recipeDigest(recipe: BuildRecipe): Promise<string> {
 export async function goBuild(recipe: BuildRecipe, output: string, env: NodeJS.ProcessEnv): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'drover-build-'));
   try {
-    // Built from a copy: the package's folder may be read-only.
+    // Build from a copy, because the package directory may be read-only.
     await cp(recipeFolder(recipe), folder, { recursive: true });
     await mkdir(join(output, '..'), { recursive: true });
     await run(
@@ -166,7 +166,7 @@ function run(command: string, args: string[], cwd: string, env: NodeJS.ProcessEn
     child.once('close', (code, signal) =>
       code === 0
         ? resolve()
-        : reject(new Error(`go build ended with ${signal ?? `code ${code}`}: ${tail.trim()}`)),
+        : reject(new Error(`go build exited with ${signal ?? `code ${code}`}: ${tail.trim()}`)),
     );
   });
 }

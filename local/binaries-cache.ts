@@ -1,4 +1,4 @@
-/** Writes to the program cache: one process at a time, and each folder whole or not at all. */
+/** Writes to the binary cache. Only one process writes at a time, and each directory appears atomically. */
 import { access, constants, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withLock } from '../runtime/file-lock.js';
@@ -6,10 +6,10 @@ import { wordsFor } from './data-dir.js';
 import { cacheDir } from './paths.js';
 import type { Progress } from './progress.js';
 
-/** Another process may be building; a cold build on a slow machine takes this long at most. */
+/** Another process may be building. This is the longest that a cold build takes on a slow machine. */
 const LOCK_TIMEOUT_MS = 60 * 60 * 1000;
 
-/** Runs `work` as the only writer of the cache, after removing the drafts of interrupted writers. */
+/** Runs `work` as the only writer of the cache, after removing the temporary directories of interrupted writers. */
 export async function withCacheLock<T>(
   env: NodeJS.ProcessEnv,
   progress: Progress,
@@ -21,7 +21,7 @@ export async function withCacheLock<T>(
     progress({
       kind: 'notice',
       subject: 'binaries',
-      message: `process ${pid} is already fetching or building; waiting for it`,
+      message: `process ${pid} is already downloading or building; waiting for it`,
     });
   return withLock(join(cache, 'install.lock'), { timeoutMs: LOCK_TIMEOUT_MS, onWait }, async () => {
     const drafts = (await readdir(cache)).filter((name) => name.endsWith('.tmp'));
@@ -36,13 +36,15 @@ async function requireWritable(cache: string): Promise<void> {
     await access(cache, constants.W_OK);
   } catch (error) {
     throw new Error(
-      `the program cache ${cache} is not writable (${wordsFor(error)}); set XDG_CACHE_HOME to a writable directory`,
+      `the binary cache ${cache} is not writable (${wordsFor(error)}); set XDG_CACHE_HOME to a writable directory`,
       { cause: error },
     );
   }
 }
 
-/** Runs `work` in an empty draft of a cache folder, and removes whatever is left of the draft afterwards. */
+/**
+ * Runs `work` in an empty staging directory next to a cache directory, and removes the staging directory afterwards.
+ */
 export async function withDraft<T>(folder: string, work: (draft: string) => Promise<T>): Promise<T> {
   const draft = `${folder}.${process.pid}.tmp`;
   await mkdir(draft, { recursive: true });
@@ -53,7 +55,7 @@ export async function withDraft<T>(folder: string, work: (draft: string) => Prom
   }
 }
 
-/** Fills a cache folder under another name first, so that it appears whole or not at all. */
+/** Fills a cache directory under a temporary name and renames it, so that it appears atomically. */
 export function fillFolder(folder: string, fill: (draft: string) => Promise<void>): Promise<void> {
   return withDraft(folder, async (draft) => {
     await fill(draft);

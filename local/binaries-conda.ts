@@ -1,4 +1,4 @@
-/** Takes programs from conda-forge, through the conda client that is on the PATH. */
+/** Installs binaries from conda-forge with the conda client on the PATH. */
 import { execFile } from 'node:child_process';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,22 +10,23 @@ import { formatVersion } from './program-version.js';
 import { allOf } from './progress.js';
 import type { CondaPackage } from './versions.js';
 
-/** In order of speed. */
+/** Fastest first. */
 const CLIENTS = ['micromamba', 'mamba', 'conda'];
 /** A client that cannot reach its channel may retry for a long time. */
 const TIMEOUT_MS = 5 * 60_000;
 
-/** The path of a conda client; undefined when the PATH has none. */
+/** Returns the path of a conda client, or undefined if there is none on the PATH. */
 export async function findCondaClient(env: NodeJS.ProcessEnv): Promise<string | undefined> {
   const paths = await Promise.all(CLIENTS.map((name) => onPath(name, env)));
   return paths.find((path) => path !== undefined);
 }
 
 /**
- * Installs packages into a temporary environment and copies their programs into the cache. The user's own environments and
- * package cache are not touched.
+ * Installs packages into a temporary environment and copies their binaries into the cache. The user's own environments
+ * and package cache are not touched.
  *
- * @throws Error with the client's last error line, or naming a program that does not run; the other packages are kept
+ * @throws Error with the client's last error line, or with the name of a binary that does not run; the other packages
+ *   are kept
  */
 export function installFromConda(
   client: string,
@@ -47,7 +48,7 @@ export function installFromConda(
           '--channel',
           'conda-forge',
         ],
-        // These are Go programs, which need no library but the system's.
+        // These Go binaries need only system libraries.
         '--no-deps',
         ...packages.map(({ name, version }) => `${name}==${version}`),
       ],
@@ -84,10 +85,10 @@ async function runClient(client: string, args: string[], env: NodeJS.ProcessEnv)
     await promisify(execFile)(client, args, { env, timeout: TIMEOUT_MS, maxBuffer: 16 << 20 });
   } catch (error) {
     const { killed, code, stderr = '' } = error as { killed?: boolean; code?: unknown; stderr?: string };
-    if (killed === true) throw new Error(`no result after ${TIMEOUT_MS / 60_000} minutes`, { cause: error });
+    if (killed === true) throw new Error(`timed out after ${TIMEOUT_MS / 60_000} minutes`, { cause: error });
     const lines = stderr.split('\n').map((line) => line.trim());
     const reason =
       lines.findLast((line) => /error|critical/i.test(line)) ?? lines.findLast((line) => line !== '');
-    throw new Error(reason ?? `it ended with ${String(code)}`, { cause: error });
+    throw new Error(reason ?? `it exited with ${String(code)}`, { cause: error });
   }
 }

@@ -12,7 +12,7 @@ import {
 } from './program-version.js';
 import { type CondaPackage, condaPackages, oldestAccepted, versions } from './versions.js';
 
-/** Every program the embedded default needs. */
+/** The binaries that the local environment needs. */
 export const programNames = [
   'etcd',
   'kube-apiserver',
@@ -23,70 +23,68 @@ export const programNames = [
   'temporal',
 ] as const;
 
-/** A program that only tests, scripts, Terraform runs and `drover up --placement` use. */
+/** A binary that only tests, scripts, Terraform runs and `drover up --placement` use. */
 export type ToolName = 'helm' | 'promtool' | 'rclone' | 'tofu';
 
-/** The name of one needed program, or of a tool. */
+/** The name of a required binary or of a tool. */
 export type ProgramName = (typeof programNames)[number] | ToolName;
 
-/** The oldest acceptable version of some programs: the version that wrote the data they will open. */
+/** The oldest acceptable version of each binary: the version that wrote the data that it will open. */
 export type MinimumVersions = Partial<Record<ProgramName, string>>;
 
-/** A program that was found. */
 export interface FoundProgram {
   path: string;
   version: string;
   source: 'path' | 'cache';
 }
 
-/** What a search without installing anything yields. */
+/** The result of searching for binaries without installing any. */
 export interface LookupResult {
   found: Partial<Record<ProgramName, FoundProgram>>;
-  /** Programs on the PATH that were passed over, and why. */
+  /** Binaries on the PATH that cannot be used, and why. */
   rejected: { name: ProgramName; path: string; reason: string }[];
 }
 
-/** How a program tells its version, where it is not by `--version`. */
+/** The arguments that print the version, for binaries that do not support `--version`. */
 const VERSION_ARGUMENTS: Partial<Record<ProgramName, string[]>> = {
   kubectl: ['version', '--client'],
   helm: ['version', '--short'],
   rclone: ['version'],
 };
 
-/** The recipes that build a program. The first is the quickest; the Kubernetes recipe also contains etcd. */
+/** Returns the recipes that build a binary, fastest first. The Kubernetes recipe also contains etcd. */
 export function recipesOf(name: ProgramName): [BuildRecipe['name'], ...BuildRecipe['name'][]] {
   if (name === 'etcd') return ['etcd', 'kubernetes'];
   if (name === 'tofu') return ['opentofu'];
   return [isKubernetes(name) ? 'kubernetes' : name];
 }
 
-/** Whether a program is part of a Kubernetes release. */
+/** Whether a binary is part of a Kubernetes release. */
 export const isKubernetes = (name: ProgramName): name is Extract<ProgramName, `kube${string}`> =>
   name.startsWith('kube');
 
-/** The three programs that must be of one minor version, as Kubernetes' version skew policy asks. */
+/** The three binaries that must have the same minor version, as the Kubernetes version skew policy requires. */
 const controlPlane: readonly ProgramName[] = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
-/** The pinned version of a program. */
 export function pinnedVersion(name: ProgramName): string {
   return name === 'temporal' ? versions.temporal : builtVersion(name);
 }
 
-/** The version of a program that its Go recipe builds. */
+/** The version that a binary's Go recipe builds. */
 export const builtVersion = (name: ProgramName): string => recipes[recipesOf(name)[0]].version;
 
-/** The conda-forge package that contains a program, if there is one. */
+/** The conda-forge package that contains a binary, if there is one. */
 export function condaPackageOf(name: ProgramName): CondaPackage | undefined {
   return condaPackages.find(({ programs }) => programs.includes(name));
 }
 
-/** Whether a version of a program is at least the minimum that the caller has set for it. */
+/** Whether a version of a binary is at least the minimum that the caller set for it. */
 export function meetsMinimum(name: ProgramName, version: string, atLeast: MinimumVersions): boolean {
   const minimum = atLeast[name];
   return minimum === undefined || compareVersions(parseVersion(version)!, parseVersion(minimum)!) >= 0;
 }
 
-/** The oldest version of a program that is accepted from the PATH. */
+/** The oldest version of a binary that is accepted from the PATH. */
 export function oldestVersion(name: ProgramName): string {
   return name.startsWith('kube-')
     ? oldestAccepted.kubernetes
@@ -94,11 +92,11 @@ export function oldestVersion(name: ProgramName): string {
 }
 
 /**
- * Why a program found on the PATH cannot be used, or undefined when it can:
- * older than accepted, or (Temporal) of another major version.
+ * Returns why a binary on the PATH cannot be used, or undefined if it can. It is rejected if it is too old or, for
+ * Temporal, has a different major version.
  */
 export function refuseVersion(name: ProgramName, version: Version | undefined): string | undefined {
-  if (version === undefined) return 'it does not tell its version';
+  if (version === undefined) return 'it does not report its version';
   const oldest = parseVersion(oldestVersion(name))!;
   if (compareVersions(version, oldest) < 0) {
     return `version ${formatVersion(version)} is older than ${formatVersion(oldest)}`;
@@ -108,12 +106,12 @@ export function refuseVersion(name: ProgramName, version: Version | undefined): 
     : undefined;
 }
 
-/** The folder of a downloaded program in the cache. */
+/** The cache directory of a downloaded binary. */
 export function downloadFolder(name: ProgramName, env: NodeJS.ProcessEnv = process.env): string {
   return join(cacheDir(env), `${name}-${pinnedVersion(name)}`);
 }
 
-/** The folder of a program built from a committed module; its name holds the module's digest. */
+/** The cache directory of a binary built from a Go module. Its name contains the module's digest. */
 export async function buildFolder(
   name: BuildRecipe['name'],
   env: NodeJS.ProcessEnv = process.env,
@@ -122,19 +120,19 @@ export async function buildFolder(
   return join(cacheDir(env), `${name}-${recipe.version}-${await recipeDigest(recipe)}`);
 }
 
-/** The cache folder of the programs that were taken from a conda-forge package. */
+/** The cache directory of the binaries from a conda-forge package. */
 export function condaFolder({ name, version }: CondaPackage, env: NodeJS.ProcessEnv = process.env): string {
   return join(cacheDir(env), `conda-${name}-${version}`);
 }
 
-/** Runs a program to read its version; undefined when it does not run or prints none. */
+/** Runs a binary to read its version. Returns undefined if it does not run or prints no version. */
 export function readVersion(name: ProgramName, path: string): Promise<Version | undefined> {
   return programVersion(path, VERSION_ARGUMENTS[name]);
 }
 
 /**
- * Looks for programs on the PATH, then in the cache; installs nothing. The three control-plane programs always come from
- * one place and have one minor version.
+ * Searches for binaries on the PATH, then in the cache, without installing anything. The three control plane binaries
+ * always come from the same place and have the same minor version.
  */
 export async function lookup(
   names: readonly ProgramName[],
@@ -177,7 +175,7 @@ async function lookupOnPath(
   return result;
 }
 
-/** Finds all programs of a group in one version, or none of them. */
+/** Finds all binaries of a group in the same version, or none of them. */
 async function lookupInCache(
   group: readonly ProgramName[],
   env: NodeJS.ProcessEnv,
@@ -201,7 +199,7 @@ async function lookupInCache(
   return {};
 }
 
-/** The copies of a program in the cache, the newest first. */
+/** Returns the cached copies of a binary, newest first. */
 export async function cachedCopies(
   name: ProgramName,
   env: NodeJS.ProcessEnv,
@@ -229,7 +227,7 @@ function keepWholeControlPlane(names: readonly ProgramName[], result: LookupResu
   const found = wanted.flatMap((name) => result.found[name] ?? []);
   const minors = new Set(found.map((program) => program.version.split('.').slice(0, 2).join('.')));
   if (found.length === wanted.length && minors.size <= 1) return;
-  const reason = `the PATH must hold ${wanted.join(', ')} of one minor version to be used`;
+  const reason = `${wanted.join(', ')} must all be on the PATH with the same minor version`;
   for (const name of wanted) {
     const program = result.found[name];
     if (program !== undefined) result.rejected.push({ name, path: program.path, reason });
@@ -237,7 +235,7 @@ function keepWholeControlPlane(names: readonly ProgramName[], result: LookupResu
   }
 }
 
-/** The first executable of this name on the PATH. */
+/** Returns the first executable with this name on the PATH. */
 export async function onPath(name: string, env: NodeJS.ProcessEnv): Promise<string | undefined> {
   for (const folder of (env['PATH'] ?? '').split(delimiter)) {
     if (folder === '') continue;
@@ -247,7 +245,6 @@ export async function onPath(name: string, env: NodeJS.ProcessEnv): Promise<stri
   return undefined;
 }
 
-/** Whether a file is there that may be executed. */
 export async function isExecutable(path: string): Promise<boolean> {
   return access(path, constants.X_OK).then(
     () => true,

@@ -7,7 +7,7 @@ import { checkDigest, type Downloader } from './download.js';
 import { versions } from './versions.js';
 import { unzipEntry } from './zip.js';
 
-/** What machine to fetch a program for, in the words of Go. */
+/** The platform to download a binary for, as GOOS and GOARCH. */
 export interface GoTarget {
   os: 'linux' | 'darwin';
   arch: 'amd64' | 'arm64';
@@ -21,7 +21,6 @@ export interface ReleaseSources {
   githubApi: string;
 }
 
-/** The official places. */
 export const officialSources: ReleaseSources = {
   kubernetes: 'https://dl.k8s.io',
   helm: 'https://get.helm.sh',
@@ -29,26 +28,28 @@ export const officialSources: ReleaseSources = {
   githubApi: 'https://api.github.com',
 };
 
-/** The target of this machine. @throws Error on a machine no program is published for. */
+/**
+ * Returns this machine's platform.
+ * @throws Error if no binaries are published for it
+ */
 export function goTarget(platform: string = process.platform, arch: string = process.arch): GoTarget {
   const os = platform === 'linux' || platform === 'darwin' ? platform : undefined;
   const goarch = arch === 'x64' ? 'amd64' : arch === 'arm64' ? 'arm64' : undefined;
   if (os === undefined || goarch === undefined) {
     throw new Error(
-      `the embedded default runs on Linux and macOS, amd64 and arm64; this is ${platform} ${arch}`,
+      `the local environment runs on Linux and macOS, amd64 and arm64; this is ${platform} ${arch}`,
     );
   }
   return { os, arch: goarch };
 }
 
-/** Gets the bytes of one program. */
+/** Downloads one binary. */
 export type Fetcher = (onBytes: (received: number) => void) => Promise<Buffer>;
 
 /**
- * A Kubernetes program from the release bucket, checked against the digest
- * published beside it.
+ * Downloads a Kubernetes binary from the release bucket and verifies it against the published digest.
  *
- * @returns undefined where none is published (the server programs exist for Linux only).
+ * @returns undefined if none is published (the server binaries exist only for Linux)
  */
 export function kubernetesRelease(
   downloader: Downloader,
@@ -66,7 +67,7 @@ export function kubernetesRelease(
   };
 }
 
-/** Helm from its own archive, checked against the digest published beside it. */
+/** Downloads Helm's release archive and verifies it against the published digest. */
 export function helmRelease(
   downloader: Downloader,
   { os, arch }: GoTarget,
@@ -87,11 +88,11 @@ export interface GithubAsset {
   repository: string;
   tag: string;
   file: string;
-  /** The path of the program inside, when the file is an archive. */
+  /** The path of the binary in the archive, if the file is an archive. */
   inside?: string;
 }
 
-/** The release asset that holds a program for a target. */
+/** Returns the release asset that contains a binary for a platform. */
 export function githubAsset(
   program: 'etcd' | 'kwok' | 'promtool' | 'rclone' | 'temporal' | 'tofu',
   target: GoTarget,
@@ -144,7 +145,7 @@ export function githubAsset(
   }
 }
 
-/** A program from a GitHub release, checked against the digest GitHub computed when it was uploaded. */
+/** Downloads a binary from a GitHub release and verifies it against the digest that GitHub computed on upload. */
 export function githubRelease(
   downloader: Downloader,
   asset: GithubAsset,
@@ -157,7 +158,7 @@ export function githubRelease(
     };
     const digest = release.assets?.find((a) => a.name === asset.file)?.digest;
     if (!digest?.startsWith('sha256:')) {
-      throw new Error(`${api} publishes no SHA-256 for ${asset.file}; an unchecked download is not used`);
+      throw new Error(`${api} publishes no SHA-256 for ${asset.file}; the download cannot be verified`);
     }
     const url = `${sources.github}/${asset.repository}/releases/download/${asset.tag}/${asset.file}`;
     const content = await downloader.fetch(url, { onBytes });

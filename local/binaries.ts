@@ -1,4 +1,4 @@
-/** Finds the outside programs that Drover runs, and installs those that are missing. */
+/** Finds the external binaries that Drover runs, and installs the missing ones. */
 import { join } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
 import { withCacheLock } from './binaries-cache.js';
@@ -19,22 +19,21 @@ import { cacheDir } from './paths.js';
 import type { Progress } from './progress.js';
 import { versions } from './versions.js';
 
-/** The programs asked for, each with where it was found. */
+/** The requested binaries and their locations. */
 export type Programs<Name extends ProgramName> = Record<Name, FoundProgram>;
 
-/** What to find. */
 export interface FindProgramsOptions<Name extends ProgramName> {
   names: readonly Name[];
   progress: Progress;
   env?: NodeJS.ProcessEnv;
-  /** Versions that wrote the data which the programs will open. Older programs are neither used nor installed. */
+  /** The versions that wrote the data that the binaries will open. Older binaries are neither used nor installed. */
   atLeast?: MinimumVersions;
 }
 
 /**
- * Finds programs on the PATH or in the cache, and installs the missing ones into the cache (see `installPrograms`).
+ * Finds binaries on the PATH or in the cache, and installs the missing ones into the cache (see `installPrograms`).
  *
- * @throws Error that says why each source failed and what to install
+ * @throws Error that explains why each source failed and what to install
  */
 export async function findPrograms<Name extends ProgramName>(
   options: FindProgramsOptions<Name>,
@@ -82,10 +81,10 @@ function refuseDowngrade(missing: readonly ProgramName[], atLeast: MinimumVersio
 }
 
 /**
- * Builds the pinned version of OpenTofu from the module that is committed here, unless that was done already.
+ * Builds the pinned version of OpenTofu from the Go module in this repository, unless it is already built.
  *
- * @returns the program, in the cache
- * @throws Error that says what to install
+ * @returns the path of the binary in the cache
+ * @throws Error that explains what to install
  */
 export async function buildOpenTofu(options: {
   progress: Progress;
@@ -100,7 +99,7 @@ export async function buildOpenTofu(options: {
       await buildRecipe('opentofu', [`tofu ${versions.opentofu}`], { progress, env });
     } catch (error) {
       throw new Error(
-        `tofu ${versions.opentofu} cannot be built: ${errorMessage(error)}. Install Go 1.26 or newer (https://go.dev/dl) and try again, or install an engine and name it in DROVER_ENGINES`,
+        `tofu ${versions.opentofu} cannot be built: ${errorMessage(error)}. Install Go 1.26 or newer (https://go.dev/dl) and try again, or install an engine and list it in DROVER_ENGINES`,
         { cause: error },
       );
     }

@@ -8,9 +8,8 @@ import { writeWhole } from './state.js';
 const lifetimeMs = 10 * 365 * 24 * 60 * 60 * 1000;
 
 /**
- * A certificate authority in a folder (`<name>.crt`, `<name>.key`), made on
- * first use. Certificates live ten years: they are of use on this machine only
- * and go with the data dir.
+ * A CA stored in a directory (`<name>.crt`, `<name>.key`) and created on first use. Certificates are valid for ten
+ * years, because they are only useful on this machine and are deleted with the data directory.
  */
 export class CertificateAuthority {
   readonly #folder: string;
@@ -21,7 +20,7 @@ export class CertificateAuthority {
     this.#pair = pair;
   }
 
-  /** Opens the authority `name` in `folder`, making it when it is not there. */
+  /** Opens the CA `name` in `folder`, creating it if it does not exist. */
   static async open(folder: string, name: string): Promise<CertificateAuthority> {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await chmod(folder, 0o700);
@@ -29,15 +28,15 @@ export class CertificateAuthority {
     return new CertificateAuthority(folder, await keptPair(folder, name, make));
   }
 
-  /** The authority's own certificate, PEM. */
+  /** The CA certificate in PEM format. */
   get certificate(): string {
     return this.#pair.cert;
   }
 
   /**
-   * Returns the certificate asked for, from the folder or newly signed.
+   * Returns the requested certificate from the directory, or issues it if it does not exist.
    *
-   * @param request.name file name without ending
+   * @param request.name the file name without an extension
    */
   async issue(request: Omit<CertificateRequest, 'validity'> & { name: string }): Promise<KeyPair> {
     const { name, ...rest } = request;
@@ -47,7 +46,7 @@ export class CertificateAuthority {
   }
 }
 
-/** Makes sure that a signing key pair for service account tokens is there; returns the files. */
+/** Creates the signing key pair for service account tokens if it does not exist, and returns its files. */
 export async function serviceAccountKeys(folder: string): Promise<{ privateKey: string; publicKey: string }> {
   const privateKey = join(folder, 'service-account.key');
   const publicKey = join(folder, 'service-account.pub');
@@ -59,7 +58,7 @@ export async function serviceAccountKeys(folder: string): Promise<{ privateKey: 
   return { privateKey, publicKey };
 }
 
-/** A certificate that is kept in a folder; made when it is not there. */
+/** Loads a certificate and its key from a directory, creating them if they do not exist. */
 async function keptPair(folder: string, name: string, make: () => Promise<KeyPair>): Promise<KeyPair> {
   const certFile = join(folder, `${name}.crt`);
   const keyFile = join(folder, `${name}.key`);
@@ -67,7 +66,7 @@ async function keptPair(folder: string, name: string, make: () => Promise<KeyPai
     return { cert: await readFile(certFile, 'utf8'), key: await readFile(keyFile, 'utf8') };
   }
   const pair = await make();
-  // The certificate last: its presence says that the key is there too.
+  // Write the certificate last, so that its presence implies that the key exists.
   await writeWhole(keyFile, pair.key);
   await writeWhole(certFile, pair.cert);
   return pair;

@@ -8,24 +8,24 @@ import type { ProcessSpec } from './processes.js';
 import type { PortName } from './state.js';
 import { systemNamespace } from './system-namespace.js';
 
-/** What the bridge and the worker are told about their surroundings. */
+/** The environment that the bridge and the worker run in. */
 export interface ChildContext {
   kubeconfig: string;
   temporal: string;
   namespace: string;
   /** True on the embedded control plane. */
   embedded: boolean;
-  /** True when the bridge is to serve admission. */
+  /** True if the bridge should serve the admission webhooks. */
   webhook: boolean;
-  /** `drover-server` beside them, and where engines are; absent: Terraform runs are not served. */
+  /** Set when `drover-server` runs too, with the location of the engines. If absent, Terraform runs are disabled. */
   iac?: { engines: string | undefined };
-  /** Systems that the bridge serves beside those that are always on. */
+  /** Systems that the bridge enables in addition to those that are always on. */
   systems?: readonly string[];
   paths: DataPaths;
   ports: Record<PortName, number>;
 }
 
-/** How to start the bridge or the worker; ready when its `/readyz` answers 200. */
+/** Builds the process spec of the bridge or the worker. The process is ready when its `/readyz` returns 200. */
 export function childSpec(
   name: 'bridge' | 'worker',
   child: ChildCommand,
@@ -44,7 +44,8 @@ export function childSpec(
       DROVER_METRICS_PORT: String(context.ports[`${name}Metrics`]),
       DROVER_HEALTH_PORT: String(healthPort),
       DROVER_SEAL_RING: context.paths.sealRing,
-      // Only here, where everything is the user's own machine, may plans act as the controller, and reach loopback unasked.
+      // Plans may act as the controller and reach loopback by default only in the local environment, where everything
+      // runs on the user's own machine.
       DROVER_CONTROLLER_IDENTITY: context.embedded ? 'true' : undefined,
       DROVER_EGRESS_ALLOW_LOOPBACK: context.embedded ? 'true' : process.env.DROVER_EGRESS_ALLOW_LOOPBACK,
       ...(name === 'bridge' &&
@@ -60,12 +61,12 @@ export function childSpec(
     },
     log: join(context.paths.logs, `${name}.log`),
     ready: () => answersOk(`http://127.0.0.1:${healthPort}/readyz`),
-    // After a restore of etcd or Temporal they wait up to 90 s for the claim on the cluster's id (S6.18).
+    // After a restore of etcd or Temporal, they wait up to 90 s for the claim on the cluster ID (S6.18).
     readyTimeoutMs: child.readyTimeoutMs ?? 150_000,
   };
 }
 
-/** No action reaches what listens here. */
+/** Blocks actions from reaching the local environment's own endpoints. */
 function egressEnvironment(context: ChildContext): Record<string, string> {
   const { never, temporalUi } = ownEndpoints(context);
   return {

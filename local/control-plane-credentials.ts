@@ -6,20 +6,23 @@ import type { DataPaths } from './paths.js';
 import { identities } from './rbac.js';
 import { writeWhole } from './state.js';
 
-/** A certificate and its key, with the certificate of whom they are shown to; all PEM. */
+/** A client certificate and key, plus the CA that verifies the server, all in PEM format. */
 export type ClientCredentials = KeyPair & { ca: string };
 
-/** What the parts of a control plane know each other by. The certificates are in the folder for them, too. */
+/**
+ * The credentials that the control plane components use to authenticate. The certificates are also in the PKI
+ * directory.
+ */
 export interface ControlPlaneCredentials {
   etcdClient: ClientCredentials;
   admin: ClientCredentials;
-  /** Files of the keys that sign tokens of service accounts. */
+  /** The key files for signing service account tokens. */
   serviceAccounts: { privateKey: string; publicKey: string };
   /** Kubeconfig files. */
   kubeconfigs: Record<keyof typeof USERS, string>;
 }
 
-/** Users with a kubeconfig of their own, by the name of its file. */
+/** The users that have their own kubeconfig, by file name. */
 const USERS = {
   'controller-manager': 'system:kube-controller-manager',
   scheduler: 'system:kube-scheduler',
@@ -30,15 +33,15 @@ const USERS = {
   clusternet: identities.clusternet,
 } as const;
 const ADMIN = 'drover:admin';
-/** First address of {@link SERVICE_RANGE}: pods reach the API server by it. */
+/** The first address of {@link SERVICE_RANGE}, at which pods reach the API server. */
 const FIRST_SERVICE_ADDRESS = '10.0.0.1';
 
-/** Addresses of Services. */
+/** The cluster IP range of Services. */
 export const SERVICE_RANGE = '10.0.0.0/24';
 
-/** Issues what is not there yet, and writes the kubeconfigs of the processes and of the administrator. */
+/** Issues any missing certificates, and writes the kubeconfigs of the processes and the administrator. */
 export async function issueCredentials(paths: DataPaths, server: string): Promise<ControlPlaneCredentials> {
-  // etcd has an authority of its own: a Kubernetes user's certificate must not open it.
+  // etcd has its own CA, so that a Kubernetes user's certificate cannot access it.
   const etcdCa = await CertificateAuthority.open(paths.pki, 'etcd-ca');
   const ca = await CertificateAuthority.open(paths.pki, 'ca');
   await issueServing(etcdCa, ca);
@@ -63,7 +66,7 @@ export async function issueCredentials(paths: DataPaths, server: string): Promis
   };
 }
 
-/** What etcd and the API server listen with. */
+/** Issues the serving certificates of etcd and the API server. */
 async function issueServing(etcdCa: CertificateAuthority, ca: CertificateAuthority): Promise<void> {
   const loopback = ['localhost', '127.0.0.1'];
   await etcdCa.issue({ name: 'etcd', commonName: 'etcd', hosts: loopback, usage: ['server', 'client'] });

@@ -1,4 +1,4 @@
-/** How each process of the control plane is started, and when it serves. */
+/** The command line and readiness check of each control plane process. */
 import { join } from 'node:path';
 import { Agent } from 'undici';
 import type { KubeClient } from '../kube/client.js';
@@ -15,10 +15,9 @@ import type { ProcessSpec } from './processes.js';
 const startTimeoutMs = 60_000;
 
 /**
- * Every controller the examples and tests can notice missing: what makes Jobs,
- * workloads, namespaces, garbage collection and service accounts behave as on a
- * real cluster, and the one that takes the not-ready taint off the fake node.
- * Those that need a cloud, volumes or a network are left out.
+ * The controllers that the examples and tests depend on: those that make Jobs, workloads, namespaces, garbage
+ * collection and service accounts behave as on a real cluster, and the one that removes the not-ready taint from the
+ * fake node. Controllers that need a cloud, volumes or a network are omitted.
  */
 const controllers = [
   'clusterrole-aggregation-controller',
@@ -41,7 +40,7 @@ const controllers = [
   'validatingadmissionpolicy-status-controller',
 ];
 
-/** What is written before anything is started. */
+/** The credentials and files that are created before any process starts. */
 export interface LaidOut {
   credentials: ControlPlaneCredentials;
   admin: KubeClient;
@@ -50,7 +49,7 @@ export interface LaidOut {
   stages: string;
 }
 
-/** The processes of a control plane that is laid out. */
+/** Builds the process specs of a prepared control plane. */
 export function controlPlaneProcesses(
   options: ControlPlaneOptions,
   laidOut: LaidOut,

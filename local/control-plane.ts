@@ -9,17 +9,17 @@ import { stagesFile } from './fake-node/stages.js';
 import type { ProcessSpec } from './processes.js';
 import { writeWhole } from './state.js';
 
-/** A laid-out control plane: files written, nothing started. */
+/** A prepared control plane. Its files are written, but no process is started. */
 export interface ControlPlane {
   server: string;
   specs: Record<ControlPlaneProcess, ProcessSpec>;
   /** A client with the administrator's certificate. */
   admin: KubeClient;
-  /** Kubeconfig files of our own processes. */
+  /** The kubeconfig files of Drover's own processes. */
   kubeconfigs: { bridge: string; worker: string; server: string; clusternet: string };
 }
 
-/** Writes certificates, kubeconfigs and configuration files, and says how to start each process. */
+/** Writes the certificates, kubeconfigs and configuration files, and returns the spec of each process. */
 export async function layOutControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { paths, ports } = options;
   const server = `https://127.0.0.1:${ports.apiserver}`;

@@ -2,19 +2,19 @@ import { constants, existsSync } from 'node:fs';
 import { access, mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** What to do about a data dir that cannot be used. */
-export const DATA_DIR_ADVICE = 'choose another with --data-dir, or correct its owner and rights';
+/** The fix for an unusable data directory. */
+export const DATA_DIR_ADVICE = 'choose another with --data-dir, or fix its owner and permissions';
 
 /**
- * Why a data dir cannot be written or made, in a few words; undefined when it can. Changes nothing.
+ * Returns why a data directory cannot be written or created, or undefined if it can. Changes nothing.
  *
- * @param root its absolute path
+ * @param root the absolute path of the directory
  */
 export async function dataDirProblem(root: string): Promise<string | undefined> {
   let folder = root;
   while (!existsSync(folder) && dirname(folder) !== folder) folder = dirname(folder);
   try {
-    if (!(await stat(folder)).isDirectory()) return `${folder} is not a folder`;
+    if (!(await stat(folder)).isDirectory()) return `${folder} is not a directory`;
     await access(folder, constants.W_OK | constants.X_OK);
     return undefined;
   } catch (error) {
@@ -23,9 +23,9 @@ export async function dataDirProblem(root: string): Promise<string | undefined> 
 }
 
 /**
- * Makes a data dir where there is none, for its owner only.
+ * Creates a data directory if it does not exist, accessible only to its owner.
  *
- * @throws Error for a person when it cannot be made or written
+ * @throws Error with a user-facing message if it cannot be created or written
  */
 export async function makeDataDir(root: string): Promise<void> {
   const problem = await dataDirProblem(root);
@@ -33,14 +33,14 @@ export async function makeDataDir(root: string): Promise<void> {
   try {
     await mkdir(root, { recursive: true, mode: 0o700 });
   } catch (error) {
-    throw unusable(root, `it cannot be made: ${wordsFor(error)}`, error);
+    throw unusable(root, `it cannot be created: ${wordsFor(error)}`, error);
   }
 }
 
 const unusable = (root: string, problem: string, cause?: unknown): Error =>
   new Error(`the data dir ${root} cannot be used: ${problem}; ${DATA_DIR_ADVICE}`, { cause });
 
-/** What the code of a system call means. */
+/** Describes the error code of a system call. */
 export function wordsFor(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   switch (code) {

@@ -1,4 +1,6 @@
-/** Remembers which versions of etcd, Kubernetes and Temporal wrote a data directory, so that no older one opens it. */
+/**
+ * Records which versions of etcd, Kubernetes and Temporal wrote a data directory, so that no older version opens it.
+ */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,12 +10,12 @@ import type { DataPaths } from './paths.js';
 import { parseVersion } from './program-version.js';
 import { writeJson } from './state.js';
 
-/** Programs that write stored data. The controller manager and the scheduler follow the API server's version. */
+/** The binaries that write stored data. The controller manager and the scheduler follow the API server's version. */
 const WRITERS = ['etcd', 'kube-apiserver', 'temporal'] as const satisfies readonly ProgramName[];
 
 /**
- * Release 0.1.0 recorded no versions. Its logs have them; without a log, the version that it installed is assumed. etcd logs
- * none, and refuses data of a newer minor version by itself.
+ * Release 0.1.0 recorded no versions, so they are read from its logs. Without a log, the version that 0.1.0 installed
+ * is assumed. etcd does not log its version, but it rejects data from a newer minor version itself.
  */
 const UNRECORDED = [
   {
@@ -34,7 +36,10 @@ const UNRECORDED = [
 
 const recordOf = (paths: DataPaths): string => join(paths.data, 'versions.json');
 
-/** The oldest versions that may open a data directory. @throws Error when the record is damaged */
+/**
+ * Returns the oldest versions that may open a data directory.
+ * @throws Error if the record is corrupt
+ */
 export async function readDataVersions(paths: DataPaths): Promise<MinimumVersions> {
   const versions = await readRecord(recordOf(paths));
   for (const { name, data, log, line, assumed } of UNRECORDED) {
@@ -45,7 +50,10 @@ export async function readDataVersions(paths: DataPaths): Promise<MinimumVersion
   return versions;
 }
 
-/** Records the programs that are about to open a data directory. They were chosen with {@link readDataVersions}. */
+/**
+ * Records the versions of the binaries that are about to open a data directory. They were chosen with
+ * {@link readDataVersions}.
+ */
 export async function recordDataVersions(
   paths: DataPaths,
   programs: Partial<Record<ProgramName, FoundProgram>>,

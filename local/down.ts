@@ -6,22 +6,21 @@ import { stopProcess, type StopOutcome } from './processes.js';
 import type { Progress } from './progress.js';
 import { readState, writeJson, type ProcessName, type State } from './state.js';
 
-/** What to take down. */
 export interface DownOptions {
   dataDir: string;
   progress: Progress;
-  /** How long a process may take to end by itself before it is killed. Default 10000 ms. */
+  /** How long a process may take to exit before it is killed. Defaults to 10000 ms. */
   graceMs?: number;
 }
 
-/** What was done with each process of the data dir. */
+/** The outcome for each process of the data directory. */
 export interface DownResult {
-  /** False when this data dir was never brought up. */
+  /** False if this data directory was never started. */
   known: boolean;
   processes: Partial<Record<ProcessName, StopOutcome>>;
 }
 
-/** A process ends before those that it uses; those in one row end together. */
+/** Each process stops before its dependencies. Processes in the same group stop concurrently. */
 const order: readonly (readonly ProcessName[])[] = [
   ['operatorWorker', 'operatorBridge'],
   ['oceanbase'],
@@ -34,10 +33,10 @@ const order: readonly (readonly ProcessName[])[] = [
 ];
 
 /**
- * Stops exactly the processes `up` started for a data dir, and returns when they
- * are gone. The data stays for the next `up`, except that of an ephemeral one.
+ * Stops exactly the processes that `up` started for a data directory, and waits for them to exit. The data is kept for
+ * the next `up`, unless the environment is ephemeral.
  *
- * @throws Error when a process cannot be stopped.
+ * @throws Error if a process cannot be stopped
  */
 export async function down(options: DownOptions): Promise<DownResult> {
   const paths = dataPaths(options.dataDir);
@@ -61,7 +60,7 @@ export async function down(options: DownOptions): Promise<DownResult> {
     const stopped: State = { ...state, processes: {} };
     await writeJson(paths.state, stopped);
     await rm(paths.endpoints, { force: true });
-    // A copy of the user's own credentials must not be left lying about.
+    // Do not leave a copy of the user's own credentials behind.
     if (state.mode.cluster !== 'embedded') await rm(paths.kubeconfig, { force: true });
     if (state.mode.ephemeral) {
       await rm(paths.etcdEphemeral, { recursive: true, force: true });
@@ -72,7 +71,7 @@ export async function down(options: DownOptions): Promise<DownResult> {
   });
 }
 
-/** Stops these processes, each before those that it uses. */
+/** Stops the given processes, each before its dependencies. */
 export async function stopInOrder(
   records: State['processes'],
   options: Pick<DownOptions, 'progress' | 'graceMs'>,
@@ -89,7 +88,7 @@ export async function stopInOrder(
         const elapsedSeconds = Math.round((Date.now() - started) / 100) / 10;
         const words = {
           stopped: 'stopped',
-          killed: 'killed: it did not end by itself',
+          killed: 'killed: it did not exit in time',
           'was-not-running': 'was not running',
         };
         options.progress({ kind: 'done', subject: name, message: words[outcome], elapsedSeconds });
