@@ -134,7 +134,7 @@ function sizeMessage(issue: z.core.$ZodIssue, origin: string, bound: string, lim
 }
 
 const ARTICLES: Record<string, string> = {
-  string: 'text',
+  string: 'a string',
   int: 'an integer',
   number: 'a number',
   boolean: 'true or false',
