@@ -117,7 +117,7 @@ export async function checkRun(
   if (seal === undefined) return { kind: 'unsealed' };
   const checked = await check('run', sealedRun(run), seal);
   if (checked.kind === 'unknownKey') return checked;
-  if (checked.kind === 'wrong') return refused('who the run is');
+  if (checked.kind === 'wrong') return refused("the run's identity");
   const callers = stage === undefined ? [workflowId] : workflowsOf(workflowId, stage);
   return caller !== undefined && callers.includes(caller)
     ? VOUCHED
