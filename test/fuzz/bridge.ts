@@ -66,7 +66,7 @@ export async function tell(story: Story): Promise<Told[]> {
       }),
     ) as unknown;
     const request = readReview(asked);
-    if (typeof request === 'string') throw new Error(`the review cannot be read: ${request}`);
+    if (typeof request === 'string') throw new Error(`cannot read the review: ${request}`);
     const response = await rules.validate(request);
     if (response === undefined) throw new Error('no response');
     JSON.stringify(answer(request, response));

@@ -38,7 +38,7 @@ describe('whether an answer counts', () => {
 
   it('once for each person', () => {
     const answers = [answered('alice')];
-    expect(refuseAnswer(state({ answers }), approve('alice'), 'carol')).toBe('alice has answered already');
+    expect(refuseAnswer(state({ answers }), approve('alice'), 'carol')).toBe("alice has already answered");
   });
 
   it('from anybody where the installation does without verification', () => {
@@ -87,10 +87,10 @@ describe('which approval is meant', () => {
     expect(findPending([stage('Succeeded', 'Running', 'Pending')], undefined)).toMatchObject({ at: '0/0/1' });
     expect(findPending([stage('Running', 'Running')], '0/0/1')).toMatchObject({ action: { name: 'a1' } });
     expect(findPending([stage('Running', 'Running')], undefined)).toEqual({
-      problem: 'several actions wait for an approval: 0/0/0 (a0), 0/0/1 (a1); name one of these positions',
+      problem: "several actions are waiting for approval: 0/0/0 (a0), 0/0/1 (a1); specify one of these positions",
     });
     expect(findPending([stage('Running', 'Pending')], '0/0/1')).toEqual({
-      problem: 'the action at 0/0/1 waits for no approval; waiting: 0/0/0 (a0)',
+      problem: "the action at 0/0/1 is not waiting for approval; pending: 0/0/0 (a0)",
     });
     expect(findPending([stage('Succeeded')], undefined)).toHaveProperty('problem');
   });

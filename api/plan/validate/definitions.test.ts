@@ -32,8 +32,8 @@ describe('what the definitions of a cluster say', () => {
       rollback: { resource: { operation: 'Patch', manifest: typo } },
     });
     expect(found).toEqual([
-      'error UnknownField spec.actions[0].resource.manifest: dta is no field of ConfigMap (v1); did you mean data?',
-      'error UnknownField spec.actions[0].rollback.resource.manifest: dta is no field of ConfigMap (v1); did you mean data?',
+      "error UnknownField spec.actions[0].resource.manifest: dta is not a field of ConfigMap (v1); did you mean data?",
+      "error UnknownField spec.actions[0].rollback.resource.manifest: dta is not a field of ConfigMap (v1); did you mean data?",
     ]);
   });
 
