@@ -85,7 +85,7 @@ export async function inspectHolder(
     : {
         kind: 'live',
         isGone,
-        why: `execution "${name}" was deleted and its run has ended, except for ${remains}`,
+        why: `execution "${name}" was deleted and its run has ended, but the plan is still waiting for ${remains}`,
       };
 }
 
