@@ -1,4 +1,4 @@
-/** A run that may begin: starts it, and records it in the status of its execution. Both can be repeated. */
+/** Starts a run that has passed all checks, and records it in its execution's status. Both steps are idempotent. */
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunDescription, RunMemo } from '../../../client/runs/runs.js';
@@ -16,20 +16,21 @@ import type { Work } from './work.js';
 
 const LARGE_RUN_ACTIONS = 1000;
 
-/** A run that may begin. */
+/** A run that has passed all checks. */
 export interface RunToBegin {
   execution: CachedExecution;
   run: RunIdentity;
   work: Work;
-  /** Whether values of parameters were looked up: another replica may have started the run with other ones. */
+  /**
+   * Whether any parameter values were looked up. If so, another replica may have started the run with different values.
+   */
   isLookedUp: boolean;
-  /** Id of the key that the run is sealed under; absent for a run that a release without seals has begun. */
+  /** ID of the key that seals the run. Undefined for a run started by a release without seals. */
   sealKey: string | undefined;
   /** Ends the execution without a run. */
   refuse: (refusal: Refusal) => Promise<void>;
 }
 
-/** Puts the start of a run and its record together. */
 export function prepareRun(deps: DrDeps, begin: RunToBegin): PreparedRun {
   const memo = memoOf(begin.run, begin.sealKey, deps.sealer);
   return {
@@ -77,7 +78,10 @@ function startRun(
   });
 }
 
-/** Whoever reaches Temporal may start something under the id before the bridge does. */
+/**
+ * Adopts an existing workflow only if a bridge started it. Anyone with access to Temporal could take the workflow ID
+ * first.
+ */
 async function adoptRun(
   { sealer }: Pick<DrDeps, 'sealer'>,
   { run, refuse }: RunToBegin,
@@ -86,7 +90,7 @@ async function adoptRun(
   if ((await vouchedMemo(found, run.uid, sealer)) !== undefined) return true;
   await refuse({
     reason: 'WorkflowIdTaken',
-    message: `a workflow "${found.workflowId}" is there already, and no bridge has started it: nothing was done; look who may start workflows in this namespace of Temporal, then create a new execution`,
+    message: `workflow "${found.workflowId}" already exists and was not started by a bridge, so no actions were run; check who can start workflows in this Temporal namespace, then create a new execution`,
   });
   return false;
 }
@@ -96,11 +100,11 @@ async function recordRun(deps: DrDeps, begin: RunToBegin, runId: string): Promis
   const workflowId = runWorkflowId(run);
   const started = { ...run, snapshot: isLookedUp ? await startedSnapshot(deps, run) : run.snapshot };
   const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
-    // Another replica was faster: its record is newer.
+    // Another replica was faster, and its status is newer.
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
       ? undefined
       : startedStatus(status, {
-          // This time shows which run came later, whichever replica wrote it.
+          // Use the API server's clock, so that start times order runs correctly across replicas.
           startTime: new Date(deps.kube.now()).toISOString(),
           generation: metadata.generation,
           stages: work.statuses,
@@ -120,7 +124,10 @@ async function recordRun(deps: DrDeps, begin: RunToBegin, runId: string): Promis
   if (result.kind === 'written') tellStart(deps, execution, run);
 }
 
-/** Replicas that looked values up at different moments may have made different snapshots: this is the one that runs. */
+/**
+ * Returns the snapshot that the run actually uses. Replicas that looked up values at different times may have built
+ * different snapshots.
+ */
 async function startedSnapshot(
   { runs, sealer }: Pick<DrDeps, 'runs' | 'sealer'>,
   run: RunIdentity,
@@ -129,17 +136,17 @@ async function startedSnapshot(
   return memo === undefined || memo.snapshot.digest === run.snapshot.digest ? run.snapshot : memo.snapshot;
 }
 
-/** Cancels a run that was started while its execution was ended or deleted. */
+/** Cancels a run whose execution was ended or deleted while the run was starting. */
 async function stopUnwanted(
   { runs }: Pick<DrDeps, 'runs'>,
   workflowId: string,
   result: WriteResult<CachedExecution>,
 ): Promise<void> {
   if (result.kind === 'gone' || result.object.metadata.deletionTimestamp !== undefined) {
-    // Another replica may have let the execution go, believing that it never started.
+    // Another replica may have removed the finalizer, assuming that the execution never started.
     await runs.signalCancel(workflowId, { via: 'Delete', reason: 'the execution was deleted' });
   } else if (result.kind === 'unchanged' && result.object.status?.temporal === undefined) {
-    // Another replica has ended the execution while this one started its run.
+    // Another replica ended the execution while this one was starting its run.
     await runs.signalCancel(workflowId, { reason: `the execution is ${result.object.status?.phase ?? ''}` });
   }
 }
@@ -148,7 +155,7 @@ function tellStart({ events }: Pick<DrDeps, 'events'>, execution: CachedExecutio
   const isExecute = run.operation === 'Execute';
   const subject = isExecute
     ? `started plan "${run.plan.name}"`
-    : `started to revert execution "${run.target?.name ?? ''}"`;
+    : `started reverting execution "${run.target?.name ?? ''}"`;
   events.record(execution, {
     type: 'Normal',
     reason: isExecute ? 'ExecutionStarted' : 'RevertStarted',

@@ -1,4 +1,4 @@
-/** Looks up the values of parameters that are taken from objects, once, before a run starts (S1.23). */
+/** Resolves parameters that take their values from cluster objects, once, before a run starts (S1.23). */
 import { modeText } from '../../../api/plan/order/hooks.js';
 import type { ResolvedValue, Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import { RenderError, renderString } from '../../../api/plan/template/render.js';
@@ -9,9 +9,9 @@ import { lookUpValue } from './look-up-value.js';
 import type { FoundValue, LookupContext } from './look-up-value.js';
 import { refuse } from './refused.js';
 
-/** Who looks, and for which execution. */
+/** The client and the execution that values are resolved for. */
 export interface ResolveContext extends LookupContext {
-  /** Where objects are looked up whose reference names no namespace. */
+  /** The default namespace for references that do not specify one. */
   namespace: string;
   executionName: string;
 }
@@ -19,12 +19,12 @@ export interface ResolveContext extends LookupContext {
 type Values = Record<string, Scalar>;
 
 /**
- * A snapshot whose parameters are all plain values, used for the run, its retries and its revert. An entry that a
- * higher level overrides is not looked up. Placeholders in a reference see the plain values of plan and execution, and
- * what has been looked up for lower levels.
+ * Returns a snapshot in which every parameter has a literal value. The run, its retries and its revert all use it. An
+ * entry that a higher level overrides is not looked up. Placeholders in a reference can use the literal values of the
+ * plan and the execution, and the values already resolved for lower levels.
  *
- * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid`, `ValueForbidden`; `KubeError` when trying
- * again may help
+ * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid` or `ValueForbidden`; `KubeError` if a retry
+ *   may succeed
  */
 export async function resolveValues(snapshot: Snapshot, context: ResolveContext): Promise<Snapshot> {
   if (!hasPending(snapshot)) return snapshot;
@@ -68,7 +68,6 @@ export async function resolveValues(snapshot: Snapshot, context: ResolveContext)
   };
 }
 
-/** Whether a value has to be looked up. */
 export const hasPending = ({ plan, params }: Snapshot): boolean =>
   [
     ...params,
@@ -76,23 +75,23 @@ export const hasPending = ({ plan, params }: Snapshot): boolean =>
     ...plan.spec.stages.flatMap(({ workflows }) => workflows.flatMap((use) => use.params ?? [])),
   ].some(isPending);
 
-/** Looks values up for one snapshot. */
+/** Resolves the values of one snapshot. */
 interface Resolver {
   /**
-   * The entries of one level as plain values.
+   * Resolves the entries of one level to literal values.
    *
-   * @param level.values what placeholders in references see
-   * @param level.overridden names whose entries do not count, as a higher level gives them a value
+   * @param level.values the values available to placeholders in references
+   * @param level.overridden the names to skip because a higher level supplies their value
    */
   plain(
     entries: readonly Parameter[],
     level: { path: string; values: Values; overridden?: ReadonlySet<string> },
   ): Promise<Parameter[]>;
-  /** Where each value came from, in the order of looking. */
+  /** The source of each value, in lookup order. */
   readonly sources: readonly ResolvedValue[];
 }
 
-/** A resolver that looks each reference up once, however many entries have it. */
+/** Creates a resolver that looks up each distinct reference only once. */
 function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
   const { plan, operation, mode } = snapshot;
   const scope = {
@@ -105,7 +104,7 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
   const lookups = new Map<string, Promise<FoundValue>>();
   const sources: ResolvedValue[] = [];
 
-  /** The reference with its placeholders filled in. */
+  /** Renders the placeholders in a reference. */
   function render(ref: ManifestRef, params: Values, who: string): ManifestRef {
     const text = (template = ''): string => renderString(template, { ...scope, params }).trim();
     try {

@@ -1,11 +1,11 @@
-/** Which execution a Revert may undo (S5.45). */
+/** Rules for which execution a Revert may target (S5.45). */
 import { FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 
-/** Rules that need nothing but the objects. The caller has to find out what is left to undo. */
+/** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
 export function checkTarget(
   revert: DRPlanExecution,
   target: DRPlanExecution | undefined,
@@ -14,13 +14,13 @@ export function checkTarget(
   if (name === undefined || name === '') {
     return {
       reason: 'InvalidSpec',
-      message: 'spec.revertExecutionRef is empty; name the execution to undo',
+      message: 'spec.revertExecutionRef is empty; specify the execution to revert',
     };
   }
   if (target === undefined) {
     return {
       reason: 'TargetNotFound',
-      message: `there is no DRPlanExecution "${name}" in namespace "${revert.metadata.namespace}"; a revert needs the execution that it undoes, so name one that exists`,
+      message: `there is no DRPlanExecution "${name}" in namespace "${revert.metadata.namespace}"; a revert needs the execution that it undoes, so specify one that exists`,
     };
   }
   const { spec, status } = target;
@@ -39,34 +39,34 @@ export function checkTarget(
   if (!isTerminalExecution(status?.phase)) {
     return {
       reason: 'TargetNotFinished',
-      message: `execution "${name}" is ${status?.phase ?? 'Pending'}; cancel it or wait until it has ended`,
+      message: `execution "${name}" is ${status?.phase ?? 'Pending'}; cancel it or wait for it to finish`,
     };
   }
   if (status?.revertedBy !== undefined) {
     return {
       reason: 'AlreadyReverted',
-      message: `execution "${name}" was reverted by "${status.revertedBy.name}" already`,
+      message: `execution "${name}" was already reverted by "${status.revertedBy.name}"`,
     };
   }
   if (status?.snapshotRef === undefined) {
     return {
       reason: 'NoSnapshot',
-      message: `execution "${name}" kept no snapshot of what it ran (another controller ran it, or it never started), so it cannot be undone automatically`,
+      message: `execution "${name}" has no snapshot of what it ran (another controller ran it, or it never started), so it cannot be undone automatically`,
     };
   }
   return undefined;
 }
 
-/** A target that is being deleted takes along what was kept for its undo. */
+/** Rejects a target that is being deleted, because its saved undo data is deleted with it. */
 export function checkStays({ metadata }: DRPlanExecution): Refusal | undefined {
   if (metadata.deletionTimestamp === undefined) return undefined;
   return {
     reason: 'TargetBeingDeleted',
-    message: `execution "${metadata.name}" is being deleted, and what was kept for its undo goes with it; undo by hand what is left of it`,
+    message: `execution "${metadata.name}" is being deleted together with its saved undo data; undo its remaining changes manually`,
   };
 }
 
-/** Reverts of an execution that have not ended: they need what it keeps, prior objects above all. */
+/** Lists the unfinished reverts of an execution. They need its saved data, above all the prior state of objects. */
 export const openRevertsOf = (
   { metadata: { name, namespace }, spec: { planRef } }: DRPlanExecution,
   executions: readonly CachedExecution[],
@@ -79,13 +79,13 @@ export const openRevertsOf = (
       other.spec.planRef === planRef,
   );
 
-/** Whether a revert may still do something; one that was let go during its deletion no longer counts. */
+/** Whether a revert can still act. A terminating revert whose finalizer has been removed no longer counts. */
 export const isOpenRevert = ({ spec, status, metadata }: DRPlanExecution): boolean =>
   spec.operationType === 'Revert' &&
   !isTerminalExecution(status?.phase) &&
   (metadata.deletionTimestamp === undefined || metadata.finalizers?.includes(FINALIZERS.execution) === true);
 
-/** A revert out of order would undo what a newer run built upon. */
+/** Rejects a revert that is out of order, because it would undo changes that a newer run depends on. */
 export function checkNewest(
   revert: DRPlanExecution,
   target: DRPlanExecution,
@@ -118,18 +118,18 @@ export function checkNewest(
         !history.some((row) => row.revertOf === uid && row.phase === 'Succeeded'),
     )
     .map(({ name, startTime }) => ({ name, at: Date.parse(startTime ?? ''), why: DELETED }));
-  // The newest of them is the one to begin with.
+  // Report the newest one, which must be reverted first.
   const [newest] = [...present, ...deleted].filter(({ at }) => at > since).sort((a, b) => b.at - a.at);
   return newest && notNewest(newest.name, newest.why);
 }
 
-const PRESENT = 'ran later and is not reverted';
+const PRESENT = 'ran later and has not been reverted';
 const DELETED =
-  'ran later, was not reverted, and its record is deleted, so that it cannot be reverted any more';
+  'ran later and was not reverted, but it has been deleted and can no longer be reverted';
 
 const notNewest = (name: string, why: string): Refusal => ({
   reason: 'NotNewest',
-  message: `execution "${name}" of the same plan ${why}; revert it first where that is possible, or set spec.force: true`,
+  message: `execution "${name}" of the same plan ${why}; revert it first if possible, or set spec.force: true`,
 });
 
 const startOf = ({ status, metadata }: DRPlanExecution): number =>

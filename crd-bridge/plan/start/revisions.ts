@@ -1,4 +1,4 @@
-/** ControllerRevisions that are named after their content: written once, then only marked as used. */
+/** Content-addressed ControllerRevisions. Each is written once and afterward only marked as used. */
 import { isDeepStrictEqual } from 'node:util';
 import { keyOf } from '../../../kube/client.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -6,13 +6,12 @@ import { isAlreadyExists, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { OnWrite } from '../../core/status-writer.js';
 
-/** The type of the objects that hold snapshots. */
+/** The type of the objects that store snapshots. */
 export const REVISION_TYPE = { apiVersion: 'apps/v1', kind: 'ControllerRevision' } as const;
 
-/** A ControllerRevision. The API server never lets its `data` change. */
+/** A ControllerRevision. The API server treats its `data` as immutable. */
 export type Revision = KubeObject & { data?: unknown };
 
-/** What revisions are written through. */
 export interface RevisionWrites {
   kube: KubeClient;
   onWrite: OnWrite;
@@ -21,20 +20,20 @@ export interface RevisionWrites {
 const KEEP_ATTEMPTS = 3;
 
 /**
- * Stores a revision, or marks the stored one as used by giving it the new one's annotations. May be repeated.
+ * Creates a revision or, if it exists, marks it as used by copying the new annotations to it. Idempotent.
  *
- * @throws Error when it is removed again after every attempt
+ * @throws Error if the revision is deleted again after every attempt
  */
 export async function keepRevision(writes: RevisionWrites, revision: Revision): Promise<void> {
-  // The name is the digest: a revision of that name has the same content, written for another run. The sweep, or garbage
-  // collection of what an earlier release has written, may come between the two steps.
+  // The name contains the digest, so an existing revision has the same content and was written for another run. The
+  // sweep, or the garbage collection of an earlier release's revision, can delete it between the two steps.
   for (let attempt = 1; attempt <= KEEP_ATTEMPTS; attempt += 1) {
     if ((await create(writes, revision)) || (await renew(writes, revision)) === 'kept') return;
   }
-  throw new Error(`ControllerRevision ${revision.metadata.name} is created and removed again and again`);
+  throw new Error(`ControllerRevision ${revision.metadata.name} was deleted again after every attempt to store it`);
 }
 
-/** @returns false when a revision of that name exists */
+/** @returns false if a revision with this name exists */
 async function create(writes: RevisionWrites, revision: Revision): Promise<boolean> {
   try {
     await counted(writes, 'create', () => writes.kube.create(revision));
@@ -46,11 +45,12 @@ async function create(writes: RevisionWrites, revision: Revision): Promise<boole
 }
 
 /**
- * Marks a stored revision as used now, and removes the owners that earlier releases have set: garbage collection must not
- * take it away from whoever names it now. A merge patch leaves the bytes of `data` as they are stored; a strategic one
- * writes them anew, in another order, which the API server refuses as a change.
+ * Marks a stored revision as used now. Also removes the owner references that earlier releases set, so that it is not
+ * garbage-collected while a new execution references it. A merge patch leaves the stored bytes of `data` unchanged. A
+ * strategic merge patch would reserialize them in a different order, which the API server rejects as a change.
  *
- * @returns `kept` when it exists and holds the content; `gone` also when it was removed so that it can be written anew
+ * @returns `kept` if the revision exists with the expected content; `gone` if it does not exist or was deleted so that
+ *   it can be recreated
  */
 async function renew(writes: RevisionWrites, revision: Revision): Promise<'kept' | 'gone'> {
   const { kube } = writes;
@@ -66,7 +66,7 @@ async function renew(writes: RevisionWrites, revision: Revision): Promise<'kept'
     if (isDeepStrictEqual(kept.data, revision.data)) return 'kept';
   } catch (error) {
     if (isNotFound(error)) return 'gone';
-    // Somebody else stored it in a form that every patch changes.
+    // Another writer stored it in a form that any patch would change.
     if (!(error instanceof KubeError) || error.reason !== 'Invalid') throw error;
   }
   const found = await kube.get(keyOf(revision));
@@ -78,7 +78,7 @@ async function renew(writes: RevisionWrites, revision: Revision): Promise<'kept'
   return 'gone';
 }
 
-/** Reports the result of a request for the metrics. */
+/** Reports the result of a request to the metrics. */
 async function counted<T>(
   { onWrite }: RevisionWrites,
   verb: 'create' | 'patch' | 'delete',

@@ -6,7 +6,7 @@ import type { ExecutionIdentity } from '../lock/plan-state.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { Work } from './work.js';
 
-/** Who a run is that is about to start; its seal comes with its input. */
+/** Builds the identity of a run that is about to start. The seal is added together with the input. */
 export function runIdentity(
   { cluster, isAdmitted, settings }: Pick<DrDeps, 'cluster' | 'isAdmitted' | 'settings'>,
   {
@@ -27,7 +27,7 @@ export function runIdentity(
 ): RunIdentity {
   const { annotations } = execution.metadata;
   const { namespace, name, uid, operation } = identity;
-  // Without admission, the annotation may be anybody's claim.
+  // Without admission, the annotation could be forged.
   const requester =
     settings.answers.verified && isAdmitted(namespace) ? annotations?.[ANNOTATIONS.requestedBy] : undefined;
   const nesting = readNesting(annotations?.[ANNOTATIONS.nestedIn]);
@@ -52,7 +52,7 @@ export function runIdentity(
   };
 }
 
-/** A Revert rolls back, whatever its spec says. */
+/** A Revert always uses mode Rollback, regardless of its spec. */
 function modeOf({ spec }: DRPlanExecution): Pick<RunIdentity, 'mode'> {
   if (spec.operationType === 'Revert') return { mode: 'Rollback' };
   return spec.mode === undefined ? {} : { mode: spec.mode };

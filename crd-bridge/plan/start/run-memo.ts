@@ -7,7 +7,9 @@ const RELEASE = packageVersion();
 
 const sealed = ({ seal: _, ...memo }: RunMemo): Omit<RunMemo, 'seal'> => memo;
 
-/** The memo kept beside a run in Temporal, by which a bridge knows what another one has begun and not recorded. */
+/**
+ * Builds the Temporal memo of a run. It lets a bridge recognize a run that another replica started but did not record.
+ */
 export function memoOf(
   { namespace, name, uid, snapshot }: RunIdentity,
   sealKey: string | undefined,
@@ -25,8 +27,8 @@ export function memoOf(
 }
 
 /**
- * The memo of a run that a bridge has begun; undefined for any other, whatever its id: that something runs under the id
- * of an execution does not show what it is to run.
+ * Returns the memo of a run that a bridge started, or undefined for any other workflow. A matching workflow ID alone
+ * does not prove what the workflow runs.
  */
 export async function vouchedMemo(
   found: RunDescription | undefined,

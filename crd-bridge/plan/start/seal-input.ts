@@ -8,10 +8,10 @@ import { digestText } from '../../../workflows/plan/run-digest.js';
 import { sealedBody, sealedRun, sealedStep } from '../../../workflows/plan/sealed.js';
 
 /**
- * The input of a run with the bridge's seals (docs/operate/security.md#seals): one for the run's identity and all that it is
- * given to do, one for each body that is sent along, and one for each step of a revert.
+ * Adds the bridge's seals to a run's input (docs/operate/security.md#seals): one for the run's identity and its whole
+ * input, one for each inlined action body, and one for each step of a revert.
  *
- * @param workflowId of the run: the seal counts in no other
+ * @param workflowId the run's workflow ID. The seal is not valid in any other workflow.
  */
 export function sealInput(input: RunInput, workflowId: string, sealer: Pick<Sealer, 'seal'>): RunInput {
   const { uid } = input.run;
@@ -41,10 +41,13 @@ export function sealInput(input: RunInput, workflowId: string, sealer: Pick<Seal
   return { ...sealed, run: { ...run, seal: sealer.seal('run', sealedRun(run)) } };
 }
 
-/** Bytes of a seal with the name of its field. */
+/** Size in bytes of a seal, including its field name. */
 const SEAL_BYTES = 80;
 
-/** What the seals of an input will take in it, in bytes: at least that much, so that what fits without fits with them. */
+/**
+ * Returns an upper bound in bytes for the seals of an input, so that an input that passes the size check still fits
+ * once sealed.
+ */
 export function sealBytes({ stages, undo }: Pick<RunInput, 'stages' | 'undo'>): number {
   const actions = stages.flatMap((stage) => stage.workflows.flatMap((workflow) => workflow.actions));
   const steps = undo.flatMap((stage) => stage.steps);
@@ -79,7 +82,7 @@ function sealStep(
   return {
     ...step,
     input: withBodySeal(step.input, { uid, at, direction }, sealer),
-    // A hook is carried out, whatever an earlier run has recorded of it.
+    // A hook always runs, regardless of what an earlier run recorded for it.
     seal: seal(direction === 'undo' ? { forward } : {}),
     ...(records.length > 0 && {
       partSeals: Object.fromEntries(

@@ -10,22 +10,23 @@ import type { OnWrite } from '../../core/status-writer.js';
 import { keepRevision, REVISION_TYPE } from './revisions.js';
 import type { Revision } from './revisions.js';
 
-/** Keeps what runs execute, as ControllerRevisions named after their content. */
+/** Stores the snapshots that runs execute as content-addressed ControllerRevisions. */
 export interface SnapshotStore {
   /**
-   * Where a snapshot will be kept, or why it cannot be. `write` stores the parts that are missing and marks all of them as
-   * used now; it may be repeated.
+   * Returns the reference under which a snapshot will be stored, or the reason why it cannot be stored. `write` is
+   * idempotent: it creates the missing parts and marks all parts as used now.
    */
   locate(
     snapshot: Snapshot,
   ): { ok: true; ref: SnapshotRef; write: () => Promise<void> } | { ok: false; refusal: Refusal };
-  /** @throws Error when it is not there or was changed */
+  /** @throws Error if the snapshot does not exist or was modified */
   read(ref: Pick<SnapshotRef, 'name' | 'namespace' | 'digest'>): Promise<Snapshot>;
 }
 
 /**
- * A store over the API server. A revision belongs to no execution: one that runs the content again marks it as used, so
- * that nothing on it grows with the number of runs. The snapshot sweep removes what nobody names any more.
+ * Creates a store backed by the API server. A revision has no owning execution. An execution that runs the same content
+ * only marks it as used, so the revision does not grow with the number of runs. The snapshot sweep deletes revisions
+ * that are no longer referenced.
  */
 export function createSnapshotStore(
   kube: KubeClient,
@@ -80,5 +81,5 @@ async function readPart(
   const key = { ...REVISION_TYPE, namespace, name: snapshotPartName(name, index) };
   const revision = await kube.get<Revision>(key);
   if (revision !== undefined) return revision.data;
-  throw new Error(`ControllerRevision ${namespace}/${key.name}, which keeps what was run, does not exist`);
+  throw new Error(`ControllerRevision ${namespace}/${key.name}, which stores the run's snapshot, does not exist`);
 }

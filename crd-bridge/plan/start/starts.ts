@@ -39,26 +39,26 @@ import { awaitAdmission, awaitTemporal, createPlanWait } from './waits.js';
 import type { PlanWait } from './waits.js';
 import { areWorkflowsOutdated, checkInputSize, findWork, workOf } from './work.js';
 
-/** Everything between a new execution and the start of its run. */
+/** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
   prepare(execution: CachedExecution): Promise<StartDecision>;
-  /** Shows what keeps an execution from being started; leaves alone what belongs to another controller. */
+  /** Reports in status why an execution cannot start yet. Executions of another controller are left unchanged. */
   hold(execution: CachedExecution, reason: string, message: string): Promise<void>;
   /**
-   * Ends an execution that never started. Does nothing to one that another replica has started or ended meanwhile: the
-   * live object decides, not the one that was passed.
+   * Ends an execution that never started. Does nothing if another replica has started or ended it in the meantime. The
+   * decision is based on the live object, not on the argument.
    */
   refuse(execution: DRPlanExecution, phase: 'Failed' | 'Cancelled', refusal: Refusal): Promise<void>;
 }
 
-/** What a start goes through with. */
+/** The execution being started, and its plan. */
 interface Candidate {
   execution: CachedExecution;
   plan: DRPlan;
   identity: ExecutionIdentity;
 }
 
-/** What a start has come to know by the time that it takes its lock. */
+/** A candidate with everything that is resolved before the lock is acquired. */
 interface Ready extends Candidate {
   snapshot: Snapshot;
   target: DRPlanExecution | undefined;
@@ -71,7 +71,7 @@ interface Steps {
   planWait: PlanWait;
 }
 
-/** Prepares starts: checks, plan, validation, metadata, lock, snapshot; in this order (S5.2). */
+/** Prepares starts in this order: checks, plan, validation, metadata, lock, snapshot (S5.2). */
 export function createStarts(deps: DrDeps): ExecutionStarts {
   const steps: Steps = { deps, plans: createPlanLock(deps), planWait: createPlanWait(deps) };
   const end = (execution: DRPlanExecution, phase: 'Failed' | 'Cancelled', refusal: Refusal): Promise<void> =>
@@ -105,7 +105,7 @@ async function decide(steps: Steps, execution: CachedExecution): Promise<StartDe
   if (problems.length > 0) throw new Refused(refusalOf(problems));
   const identity = identityOf(execution);
   const candidate = { execution, identity, plan: await planOf(deps, execution) };
-  // Holding the lock means that an earlier attempt got at least this far, and maybe further.
+  // If the execution holds the lock, an earlier attempt got at least this far and may have started the run.
   const isHolder = holds(candidate.plan.status?.currentExecution, identity);
   const begun = isHolder ? await findRun(deps, identity) : undefined;
   if (begun !== undefined) return resume(steps, candidate, begun);
@@ -113,7 +113,9 @@ async function decide(steps: Steps, execution: CachedExecution): Promise<StartDe
   return wait ?? startAnew(steps, candidate);
 }
 
-/** Nothing was begun: all checks count, values are looked up, and the newest key seals. */
+/**
+ * Prepares a run that has not been started: all checks apply, values are looked up, and the newest key seals the input.
+ */
 async function startAnew(steps: Steps, candidate: Candidate): Promise<StartDecision> {
   const { deps, plans, planWait } = steps;
   const { execution, plan, identity } = candidate;
@@ -139,7 +141,10 @@ async function startAnew(steps: Steps, candidate: Candidate): Promise<StartDecis
   return taken;
 }
 
-/** The run exists already: it is found again with what it was started with, whatever the plan and the checks say now. */
+/**
+ * Resumes the start of a run that already exists. It uses the run's original snapshot, regardless of the current plan
+ * and checks.
+ */
 async function resume(steps: Steps, candidate: Candidate, begun: RunMemo): Promise<StartDecision> {
   const { deps } = steps;
   const { snapshot, target } = await findWork(deps, candidate.execution, candidate.plan, begun.snapshot);
@@ -148,9 +153,10 @@ async function resume(steps: Steps, candidate: Candidate, begun: RunMemo): Promi
 }
 
 /**
- * Marks the execution as ours, takes the plan, keeps the snapshot: what every start does, in this order, however often.
+ * Claims the execution, acquires the plan lock and stores the snapshot. Every start attempt performs these idempotent
+ * steps in this order.
  *
- * @param mayBeOutdated whether workflows may have changed since the snapshot was taken
+ * @param mayBeOutdated whether the workflows may have changed since the snapshot was taken
  */
 async function take(
   { deps, plans }: Steps,
@@ -171,7 +177,7 @@ async function take(
   if (target !== undefined) throwIf(await holdTarget(deps, execution, target));
   const holder = work.target === undefined ? identity : { ...identity, target: work.target };
   const [locked] = await Promise.all([plans.take(execution, plan, holder), located.write()]);
-  // The plan was edited between the snapshot and the lock: the edited plan is the one to run.
+  // The plan was edited between the snapshot and the lock. Retry with the edited plan.
   if (!locked) return { kind: 'wait', ms: 0 };
   const run = runIdentity(deps, { execution, plan, identity, account, work, snapshot: located.ref });
   return {
@@ -187,10 +193,10 @@ async function take(
   };
 }
 
-/** The creation time of an execution is by the API server's clock. */
+/** Uses the API server's clock, which also sets an execution's creation time. */
 const serverNow = ({ kube }: Pick<DrDeps, 'kube'>): Date => new Date(kube.now());
 
-/** A revert acts as the account of the plan as it was when its target ran. */
+/** A revert runs as the service account that the plan specified when its target ran. */
 const accountFor = (
   { settings }: Pick<DrDeps, 'settings'>,
   plan: DRPlan,
@@ -202,16 +208,16 @@ const accountFor = (
     target === undefined ? undefined : snapshot.plan.spec,
   );
 
-/** Whether an execution was ended, cancelled or deleted since its start was prepared. */
+/** Whether an execution was ended, canceled or deleted while its start was being prepared. */
 const isUnwanted = (before: CachedExecution, latest: CachedExecution | undefined): boolean =>
   latest?.metadata.uid !== before.metadata.uid ||
   latest?.metadata.deletionTimestamp !== undefined ||
   isTerminalExecution(latest?.status?.phase) ||
-  // An execution that was cancelled before comes this far only if its run exists.
+  // An execution that was already canceled only gets this far if its run exists.
   (cancelAsked(latest?.metadata.annotations) !== undefined &&
     cancelAsked(before.metadata.annotations) === undefined);
 
-/** Values are looked up as the identity that acts, so that whoever may run the plan sees no more through it. */
+/** Values are looked up as the run's identity, so that a user who may run the plan gains no extra read access. */
 function lookingAs(
   { kube }: Pick<DrDeps, 'kube'>,
   { execution, plan, account }: Pick<Ready, 'execution' | 'plan' | 'account'>,
@@ -227,9 +233,9 @@ function lookingAs(
 }
 
 /**
- * The plan of an execution, live where the cache has none or one that is being deleted.
+ * Returns an execution's plan. Reads from the API server if the cached plan is missing or terminating.
  *
- * @throws {@link Refused} when there is none
+ * @throws {@link Refused} if the plan does not exist
  */
 async function planOf(
   { kube, caches }: Pick<DrDeps, 'caches' | 'kube'>,
@@ -239,7 +245,7 @@ async function planOf(
   const name = execution.spec.planRef;
   const cached = caches.plans.get(namespace, name);
   if (cached !== undefined && cached.metadata.deletionTimestamp === undefined) return cached;
-  // The watch of executions may be ahead of that of plans.
+  // The execution watch can be ahead of the plan watch.
   const live = await kube.get<DRPlan>({
     apiVersion: API_VERSION,
     kind: 'DRPlan',

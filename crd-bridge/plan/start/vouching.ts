@@ -1,4 +1,4 @@
-/** What the bridge does only for runs that it vouches for (docs/operate/security.md#seals). */
+/** Authenticates the runs that call the bridge's activities (docs/operate/security.md#seals). */
 import { ApplicationFailure } from '@temporalio/common';
 import { API_VERSION } from '../../../api/core/group.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
@@ -10,42 +10,43 @@ import { checkAction, checkRun, checkTask, explain, inItsMode } from '../../../w
 import type { SealRefusal, Vouched } from '../../../workflows/plan/sealed.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** The workflow that asks, as Temporal states it; undefined where none does. */
+/** Returns the calling workflow as reported by Temporal, or undefined if there is none. */
 export type Caller = () => RunRef | undefined;
 
-/** Decides what is vouched for. Must be called inside an activity. */
+/** Verifies the workflow that calls an activity. Its methods must be called inside an activity. */
 export interface BridgeVouching {
   /**
-   * Verifies a run that sends an update as the stage of this index, or else as itself.
+   * Verifies that the caller is the stage with this index or, without an index, the run itself.
    *
-   * @throws ApplicationFailure that is tried again only where that may help
+   * @throws ApplicationFailure, which is retryable only if a retry can succeed
    */
   run(run: RunIdentity, stage?: number): Promise<void>;
   /**
-   * The task as it is to be looked at, or why it never is.
+   * Returns the verified task, or the reason why it is permanently rejected.
    *
-   * @param options.stop whether what it has begun is to end, for which a settlement may ask too
-   * @throws ApplicationFailure while that may change
+   * @param options.stop whether the caller wants to stop what the task started. A settlement may request that too.
+   * @throws ApplicationFailure if the rejection may be temporary
    */
   task(task: ActionTask, options?: { stop?: boolean }): Promise<{ task: ActionTask } | SealRefusal>;
-  /** Why a task does not belong to the action that was found for it; undefined when it does. */
+  /** Returns a rejection if the task does not match the action that was resolved for it. */
   action(task: ActionTask, body: ActionBody): SealRefusal | undefined;
-  /** Whether a workflow asks for what is its own: of a stage of it, or of the one that it settles. */
+  /** Whether the workflow ID is one of the caller's own stages, or the stage that the caller settles. */
   ownsStage(workflowId: string): boolean;
 }
 
-/** What vouching is built from. */
 export interface VouchingDeps extends Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'sealer'> {
   caller: Caller;
-  /** Shows on an execution why no updates of its run are accepted for now. */
+  /** Reports in an execution's status why updates from its run are currently rejected. */
   show: (execution: CachedExecution, refusal: SealRefusal) => Promise<void>;
-  /** Until this moment, a run without seals may end although its execution is gone and nothing shows whose it is. */
+  /**
+   * Until this time, an unsealed run may finish even though its execution is gone and its origin cannot be verified.
+   */
   acceptUnsealedUntil?: Date | undefined;
 }
 
 /**
- * Vouching by seals. A run that was begun by a release without them is known by its run id, which nobody but the bridge has
- * written into the execution's status.
+ * Creates a verifier that checks seals. A run started by a release without seals is recognized by its run ID, which
+ * only the bridge writes to the execution's status.
  */
 export function createBridgeVouching(deps: VouchingDeps): BridgeVouching {
   const { caller, sealer, runs, acceptUnsealedUntil } = deps;
@@ -78,9 +79,9 @@ export function createBridgeVouching(deps: VouchingDeps): BridgeVouching {
     (await runs.origins.of(child))?.parent;
 
   /**
-   * Why the workflow that asks is no part of a run whose seal it shows: Temporal shows the seal to everybody, and lets anybody
-   * start a workflow under an id that is free. Parts are known by the run that the status records, and by their parent.
-   * Verifying the run itself costs no call, verifying a stage one.
+   * Returns a rejection if the caller is not part of the run whose seal it presents. Any Temporal client can read a
+   * seal and start a workflow under an unused ID, so the caller must be the run recorded in status or one of its
+   * children. Verifying the run itself needs no call, and verifying a stage needs one.
    */
   async function strangerIn(run: RunIdentity): Promise<SealRefusal | undefined> {
     const asking = caller();
@@ -90,7 +91,7 @@ export function createBridgeVouching(deps: VouchingDeps): BridgeVouching {
     const isOwn =
       own !== undefined &&
       own.workflowId === workflowId &&
-      // Not recorded yet, over, or gone: nothing but the plan's lock may depend on it any more.
+      // The run is not recorded yet, has ended or was deleted. At most the plan lock still depends on it.
       (recorded?.runId === undefined ||
         (await runs.origins.areOneChain(own, { workflowId, runId: recorded.runId })));
     return isOwn ? undefined : explain({ kind: 'refused', what: strangerOf(asking) }, run);
@@ -101,7 +102,10 @@ export function createBridgeVouching(deps: VouchingDeps): BridgeVouching {
     return vouched.kind === 'vouched' ? strangerIn(run) : explain(vouched, run);
   }
 
-  /** A run whose key is gone cannot report that itself; a caller that merely claims to be one shows nothing. */
+  /**
+   * A run whose key is missing cannot report that itself. Nothing is reported for a caller that only claims to be the
+   * run.
+   */
   async function tell({ namespace, name, uid }: RunIdentity, refusal: SealRefusal): Promise<void> {
     const execution = deps.caches.executions.get(namespace, name);
     const runId = execution?.status?.temporal?.workflowId ?? '';
@@ -120,7 +124,7 @@ export function createBridgeVouching(deps: VouchingDeps): BridgeVouching {
     },
     async task(task, { stop = false } = {}) {
       const vouched = await checkTask(task, from(), sealer.verify);
-      // A settlement is nobody's child; it only ends what there is.
+      // A settlement has no parent workflow, and only stops work that already exists.
       const isSettling = stop && from()?.endsWith(SETTLEMENT_SUFFIX) === true && vouched.kind === 'vouched';
       const refusal = isSettling ? undefined : await look(vouched, task.run);
       if (refusal === undefined) return { task: inItsMode(task, from()) };

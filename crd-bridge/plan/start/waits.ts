@@ -1,4 +1,4 @@
-/** What a start waits for: the right Temporal, admission, a plan that was checked. */
+/** The preconditions that a start waits for: the right Temporal, admission, and a reconciled plan. */
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { StartDecision } from '../../core/kind.js';
@@ -12,14 +12,14 @@ import { refOf } from '../../core/object-ref.js';
 import { nameOfTemporal } from './identity.js';
 import { refuse, Refused } from './refused.js';
 
-/** Time between two checks whether the bridge is connected to the right Temporal again. */
+/** Interval between checks of whether the bridge is connected to the right Temporal again. */
 const TEMPORAL_LOOK_MS = 15_000;
-/** Time between two checks whether admission is ready. */
+/** Interval between checks of whether admission is ready. */
 const ADMISSION_LOOK_MS = 1_000;
 
 /**
- * A start that got as far as the lock while the bridge was connected to another Temporal may have begun there: a
- * second start is not allowed just because the run is not found here.
+ * Waits if the lock was acquired while the bridge was connected to another Temporal. The run may have started there, so
+ * not finding it here does not justify a second start.
  */
 export async function awaitTemporal(
   deps: Pick<DrDeps, 'caches' | 'runs' | 'writer'>,
@@ -29,7 +29,7 @@ export async function awaitTemporal(
   const locked = rowOf(plan.status?.executionHistory, execution.metadata.uid ?? '')?.temporal;
   const connected = await deps.runs.where();
   if (!isElsewhere(locked, connected)) return undefined;
-  const message = `it may have been started in ${nameOfTemporal(locked)}, and the bridge is connected to ${nameOfTemporal(connected)}; connect it to that one, or delete this execution and create a new one`;
+  const message = `the run may have been started in ${nameOfTemporal(locked)}, but the bridge is connected to ${nameOfTemporal(connected)}; connect the bridge to the recorded Temporal, or delete this execution and create a new one`;
   await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
     waitingStatus(
       status,
@@ -41,8 +41,8 @@ export async function awaitTemporal(
 }
 
 /**
- * Where webhooks review executions, what they have not let in does not start, and nothing starts before they are
- * ready.
+ * If admission webhooks are enabled, no execution starts until they are ready, and one that they did not admit never
+ * starts.
  */
 export async function awaitAdmission(
   deps: DrDeps,
@@ -54,7 +54,7 @@ export async function awaitAdmission(
   if (missing !== undefined) {
     return holdFor(deps, ADMISSION_LOOK_MS, execution, {
       reason: 'AdmissionNotReady',
-      message: `nothing starts before admission is there: ${missing}`,
+      message: `no execution starts until admission is ready: ${missing}`,
     });
   }
   if (!isAsked && annotations?.[ANNOTATIONS.admission] === undefined) return undefined;
@@ -65,7 +65,7 @@ export async function awaitAdmission(
     case 'unknownKey':
       return holdFor(deps, ADMISSION_LOOK_MS, execution, {
         reason: 'NotSealed',
-        message: `its stamp of admission was made under key "${found.keyId}", which the ring of seals lacks; check Secret drover-seal`,
+        message: `its admission stamp was sealed with key "${found.keyId}", which is not in the keyring; check Secret drover-seal`,
       });
     case 'copy':
       throw new Refused(found.refusal);
@@ -75,15 +75,15 @@ export async function awaitAdmission(
   }
 }
 
-/** Waits for the check of a plan. */
+/** Waits until a plan has been reconciled. */
 export interface PlanWait {
-  /** @returns undefined once the plan was checked in its present form */
+  /** @returns undefined once the plan's current generation has been reconciled */
   look(execution: CachedExecution, plan: DRPlan): Promise<StartDecision | undefined>;
-  /** The execution no longer waits. */
+  /** Stops tracking an execution. */
   forget(uid: string): void;
 }
 
-/** Remembers since when each execution waits. */
+/** Creates a {@link PlanWait} that tracks when each execution started waiting. */
 export function createPlanWait(deps: DrDeps): PlanWait {
   const waitingSince = new Map<string, number>();
   const { planWaitMs } = deps.settings;
@@ -97,14 +97,14 @@ export function createPlanWait(deps: DrDeps): PlanWait {
       const since = waitingSince.get(uid) ?? Date.now();
       waitingSince.set(uid, since);
       const left = since + planWaitMs - Date.now();
-      const message = `waiting until plan "${plan.metadata.name}" (generation ${plan.metadata.generation}) is checked`;
+      const message = `waiting for plan "${plan.metadata.name}" (generation ${plan.metadata.generation}) to be validated`;
       if (left <= 0) {
         return refuse(
           'PlanNotObserved',
           `gave up ${message} after ${planWaitMs / 1000}s; see the plan's status and the bridge's log`,
         );
       }
-      // The usual wait is over in a moment and not worth two writes.
+      // Most waits are very short and not worth two status writes.
       const visibleAfterMs = 1000;
       if (left > planWaitMs - visibleAfterMs) return { kind: 'wait', ms: visibleAfterMs };
       return holdFor(deps, left, execution, { reason: 'PlanNotObserved', message });

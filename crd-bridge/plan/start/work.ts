@@ -1,4 +1,4 @@
-/** What an execution is to do: from the plan as it is, or from what its target has recorded. */
+/** Determines the work of an execution, from the current plan or, for a revert, from what its target recorded. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
@@ -20,7 +20,7 @@ import { sealBytes } from './seal-input.js';
 import { expandStages, hasLostOutputs } from '../status/size-guard.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** The stages to execute or to undo, and what status shows of them at first. */
+/** The stages to execute or undo, and their initial statuses. */
 export interface Work {
   input: Pick<
     RunInput,
@@ -29,20 +29,20 @@ export interface Work {
   statuses: StageStatus[];
   actions: number;
   target?: RunIdentity['target'];
-  /** What the input of a revert takes, in bytes, where that was measured already: it may be large. */
+  /** Size in bytes of a revert's input, if it has already been measured. The input can be large. */
   bytes?: number;
 }
 
-/** A snapshot, and for a Revert the execution that is undone. */
+/** A snapshot and, for a Revert, the execution to undo. */
 export interface WorkSource {
   snapshot: Snapshot;
   target?: DRPlanExecution;
 }
 
 /**
- * Finds what is to be run.
+ * Finds the snapshot to run.
  *
- * @param recorded the snapshot of a run that an interrupted attempt has started already: then this is the one to run
+ * @param recorded the snapshot of a run that an interrupted attempt already started. If given, it is used.
  * @throws {@link Refused}
  */
 export async function findWork(
@@ -63,11 +63,11 @@ export async function findWork(
 }
 
 /**
- * Compares the workflows of a snapshot with what the API server has: the watch of workflows may be behind that of
- * executions, and somebody who has just corrected a workflow must not see the uncorrected one run. Newer workflows go
- * into the cache, for the next attempt.
+ * Compares the workflows in a snapshot with those on the API server. The workflow watch can lag behind the execution
+ * watch, and a user who has just fixed a workflow must not see the old version run. Newer workflows are added to the
+ * cache for the next attempt.
  *
- * @throws {@link Refused} when one is gone
+ * @throws {@link Refused} if a workflow has been deleted
  */
 export async function areWorkflowsOutdated(
   { kube, caches }: Pick<DrDeps, 'kube' | 'caches'>,
@@ -108,7 +108,7 @@ async function findUndo(
     recorded ?? { ...target.status.snapshotRef, namespace: execution.metadata.namespace ?? 'default' },
   );
   const { params = [] } = execution.spec;
-  // Own parameters of a revert win over those that the target was run with.
+  // A revert's own parameters override those that the target ran with.
   const own = new Set(params.map((parameter) => parameter.name));
   return {
     snapshot:
@@ -141,7 +141,7 @@ async function findTarget(
   const { namespace } = execution.metadata;
   const name = execution.spec.revertExecutionRef;
   if (name === undefined || name === '') return undefined;
-  // Live: the cache keeps no stages of what has ended.
+  // Read from the API server, because the cache drops the stages of finished executions.
   return deps.kube.get<CachedExecution>({
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',
@@ -151,7 +151,7 @@ async function findTarget(
 }
 
 /**
- * Compiles what was found.
+ * Compiles a snapshot into the input of a run, or of a revert if there is a target.
  *
  * @throws {@link Refused}
  */
@@ -186,7 +186,7 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
     ...plan,
     stages: [],
     undo,
-    // The workflow lays the stages to undo over these, so that they travel only once.
+    // The workflow overlays the stages to undo on these, so that they are sent only once.
     undoStatuses: statuses.map((status, index) =>
       steps.has(index) ? { name: status.name, phase: status.phase } : status,
     ),
@@ -205,14 +205,15 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
   };
 }
 
-/** The input of a revert, made smaller where Temporal would not accept it. */
+/** Shrinks the input of a revert if it exceeds Temporal's payload limit. */
 function fitted(input: Work['input']): Pick<Work, 'input' | 'bytes'> {
   const bytes = sizeOf(input);
   if (bytes <= MAX_INPUT_BYTES) return { input, bytes };
   const shared = { ...input, undo: input.undo.map(shareViews) };
   const less = sizeOf(shared);
   if (less <= MAX_INPUT_BYTES) return { input: shared, bytes: less };
-  // Created objects are found again by their marks. That takes longer, but is better than no undo.
+  // Drop the outputs. The undo then finds created objects by their ownership metadata, which is slower but better than
+  // no undo.
   return { input: { ...shared, undo: shared.undo.map((stage) => withSteps(stage, asUnanswered)) } };
 }
 
@@ -224,7 +225,10 @@ const withSteps = (stage: UndoStageInput, change: (step: UndoStep) => UndoStep):
 const withLostOutputs = (step: UndoStep): UndoStep =>
   hasLostOutputs({ ...step.forward, type: step.input.type }) ? asUnanswered(step) : step;
 
-/** An action whose outputs are not known is undone like one that ended without an answer: by its marks. */
+/**
+ * An action with unknown outputs is undone like one that never returned a result: its objects are found by their
+ * ownership metadata.
+ */
 function asUnanswered(step: UndoStep): UndoStep {
   const { outputs: _, ...forward } = step.forward;
   return { ...step, forward: { ...forward, phase: 'Failed', effect: 'Unknown' } };
@@ -232,13 +236,13 @@ function asUnanswered(step: UndoStep): UndoStep {
 
 const sizeOf = (input: Work['input']): number => Buffer.byteLength(JSON.stringify(input)) + sealBytes(input);
 
-/** Temporal accepts 2 MiB for one input; the rest is for what every run carries beside its stages. */
+/** Temporal accepts 2 MiB per input. The remainder is reserved for the fields that every run has besides its stages. */
 export const MAX_INPUT_BYTES = 2 * 1024 * 1024 - 64 * 1024;
 
 /**
- * Whether Temporal accepts the run.
+ * Checks that the run's input fits within Temporal's payload limit.
  *
- * @param options.isForeseen the target has not run yet: this checks whether it could be reverted
+ * @param options.isForeseen the target has not run yet, and this checks in advance that it could be reverted
  * @param options.more bytes that will be added to the input
  */
 export function checkInputSize(
@@ -250,12 +254,12 @@ export function checkInputSize(
   const isRevert = target !== undefined;
   const what =
     isRevert && options.isForeseen !== true
-      ? `undo execution "${target.name}" by hand, newest action first, and split the plan before it is run again`
+      ? `undo execution "${target.name}" manually, newest action first, and split the plan before running it again`
       : 'split the plan, or shorten names, conditions and the parameters that they use';
   const run = isRevert && options.isForeseen === true ? 'a revert of the run' : 'the run';
   return {
     reason: 'PlanTooLarge',
-    message: `${run} would take ${kib(size)} KiB to start, and Temporal takes ${kib(MAX_INPUT_BYTES)} KiB; ${what}`,
+    message: `${run} would need ${kib(size)} KiB of input, but Temporal accepts at most ${kib(MAX_INPUT_BYTES)} KiB; ${what}`,
   };
 }
 

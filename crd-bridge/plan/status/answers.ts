@@ -4,15 +4,15 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 
-/** What an installation wants to know of whoever answers an approval. */
+/** The installation's requirements for authenticating users who answer an approval. */
 export interface AnswerTrust {
-  /** Whether admission verifies who answers, so that its records can be believed. */
+  /** Whether admission authenticates the users who answer, so that its records can be trusted. */
   verified: boolean;
-  /** Whether an answer counts although nobody has verified who gave it. */
+  /** Whether an answer from an unauthenticated user is accepted. */
   allowUnverified: boolean;
 }
 
-/** Answers to approvals that an execution carries, and whether there is one that nobody vouches for. */
+/** Returns the approval answers on an execution, and whether any answer was ignored because it is not authenticated. */
 export function answersOf(
   execution: DRPlanExecution,
   trust: AnswerTrust,
@@ -25,7 +25,7 @@ export function answersOf(
   ].filter(([text]) => text !== undefined);
   if (!trust.allowUnverified) {
     const stages = execution.status?.stageStatuses ?? [];
-    // A claimed record for something that still waits would have counted with admission.
+    // An unverified record for a pending approval would have been accepted with admission enabled.
     const claimed = readAnswers(annotations[ANNOTATIONS.approvals]).some(
       ({ at }) => !('problem' in findPending(stages, at)),
     );
@@ -51,7 +51,7 @@ export function answersOf(
   return { answers, unverified: false };
 }
 
-/** The records of admission; anything else in the list is left out. */
+/** Parses the answers recorded by admission. Other entries in the list are ignored. */
 export function readAnswers(text: string | undefined): ApprovalAnswer[] {
   if (text === undefined) return [];
   const list = parseJson(text);

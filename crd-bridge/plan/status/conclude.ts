@@ -16,10 +16,9 @@ import { unconfirmedPlaces } from './stop-unconfirmed.js';
 import { tellFailures } from './tell-failures.js';
 import { fieldsOf } from '../log-fields.js';
 
-/** What the end of a run is written with. */
 export type ConcludeDeps = Pick<DrDeps, 'caches' | 'events' | 'kube' | 'log' | 'mutex' | 'writer'>;
 
-/** Ends an execution whose run can no longer do it: the plan first, as everywhere. */
+/** Ends an execution on behalf of a run that can no longer do so. As always, the plan is updated first. */
 export async function conclude(
   deps: ConcludeDeps,
   execution: CachedExecution,
@@ -47,14 +46,14 @@ export async function conclude(
         ? undefined
         : applyFinish(status, update);
     },
-    // Whether the run has written its end after all shows in the live object, not in the cache.
+    // Only the live object, not the cache, shows whether the run has written its final status after all.
     { live: true, smaller: smallestStatus },
   );
   if (result.kind === 'gone') return;
   await letGo(deps, result.object);
   if (result.kind !== 'written') return;
   const { phase, reason, message } = end;
-  deps.log.warn({ ...fieldsOf(execution), phase, reason, message }, 'run ended without its last word');
+  deps.log.warn({ ...fieldsOf(execution), phase, reason, message }, 'run ended without a final update');
   tellFailures(deps.events, execution, { before, after: result.object.status });
   deps.events.record(execution, {
     type: end.phase === 'Failed' ? 'Warning' : 'Normal',
@@ -64,7 +63,7 @@ export async function conclude(
   });
 }
 
-/** Writes the result of a revert into the status of its target, so that the next revert skips what is undone. */
+/** Writes the result of a revert to its target's status, so that the next revert skips what has already been undone. */
 async function tellTarget(
   deps: ConcludeDeps,
   revert: CachedExecution,
@@ -83,7 +82,7 @@ async function tellTarget(
   const [live, target] = await Promise.all([get(name), get(revert.spec.revertExecutionRef ?? '')]);
   if (live?.status === undefined || live.metadata.uid !== revert.metadata.uid) return {};
   const ended = applyFinish(live.status, end);
-  // The revert has written its end after all, and to its target first.
+  // The revert has written its final status after all, and it updates its target before that.
   if (ended === undefined) return {};
   const report = reportOf(ended.stageStatuses ?? []);
   const isOlder =

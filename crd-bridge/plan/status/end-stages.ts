@@ -1,6 +1,6 @@
 /**
- * A run that was ended from outside leaves stages behind: they cancel themselves where they can, and are ended and settled
- * from their histories where they cannot. Until then the run, and with it the plan, is not over.
+ * Cleans up the stages of a run that was ended externally. Stages cancel themselves if they can. Otherwise they are
+ * terminated and settled from their histories. Until then the run is not finished and the plan stays locked.
  */
 import type { StageStatus } from '../../../api/plan/types.js';
 import type { Sealer } from '../../../api/core/seal.js';
@@ -13,40 +13,39 @@ import type { RunFields } from '../log-fields.js';
 import { inspectStageRuns } from './stage-runs.js';
 import type { TornStage } from './stage-runs.js';
 
-/** How long stages may take to cancel themselves; then they are ended, and settled without them. */
+/** How long stages get to cancel themselves before the bridge terminates and settles them. */
 const STAGES_WAIT_MS = 120_000;
 
-/** What ending the stages of a run needs. */
 export interface EndStagesDeps {
   runs: Pick<Runs, 'describeChild' | 'stageResult' | 'terminate' | 'told' | 'unfinished' | 'settlements'>;
   cluster: string;
   sealer: Pick<Sealer, 'seal' | 'verify'>;
   bounds: RunBounds;
-  /** A stage or settlement whose task no worker has taken for this long does not end by itself. */
+  /** A stage or settlement whose task no worker has picked up for this long is assumed to be stuck. */
   taskWaitMs: number;
   log: Log;
 }
 
-/** How far the end of the stages is. */
+/** The progress of ending a run's stages. */
 export type StagesEnd =
-  /** Something of the run may still act; look again. */
+  /** Part of the run may still be active. Poll again. `message` is a noun phrase that can follow "waiting for". */
   | { kind: 'acting'; message: string }
   | {
       kind: 'over';
-      /** Final statuses of stages that had none. */
+      /** Final statuses for the stages that had none. */
       stages: StageUpdate[];
-      /** Execute: what a rollback inside the run has undone. */
+      /** For an Execute, the actions that a rollback within the run has undone. */
       undone: string[];
-      /** Stages of which nobody could find out what became of what they had begun, and why. */
+      /** One message for each stage whose interrupted actions could not be settled, with the cause. */
       unsettled: string[];
     };
 
 /**
- * Brings the stages of a run that has closed without a final update to their end. Level-triggered: what is ended or started
- * here is found by its id the next time, so a crash at any point is mended by calling it again.
+ * Ends the stages of a run that closed without a final update. Level-triggered: every workflow that it terminates or
+ * starts is found by ID on the next call, so calling it again recovers from a crash at any point.
  *
- * @param shown the run as status has it, and how lines of the log name it
- * @param now milliseconds since the epoch
+ * @param shown the run as recorded in status, and its log fields
+ * @param now milliseconds since the Unix epoch
  */
 export async function endStages(
   deps: EndStagesDeps,
@@ -59,7 +58,7 @@ export async function endStages(
     const isLate = now >= (run.closeTime?.getTime() ?? 0) + STAGES_WAIT_MS;
     const stuck = open.filter((stage) => isLate || cannotGoOn(deps, stage, now));
     for (const { workflowId } of stuck) await terminate(deps, workflowId, run, shown.fields);
-    return { kind: 'acting', message: `stages that still act: ${open.map(idOf).join(', ')}` };
+    return { kind: 'acting', message: `stages that are still running: ${open.map(idOf).join(', ')}` };
   }
   const looks = await Promise.all(torn.map((stage) => settle(deps, stage, now)));
   const waiting = looks.flatMap((look) => (look.kind === 'waiting' ? [look.message] : []));
@@ -87,7 +86,7 @@ export async function endStages(
 
 const idOf = ({ workflowId }: { workflowId: string }): string => workflowId;
 
-/** Its own code cannot go on with it, or nobody runs it: it will not cancel itself. */
+/** Whether a stage cannot cancel itself, because its workflow task keeps failing or no worker picks it up. */
 function cannotGoOn(
   { taskWaitMs }: Pick<EndStagesDeps, 'taskWaitMs'>,
   { failing, waiting }: RunDescription,
@@ -105,15 +104,15 @@ async function terminate(
 ): Promise<void> {
   const sent = await runs.terminate(
     workflowId,
-    `run "${run.workflowId}" is over, and this could not end by itself; the bridge settles what it had begun`,
+    `run "${run.workflowId}" has ended and this workflow could not finish on its own; the bridge settles its interrupted actions`,
   );
-  log.warn({ ...fields, workflowId, sent }, 'terminated what was left of a run that is over');
+  log.warn({ ...fields, workflowId, sent }, 'terminated a leftover workflow of a finished run');
 }
 
 type Settling =
   | { kind: 'settled'; settled: Settled[] }
   | { kind: 'waiting'; message: string }
-  /** Nobody can settle it now. A settlement that waits for a worker goes on all the same when there is one. */
+  /** It cannot be settled now. A settlement that is waiting for a worker still continues once one is available. */
   | { kind: 'unsettled'; message: string };
 
 async function settle(deps: EndStagesDeps, { workflowId, runId }: TornStage, now: number): Promise<Settling> {
@@ -134,21 +133,21 @@ async function settle(deps: EndStagesDeps, { workflowId, runId }: TornStage, now
     case 'open': {
       const waitedMs = look.waiting === undefined ? 0 : now - look.waiting.since.getTime();
       if (!look.isAnswered && waitedMs >= taskWaitMs)
-        return { kind: 'unsettled', message: `no worker settles what "${workflowId}" had begun` };
+        return { kind: 'unsettled', message: `no worker is available to settle the interrupted actions of "${workflowId}"` };
       const waitsFor = look.waitsFor === undefined ? '' : `: ${look.waitsFor}`;
       return { kind: 'waiting', message: `${settlingOf(workflowId)}${waitsFor}` };
     }
     case 'failed':
       return {
         kind: 'unsettled',
-        message: `what "${workflowId}" had begun could not be settled: ${look.message}`,
+        message: `the interrupted actions of "${workflowId}" could not be settled: ${look.message}`,
       };
     case 'ended':
       return { kind: 'settled', settled: look.settled };
   }
 }
 
-/** Whether the bridge has asked for a settlement: somebody else's says nothing about the stage. */
+/** Whether the bridge started this settlement. One started by anyone else proves nothing about the stage. */
 const isSettlementOf = async (
   runId: string,
   input: SettlementInput,
@@ -157,9 +156,9 @@ const isSettlementOf = async (
   input.runId === runId &&
   (await sealer.verify('settlement', sealedSettlement(input), input.seal)).kind === 'sealed';
 
-const settlingOf = (workflowId: string): string => `what "${workflowId}" had begun is being settled`;
+const settlingOf = (workflowId: string): string => `the settlement of the interrupted actions of "${workflowId}"`;
 
-/** A stage whose own detail is lost, as status is to show it. */
+/** Builds the status update for a stage whose own details are lost. */
 function interrupted(index: number, known: StageStatus, at: string): StageUpdate {
   const { workflowExecutions: _, ...shell } = known;
   return {
