@@ -1,4 +1,4 @@
-/** The end of a run that could not write it: closed from outside, or lost with its Temporal. */
+/** Records the end of a run that could not report it, because it was closed externally or its Temporal was lost. */
 import { cancelAsked } from '../../../api/core/cancel.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { RunDescription } from '../../../client/runs/runs.js';
@@ -16,16 +16,15 @@ import type { StagesEnd } from './end-stages.js';
 
 const STAGES_POLL_MS = 2_000;
 
-/** What the end is found out with. */
 export type EndedDeps = ConcludeDeps &
   Pick<DrDeps, 'cluster' | 'isAdmitted' | 'runs' | 'sealer' | 'settings'>;
 
 type StagesOver = Extract<StagesEnd, { kind: 'over' }>;
 
 /**
- * Writes the end of a run that has closed, once its stages have closed too and what they had begun is settled.
+ * Records the end of a closed run, once its stages have also closed and their interrupted actions are settled.
  *
- * @returns after how many milliseconds to look again, while something of it still acts
+ * @returns the requeue delay in milliseconds while part of the run is still active
  */
 export async function concludeClosed(
   deps: EndedDeps,
@@ -34,7 +33,7 @@ export async function concludeClosed(
 ): Promise<number | undefined> {
   const stages = await stagesOf(deps, execution, run);
   if (stages.kind === 'acting') {
-    const by = terminatedBy(deps, execution) === undefined ? ' from outside' : '';
+    const by = terminatedBy(deps, execution) === undefined ? ' externally' : '';
     await setProgressing(deps, execution, {
       status: 'False',
       reason: 'Settling',
@@ -46,7 +45,7 @@ export async function concludeClosed(
   return undefined;
 }
 
-/** Writes the end of a run that Temporal no longer knows, or whose Temporal will not come back, as a person says. */
+/** Records the end of a run that Temporal no longer has, or whose Temporal a user has declared permanently lost. */
 export async function concludeLost(
   deps: EndedDeps,
   execution: CachedExecution,
@@ -54,8 +53,8 @@ export async function concludeLost(
 ): Promise<void> {
   const isGivenUp = cancelAsked(execution.metadata.annotations) === 'temporalLost';
   const why = isGivenUp
-    ? `run "${workflowId}" was in ${nameOfTemporal(execution.status?.temporal)}, which will not come back, as ${cancellerOf(deps, execution) ?? 'somebody'} said`
-    : `Temporal knows no workflow "${workflowId}" any more, though it was started`;
+    ? `run "${workflowId}" was in ${nameOfTemporal(execution.status?.temporal)}, which ${cancellerOf(deps, execution) ?? 'a user'} declared permanently lost`
+    : `workflow "${workflowId}" was started but no longer exists in Temporal`;
   await conclude(deps, execution, {
     ...lastUpdate(deps, execution),
     phase: 'Failed',
@@ -64,7 +63,7 @@ export async function concludeLost(
   });
 }
 
-/** The stages of a run that has closed. A run that has completed by itself has waited for them. */
+/** Ends the stages of a closed run. A run that completed normally has already waited for them. */
 async function stagesOf(
   deps: EndedDeps,
   execution: CachedExecution,
@@ -77,14 +76,14 @@ async function stagesOf(
   return endStages({ ...deps, bounds, taskWaitMs }, run, shown, Date.now());
 }
 
-/** Who asked on the execution for its run to be terminated; undefined where nobody did. */
+/** Returns the termination request on the execution and its author, or undefined if there is none. */
 function terminatedBy(deps: EndedDeps, execution: CachedExecution): { requestedBy?: string } | undefined {
   if (cancelAsked(execution.metadata.annotations) !== 'terminate') return undefined;
   const requestedBy = cancellerOf(deps, execution);
   return requestedBy === undefined ? {} : { requestedBy };
 }
 
-/** The final update, made in place of the run. */
+/** Builds the common fields of the final update on behalf of the run. */
 function lastUpdate(
   { cluster }: EndedDeps,
   execution: CachedExecution,
@@ -118,7 +117,7 @@ function lastUpdate(
   };
 }
 
-/** The final update of a run that has closed by itself or was closed. */
+/** Builds the final update for a run that completed or was closed externally. */
 async function lastWords(
   deps: EndedDeps,
   execution: CachedExecution,
@@ -126,7 +125,7 @@ async function lastWords(
   own: StagesOver,
 ): Promise<FinishUpdate> {
   const { runs } = deps;
-  // A closed run still answers, as long as a worker can replay its history.
+  // A closed run still answers queries as long as a worker can replay its history.
   const progress: RunProgress | undefined = await runs.progress(run.workflowId, { runId: run.runId });
   const asked = terminatedBy(deps, execution);
   const time = (run.closeTime ?? new Date()).toISOString();
@@ -146,7 +145,7 @@ async function lastWords(
     const { phase, reason, message } = await runs.result(run.workflowId, run.runId);
     return { ...base, phase, reason, message };
   }
-  const by = asked === undefined ? 'from outside' : `as ${asked.requestedBy ?? 'somebody'} asked`;
+  const by = asked === undefined ? 'externally' : `at the request of ${asked.requestedBy ?? 'a user'}`;
   const unsettled = own.unsettled.map((what) => `; ${what}`).join('');
   const message = `Temporal workflow "${run.workflowId}" was ${STATE_WORDS[run.state]} ${by}${unsettled}; check what the interrupted actions have done, then revert this execution or create a new one`;
   return run.state === 'Cancelled'

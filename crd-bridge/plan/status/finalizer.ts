@@ -1,6 +1,7 @@
 /**
- * The finalizer of executions: present while a run may go on, and while a revert needs what its target has kept; never
- * on what is over, so that an installation whose bridge is gone leaves nothing hanging (S5.39).
+ * Manages the finalizer of executions. It is present while the run may be active and while a revert needs the
+ * execution's saved data. It is removed from finished executions, so that deletions do not hang after the bridge is
+ * uninstalled (S5.39).
  */
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -17,13 +18,13 @@ import { fieldsOf } from '../log-fields.js';
 type Deps = Pick<DrDeps, 'writer' | 'caches'>;
 
 /**
- * Takes the finalizer off an execution that has ended, and sets the uid stamp that reveals a copy of it. One write,
- * none where both are as they should be. Leaves alone what a revert still needs: a revert that has just begun may not
- * be in this replica's cache yet, but it has left its uid on the object.
+ * Removes the finalizer from a finished execution, and sets the UID stamp that identifies later copies of it. Makes one
+ * write, or none if both are already correct. Skips an execution that a revert still needs: a new revert may not be in
+ * this replica's cache yet, but it has recorded its UID on the object.
  *
- * @param execution as it was read or written last
- * @param options.after uid of the revert that has ended, if that is why the execution is let go
- * @param options.isForeign its marks are evidence of its origin: only the finalizer is removed
+ * @param execution the execution as last read or written
+ * @param options.after the UID of the finished revert, if that is why the execution is released
+ * @param options.isForeign its metadata is evidence of its origin, so only the finalizer is removed
  */
 export async function letGo(
   { writer, caches }: Deps,
@@ -51,7 +52,7 @@ function released({ metadata, spec }: CachedExecution, isForeign: boolean): Meta
   const { [ANNOTATIONS.heldFor]: _, ...annotations } = metadata.annotations ?? {};
   return {
     labels: { ...metadata.labels, [LABELS.plan]: labelValue(spec.planRef) },
-    // A copy keeps the stamp of its original: what that has done carries its uid (S5.60).
+    // A copy keeps the stamp of its original, because the original's effects carry that UID (S5.60).
     annotations: {
       ...annotations,
       [ANNOTATIONS.stamp]: annotations[ANNOTATIONS.stamp] ?? metadata.uid ?? '',
@@ -64,11 +65,11 @@ const isOurs = (name: string): boolean =>
   name === FINALIZERS.execution || name === FINALIZERS.legacyExecution;
 
 /**
- * Puts the finalizer back on the target of a revert, before the revert takes the plan: what the target has kept must not
- * go while it is needed. Always a write: the end of the target's own run may be about to take the finalizer off, and one of
- * the two writes then finds another resourceVersion and looks again.
+ * Adds the finalizer back to the target of a revert before the revert acquires the plan lock, so that the target's
+ * saved data is not deleted while it is needed. This always writes: the target's own completion may be about to remove
+ * the finalizer, and one of the two writes then gets a conflict and is recomputed.
  *
- * @returns why the target cannot be held, if it cannot
+ * @returns a rejection if the target cannot be held
  */
 export async function holdTarget(
   { writer, caches }: Deps,
@@ -95,26 +96,29 @@ export async function holdTarget(
   return result.kind === 'gone' ? checkTarget(revert, undefined) : going;
 }
 
-/** Removes finalizers that a crash, or an earlier release, has left. */
+/** Removes finalizers left behind by a crash or an earlier release. */
 export interface FinalizerSweep {
-  /** Sweeps at once and then at intervals until the signal aborts. Never rejects. */
+  /** Sweeps immediately and then periodically until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** An execution that has just ended is let go by whoever writes its end. */
+/** An execution that ended within this time is released by the replica that recorded its end. */
 const FRESH_MS = 5_000;
 
-/** A time in the future comes from another clock, and would stay fresh for as long as that clock is ahead. */
+/**
+ * A future timestamp comes from a skewed clock. It does not count as fresh, because it would stay so for as long as
+ * that clock is ahead.
+ */
 function isFresh(completionTime: string | undefined): boolean {
   const age = Date.now() - Date.parse(completionTime ?? '');
   return age >= 0 && age < FRESH_MS;
 }
 
 /**
- * Takes finalizers off executions that are over and that nobody has let go: a bridge was stopped between two writes, or an
- * earlier release left them there.
+ * Creates the sweep that removes leftover finalizers from finished executions. They remain if a bridge stopped between
+ * two writes, or if an earlier release left them.
  *
- * @param options.paceMs least time between two writes
+ * @param options.paceMs minimum time between writes
  */
 export function createFinalizerSweep(
   deps: Deps & Pick<DrDeps, 'log'>,
@@ -128,8 +132,8 @@ export function createFinalizerSweep(
     isTerminalExecution(status?.phase) &&
     !isFresh(status?.completionTime);
 
-  // A revert that this cache does not show yet may have just begun: only a finalizer that two sweeps find counts as
-  // left over.
+  // A revert may have just started and not be in this cache yet, so a finalizer that is held for a revert only counts
+  // as left over once two sweeps have seen it.
   let unheld = new Set<string>();
 
   async function sweep(signal: AbortSignal): Promise<void> {
@@ -154,7 +158,7 @@ export function createFinalizerSweep(
       try {
         await letGo(deps, execution, { ...(after !== undefined && { after }) });
       } catch (error) {
-        log.warn({ ...fieldsOf(execution), err: error }, 'could not let an ended execution go');
+        log.warn({ ...fieldsOf(execution), err: error }, 'could not remove the finalizer of a finished execution');
       }
       await pause(options.paceMs, signal);
     }

@@ -15,9 +15,9 @@ import { applyRevertToTarget } from './revert-end.js';
 import { unconfirmedPlaces } from './stop-unconfirmed.js';
 
 /**
- * The end of a run: plan, then the target of a revert, then the execution itself, so that a terminal phase implies
- * that all else is done. A crash between two steps leaves a run that waits for this activity; Temporal hands the
- * activity out again, and each step finds what was written before.
+ * Records the end of a run: first on the plan, then on the target of a revert, then on the execution itself, so that a
+ * terminal phase implies that everything else is done. After a crash between two steps, the run is still waiting for
+ * this activity. Temporal retries it, and each step is idempotent.
  */
 export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise<void> {
   const { caches, mutex, writer } = deps;
@@ -26,12 +26,13 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
   if (isUnrecorded(found)) {
     throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
   }
-  // Its end was written before, to its target too. It may hold its plan all the same: it was ended while its run started.
+  // The end was already recorded, on the target too. The execution may still hold the plan lock if it was ended while
+  // its run was starting.
   const isOver = isTerminalExecution(found?.status?.phase);
   const ref = { namespace: run.plan.namespace, name: run.plan.name, uid: run.plan.uid };
   const identity = identityOfRun(run);
   await mutex.run(`DRPlan ${ref.namespace}/${ref.name}`, () =>
-    // An ended execution is never looked at again, so its end must reach the plan first.
+    // A finished execution is never reconciled again, so the plan must be updated first.
     writer.status(
       caches.plans,
       ref,
@@ -56,7 +57,7 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
   });
 }
 
-/** The target of a revert shows what was undone of it. */
+/** Records in the status of a revert's target what has been undone. */
 async function tellTarget({ caches, writer }: MirrorDeps, update: FinishUpdate): Promise<void> {
   const { run } = update;
   if (run.operation !== 'Revert' || run.target === undefined) return;
@@ -77,8 +78,8 @@ async function tellTarget({ caches, writer }: MirrorDeps, update: FinishUpdate):
 }
 
 /**
- * An execution that is over needs no finalizer, nor does the target of a revert that is over. If this is cut short, a
- * sweep does it.
+ * Removes the finalizers of a finished execution and, for a revert, of its target. If this is interrupted, the
+ * finalizer sweep completes it.
  */
 async function release(deps: MirrorDeps, { run }: FinishUpdate, execution: CachedExecution): Promise<void> {
   await letGo(deps, execution);
@@ -88,14 +89,14 @@ async function release(deps: MirrorDeps, { run }: FinishUpdate, execution: Cache
   if (found !== undefined && found.metadata.uid === target.uid) await letGo(deps, found, { after: run.uid });
 }
 
-/** The execution of a run; undefined where it is gone. */
+/** Returns the execution of a run, or undefined if it was deleted. */
 async function executionOf(
   { caches, kube }: Pick<MirrorDeps, 'caches' | 'kube'>,
   { namespace, name, uid }: RunIdentity,
 ): Promise<CachedExecution | undefined> {
   const cached = caches.executions.get(namespace, name);
   if (cached?.metadata.uid === uid) return cached;
-  // An execution that a late cache lacks must not be taken for one that is gone.
+  // An execution that is missing from a stale cache must not be treated as deleted.
   const live = await kube.get<CachedExecution>({
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',
@@ -106,8 +107,8 @@ async function executionOf(
 }
 
 /**
- * Whether the execution exists, is open, and does not know its run yet: then nothing may be ended, least of all its
- * plan.
+ * Whether the execution exists and is unfinished, but its run is not recorded yet. No end may be recorded in that case,
+ * least of all on the plan.
  */
 const isUnrecorded = (found: CachedExecution | undefined): boolean =>
   found !== undefined &&

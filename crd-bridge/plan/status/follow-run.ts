@@ -8,16 +8,15 @@ import { followReset } from './reset.js';
 import { ENDS_WITH_LOOK, lookAtRun } from './standstill.js';
 import { fieldsOf } from '../log-fields.js';
 
-/** Time between two progress queries to a run that was reset, until a worker answers. */
+/** Interval between progress queries to a reset run, until a worker responds. */
 const RESET_LOOK_MS = 5_000;
-/** A running worker answers within this time. */
+/** A live worker responds to a query within this time. */
 const ANSWER_MS = 3_000;
 
 /**
- * Takes over what the description of a run that goes on shows: that it was reset, that it stands still, that it moves
- * again.
+ * Updates status from Temporal's description of an open run: the run was reset, is stalled, or is progressing again.
  *
- * @returns after how many milliseconds to look again, where that is sooner than usual
+ * @returns the requeue delay in milliseconds, if it is shorter than the default
  */
 export async function followRun(
   deps: Pick<DrDeps, 'caches' | 'log' | 'runs' | 'settings' | 'writer'>,
@@ -31,7 +30,7 @@ export async function followRun(
   const progressing = findCondition(status?.conditions, 'Progressing');
   if (status?.temporal !== undefined && status.temporal.runId !== run.runId) {
     const progress = await runs.progress(run.workflowId);
-    // Without a worker nobody knows how far back it was set.
+    // Without a worker, the point that the run was reset to is unknown.
     if (progress === undefined) return RESET_LOOK_MS;
     await writer.status(caches.executions, refOf(execution), ({ status: known }) =>
       known?.temporal === undefined || isTerminalExecution(known.phase)
@@ -54,7 +53,7 @@ export async function followRun(
         await setProgressing(deps, execution, {
           status: 'True',
           reason: 'Running',
-          message: 'the run goes on',
+          message: 'the run is progressing',
         });
       return look.againMs;
   }

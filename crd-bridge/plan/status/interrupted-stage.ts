@@ -1,4 +1,4 @@
-/** The final status of a stage that was ended from outside and could not report it itself. */
+/** Builds the final status of a stage that was ended externally and could not report it. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { closeStage } from '../../../api/plan/progress.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
@@ -6,15 +6,15 @@ import type { ActionOutcome } from '../../../workflows/plan/contract-tasks.js';
 import type { Settled, StageUpdate } from '../../../workflows/plan/contract-updates.js';
 
 /**
- * The stage was ended from outside: status shows the detail that the stage itself reported, closed. An action that had
- * begun and was not reported may have had its effect all the same; one whose end the history shows has ended so.
+ * Closes the details that an externally ended stage last reported. An action that started but was not reported may
+ * still have taken effect. An action whose result is in the history gets that result.
  */
 export function interrupt(
   known: StageStatus | undefined,
   { status: said, begun = [], ended = [], settled = [] }: StageUpdate,
   now: string,
 ): StageStatus {
-  const message = said.message ?? 'the stage was ended from outside';
+  const message = said.message ?? 'the stage was ended externally';
   const at = said.completionTime ?? now;
   const told = withEnds(withBegun(known ?? said, begun), ended, at);
   const found = withSettled(told, settled, { at, message });
@@ -43,11 +43,14 @@ function withBegun(stage: StageStatus, begun: NonNullable<StageUpdate['begun']>)
   };
 }
 
-/** Adds ends that the stage had been told and could not report any more. */
+/** Adds the action results that the stage received but could no longer report. */
 const withEnds = (stage: StageStatus, ended: readonly Settled[], at: string): StageStatus =>
   withOutcomes(stage, ended, (action, outcome) => close(action, outcome, at));
 
-/** Adds what was found out about actions after their stage was gone. A failure means that nobody saw the action's own end. */
+/**
+ * Adds the outcomes that were settled after the stage had ended. A failure means that the action's own result was never
+ * observed.
+ */
 const withSettled = (
   stage: StageStatus,
   settled: readonly Settled[],
@@ -60,7 +63,7 @@ const withSettled = (
       : closed;
   });
 
-/** An action that has reported its own end keeps it. */
+/** An action that has already reported its result keeps it. */
 function withOutcomes(
   stage: StageStatus,
   found: readonly Settled[],
@@ -107,7 +110,7 @@ function close(action: ActionStatus, outcome: ActionOutcome, at: string): Action
         ...end,
         reason: outcome.reason,
         message: outcome.message,
-        // An earlier round may have had its effect although this one had none.
+        // An earlier round may have had an effect even if this one had none.
         effect: action.effect === undefined || action.effect === 'None' ? outcome.effect : action.effect,
       };
   }

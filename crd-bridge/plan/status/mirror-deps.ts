@@ -1,12 +1,11 @@
 import type { DrDeps } from '../types.js';
 
-/** What mirroring is built from. */
 export type MirrorDeps = Pick<
   DrDeps,
   'caches' | 'writer' | 'mutex' | 'events' | 'log' | 'kube' | 'runs' | 'pace'
 >;
 
-/** A run sends an update before its start is in status; Temporal tries again in a moment. */
+/** Thrown if a run sends an update before its start is recorded in status. Temporal retries the activity shortly. */
 export class NotRecordedError extends Error {
   override readonly name = 'NotRecordedError';
 }

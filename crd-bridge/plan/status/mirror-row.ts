@@ -11,7 +11,7 @@ import type { PlanMirror } from './mirror.js';
 const KIND = 'DRPlanExecution';
 const STAGE = /^s(\d+)$/;
 
-/** How the bridge hears from runs of plans. */
+/** Creates the handler that receives mirror updates from plan runs. */
 export function createMirrorRow(options: {
   mirror: PlanMirror;
   vouching: BridgeVouching;
@@ -28,7 +28,7 @@ export function createMirrorRow(options: {
       const { run } = contentOf(said);
       const { namespace, name, uid } = said.object;
       if (run.uid !== uid || run.name !== name || run.namespace !== namespace)
-        throw ApplicationFailure.nonRetryable(`an update of ${name} that another run has made`, 'NotSealed');
+        throw ApplicationFailure.nonRetryable(`the update for ${name} was sent by another run`, 'NotSealed');
       const from = stageOf(said.speaker);
       await vouching.run(run, from === 'run' ? undefined : from);
     },
@@ -36,7 +36,7 @@ export function createMirrorRow(options: {
     async finish(said) {
       if (stageOf(said.speaker) !== 'run')
         throw ApplicationFailure.nonRetryable(
-          `an end of ${said.object.name} by one of its stages`,
+          `the final update for ${said.object.name} was sent by one of its stages`,
           'NotSealed',
         );
       await mirror.finish(endOf(said));
@@ -44,23 +44,23 @@ export function createMirrorRow(options: {
   };
 }
 
-/** The update in an envelope, as it is laid into status. */
+/** Extracts the progress update from an envelope. */
 export const updateOf = (said: MirrorEnvelope): MirrorUpdate => ({
   ...contentOf<MirrorUpdate>(said),
   from: stageOf(said.speaker),
   sequence: said.sequence,
 });
 
-/** The end in an envelope. */
+/** Extracts the final update from an envelope. */
 export const endOf = (said: MirrorEnvelope): FinishUpdate => ({
   ...contentOf<FinishUpdate>(said),
   sequence: said.sequence,
 });
 
-/** @throws ApplicationFailure for what no run of a plan says */
+/** @throws ApplicationFailure if the payload is not an update from a plan run */
 function contentOf<U extends { run: RunIdentity }>({ update }: MirrorEnvelope): U {
   if (isObject(update) && isObject(update.run)) return update as unknown as U;
-  throw ApplicationFailure.nonRetryable('an update without the identity of its run', 'NotSealed');
+  throw ApplicationFailure.nonRetryable('the update does not identify its run', 'NotSealed');
 }
 
 function stageOf(speaker: string): 'run' | number {

@@ -11,16 +11,16 @@ import type { MirrorDeps } from './mirror-deps.js';
 import { projectRun } from './project-run.js';
 import { applyMirror } from './projection.js';
 
-/** How executions of plans get into status. */
+/** Mirrors the progress of plan runs into the status of their executions. */
 export interface PlanMirror {
-  /** @returns how often the run may tell from now on */
+  /** @returns how often the run may send updates from now on */
   mirror(update: MirrorUpdate): Promise<MirrorPace>;
   finish(update: FinishUpdate): Promise<void>;
 }
 
 /**
- * Writes what runs say into status. Both are idempotent, and neither ever fails a run: an execution that is gone, has
- * another uid or has ended counts as success, and Temporal retries everything else.
+ * Creates the mirror that writes run updates to status. Both methods are idempotent and never fail a run: an execution
+ * that is deleted, has another UID or has ended counts as success, and Temporal retries all other errors.
  */
 export function createMirror(deps: MirrorDeps): PlanMirror {
   const { mutex } = deps;
@@ -54,13 +54,16 @@ async function write(deps: MirrorDeps, updates: readonly MirrorUpdate[]): Promis
       type: 'Warning',
       reason: 'ExecutionPaused',
       action: 'Pause',
-      message: `stage "${paused.stage}" waits for a decision (retry, skip or abort): ${paused.message}`,
+      message: `stage "${paused.stage}" is waiting for a decision (retry, skip or abort): ${paused.message}`,
       key: `${paused.stage}/${paused.reminder}`,
     });
   }
 }
 
-/** A stage that was ended from outside could not report what it had begun and how that ended, but its history shows it. */
+/**
+ * An externally ended stage cannot report which actions it started and how they ended, so this reads them from its
+ * history.
+ */
 async function withBegun<T extends MirrorUpdate | FinishUpdate>(
   { runs }: Pick<MirrorDeps, 'runs'>,
   update: T,
@@ -81,7 +84,7 @@ async function withBegun<T extends MirrorUpdate | FinishUpdate>(
   return { ...update, stages };
 }
 
-/** Key of an execution in mutex and queue. */
+/** Returns the key of an execution in the mutex and the queue. */
 export const executionKey = (run: { namespace: string; name: string }): string =>
   `DRPlanExecution ${run.namespace}/${run.name}`;
 

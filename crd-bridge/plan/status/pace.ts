@@ -3,26 +3,28 @@ import type { Informer } from '../../../kube/informer.js';
 import type { MirrorPace } from '../../../workflows/core/contract.js';
 import type { CachedExecution } from '../types.js';
 
-/** Longest wait of a run before its progress is written, however many are live. */
+/** Maximum delay before a run's progress is written, regardless of the number of active runs. */
 const MAX_MS = 5_000;
-/** Below this many live runs, every change is mirrored at once. */
+/** Below this number of active runs, every change is mirrored immediately. */
 const UNTHROTTLED_RUNS = 30;
-/** Up to this many live runs, a run that a person watches reports its first change at once. */
+/**
+ * Up to this number of active runs, a run reports its first change almost immediately, because a user may be watching.
+ */
 const FEW = 10;
-/** A run that ends within this time costs no step of its own; to the eye it is immediate. */
+/** A run that ends within this time needs no extra mirror step, and the delay is too short to notice. */
 const FEW_BEGIN_MS = 400;
 
-/** What the pace of status is made of. */
+/** Settings for throttling status updates. */
 export interface PaceSettings {
-  /** Least time before the first update of a workflow, in milliseconds. */
+  /** Minimum time before a workflow's first update, in milliseconds. */
   beginMs: number;
-  /** Steps per second to aim at, over all runs. */
+  /** Target number of mirror steps per second across all runs. */
   stepsPerSecond: number;
 }
 
 /**
- * How often runs may report their progress, by how many of them are live. A step costs Temporal, the bridge and the API
- * server some 40 CPU milliseconds together, which a burst of runs needs for itself.
+ * Computes how often runs may report progress, based on the number of active runs. One mirror step costs Temporal, the
+ * bridge and the API server about 40 ms of CPU in total, which a burst of runs needs for its own work.
  */
 export function createPace(
   executions: Pick<Informer<CachedExecution>, 'onChange'>,

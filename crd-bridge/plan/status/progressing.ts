@@ -3,7 +3,7 @@ import { setCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** Sets condition Progressing while the run goes on, and nothing else. */
+/** Sets only the Progressing condition, unless the execution has ended. */
 export async function setProgressing(
   { writer, caches }: Pick<DrDeps, 'writer' | 'caches'>,
   execution: CachedExecution,

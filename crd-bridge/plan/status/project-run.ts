@@ -23,7 +23,7 @@ export async function projectRun(
       before = status;
       if (isTerminalExecution(status?.phase)) return undefined;
       if (status?.temporal === undefined) {
-        // Once the execution is being deleted, nobody records its start any more: the run must not wait for that.
+        // The start of a terminating execution is never recorded, so the run must not wait for it.
         if (metadata.deletionTimestamp !== undefined) return undefined;
         throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
       }

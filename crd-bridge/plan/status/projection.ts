@@ -1,6 +1,6 @@
 /**
- * Writes a run's state into an execution's status. Pure functions from status to status: late, lost, repeated and
- * reordered updates all end in the same place (S6.5).
+ * Projects a run's state onto an execution's status. These are pure functions from status to status. Late, lost,
+ * duplicate and reordered updates all converge to the same result (S6.5).
  */
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -27,7 +27,6 @@ import { fitStatus } from './size-guard.js';
 import { ENDS_WITH_NEWS } from './standstill.js';
 import { stopUnconfirmed, unconfirmedPlaces } from './stop-unconfirmed.js';
 
-/** Sets several conditions at once. */
 function withConditions(
   status: DRPlanExecutionStatus,
   updates: readonly Omit<ConditionUpdate, 'observedGeneration'>[],
@@ -45,7 +44,7 @@ function withConditions(
   return { ...status, ...(conditions !== undefined && { conditions }) };
 }
 
-/** Status of an execution that waits for something before it can start. */
+/** Builds the status of an execution that is waiting to start. */
 export function waitingStatus(
   status: DRPlanExecutionStatus | undefined,
   input: { reason: string; message: string; generation: number | undefined },
@@ -66,7 +65,7 @@ export function waitingStatus(
   );
 }
 
-/** Status of an execution whose run has just been started. */
+/** Builds the status of an execution whose run has just started. */
 export function startedStatus(
   status: DRPlanExecutionStatus | undefined,
   input: {
@@ -101,7 +100,7 @@ export function startedStatus(
   return fitStatus(next);
 }
 
-/** Status of an execution that ends without having run. */
+/** Builds the status of an execution that ends without having run. */
 export function refusedStatus(
   status: DRPlanExecutionStatus | undefined,
   refusal: Refusal & { phase: 'Failed' | 'Cancelled'; generation: number | undefined },
@@ -114,7 +113,7 @@ export function refusedStatus(
       reason: refusal.reason,
       message: refusal.message,
       completionTime: now,
-      // Stages that status still holds from before were never carried to an end.
+      // Any stages left in status from earlier never finished.
       unfinished: {
         running: { reason: 'Interrupted', message: refusal.message },
         pending: { reason: refusal.reason, message: 'the execution ended before this began' },
@@ -132,7 +131,9 @@ interface Ending {
   unfinished: { running: { reason: string; message: string }; pending: { reason: string; message: string } };
 }
 
-/** Terminal means: every item has ended, counters add up, times and conditions are there (S5.22). */
+/**
+ * In a terminal status, every item has ended, the counters add up, and all timestamps and conditions are set (S5.22).
+ */
 function endedStatus(status: DRPlanExecutionStatus, ending: Ending): DRPlanExecutionStatus {
   const { phase, reason, message, completionTime } = ending;
   const startTime = status.startTime ?? ending.startTime;
@@ -170,10 +171,10 @@ const isClosed = (item: { phase: string; completionTime?: string | undefined }):
   isTerminalItem(item.phase) && item.completionTime !== undefined;
 
 /**
- * Writes progress into status. It drops everything after the end, a lower sequence of the same speaker, and anything
- * about a stage that has ended.
+ * Applies a progress update to status. It ignores updates after the end, updates with an older sequence number from the
+ * same source, and updates to a finished stage.
  *
- * @returns undefined when the update contains nothing new
+ * @returns undefined if the update contains nothing new
  */
 export function applyMirror(
   status: DRPlanExecutionStatus,
@@ -205,7 +206,7 @@ function mirrorConditions(
 ): DRPlanExecutionStatus {
   const progressing = findCondition(status.conditions, 'Progressing');
   if (update.paused !== undefined) {
-    const message = `stage "${update.paused.stage}" waits for a decision (retry, skip or abort): ${update.paused.message}`;
+    const message = `stage "${update.paused.stage}" is waiting for a decision (retry, skip or abort): ${update.paused.message}`;
     return withConditions(status, [{ type: 'Progressing', status: 'False', reason: 'Paused', message }], now);
   }
   if (update.cancelRequest !== undefined && progressing?.reason !== 'Cancelling') {
@@ -216,7 +217,8 @@ function mirrorConditions(
       now,
     );
   }
-  // A stage that sends an update is not waiting: neither for a person, if it was the one that did, nor for a worker.
+  // A stage that sends an update is no longer waiting for a worker, nor for a user if it was the paused stage. The
+  // paused stage is recognized by the `stage "NAME" ` prefix of the stored message.
   const speaker = update.from === 'run' ? undefined : status.stageStatuses?.[update.from]?.name;
   const resumed =
     (progressing?.reason === 'Paused' &&
@@ -226,7 +228,7 @@ function mirrorConditions(
   if (!resumed) return status;
   return withConditions(
     status,
-    [{ type: 'Progressing', status: 'True', reason: 'Running', message: 'the run goes on' }],
+    [{ type: 'Progressing', status: 'True', reason: 'Running', message: 'the run is progressing' }],
     now,
   );
 }
@@ -258,7 +260,7 @@ function mergeStage(
   const own = speaker.from === entry.index;
   const sequence = known?.sequence ?? 0;
   if (own && speaker.sequence <= sequence) return undefined;
-  // What the run reports about a stage in progress is older than what the stage itself has reported.
+  // For a stage in progress, the run's report is older than the stage's own.
   if (!own && sequence > 0 && !isTerminalItem(entry.status.phase)) return undefined;
   const numbered = own ? speaker.sequence : sequence;
   const merged = detailOf(known, entry, now);
@@ -287,9 +289,9 @@ function withChanges(
 }
 
 /**
- * Writes the final update of a run into status.
+ * Applies the final update of a run to status.
  *
- * @returns undefined when the execution has ended already
+ * @returns undefined if the execution has already ended
  */
 export function applyFinish(
   status: DRPlanExecutionStatus,
@@ -306,7 +308,7 @@ export function applyFinish(
       stageStatuses: [...stages],
       sequence: update.sequence,
       snapshotRef: { name: update.run.snapshot.name, digest: update.run.snapshot.digest },
-      // Somebody has reset the run, and it ended before the bridge looked.
+      // The run was reset, and it ended before the bridge noticed.
       ...(update.runId !== undefined &&
         status.temporal !== undefined && { temporal: { ...status.temporal, runId: update.runId } }),
       ...(update.cancelRequest !== undefined && { cancelRequest: update.cancelRequest }),
@@ -317,7 +319,7 @@ export function applyFinish(
       ...update,
       unfinished: {
         running: { reason: 'Interrupted', message: 'the run ended while this was running' },
-        pending: { reason: 'Interrupted', message: 'the run ended before this began' },
+        pending: { reason: 'Interrupted', message: 'the run ended before this started' },
       },
     },
   );
@@ -354,14 +356,14 @@ function rolledBackPositions(update: FinishUpdate, stages: readonly StageStatus[
 
 /** A failed action, to be recorded as an event. */
 export interface FailedAction {
-  /** Position and round: distinguishes two failures, but not repetitions of one. */
+  /** Position and round. Distinguishes different failures, but not repeated reports of the same one. */
   key: string;
   stage: string;
   workflow: string;
   action: ActionStatus;
 }
 
-/** Actions that have failed between two states of a status. */
+/** Returns the actions that failed between two versions of a status. */
 export function newFailures(
   before: DRPlanExecutionStatus | undefined,
   after: DRPlanExecutionStatus,

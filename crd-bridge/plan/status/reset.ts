@@ -4,11 +4,11 @@ import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types
 import type { RunProgress } from '../../../workflows/plan/contract.js';
 
 /**
- * Status of an execution whose run somebody has reset: it follows the new run, which goes on from an earlier point and
- * counts its updates from there. A stage that the new run does not show as ended has not ended, whatever the old run
- * had done.
+ * Builds the status of an execution whose run was reset in Temporal. The status follows the new run, which resumes from
+ * an earlier point and restarts its sequence numbers there. A stage that the new run does not report as finished is
+ * unfinished, regardless of what the old run did.
  *
- * @param progress what the new run reports of itself
+ * @param progress the progress that the new run reports
  */
 export function followReset(
   status: DRPlanExecutionStatus,

@@ -1,4 +1,4 @@
-/** What the end of a revert writes on the revert itself and on its target. */
+/** The status changes that a finished revert makes to itself and to its target. */
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
@@ -6,10 +6,10 @@ import { setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 
 /**
- * The condition `FullyReverted`.
+ * Builds the `FullyReverted` condition.
  *
- * @param unconfirmed where something that was removed may still run: it counts as undone, and the message names these
- * places
+ * @param unconfirmed the locations where a removed workload may still be running. It counts as undone, and the message
+ *   lists these locations.
  */
 export function fullyReverted(
   update: Omit<RevertEnd, 'run'>,
@@ -29,13 +29,13 @@ export function fullyReverted(
   };
 }
 
-/** The end of a message about what was undone, where something of it may still run. */
+/** Returns the suffix for an undo message that lists where removed workloads may still be running. */
 export const alsoRuns = (places: readonly string[]): string =>
   places.length === 0
     ? ''
-    : `; what was removed may still run in ${places.map((place) => `"${place}"`).join(', ')} (condition StopUnconfirmed)`;
+    : `; removed workloads may still be running in ${places.map((place) => `"${place}"`).join(', ')} (condition StopUnconfirmed)`;
 
-/** How a revert ended, as far as its target is concerned. */
+/** The parts of a revert's result that affect its target. */
 export interface RevertEnd extends Pick<
   FinishUpdate,
   'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted'
@@ -43,7 +43,7 @@ export interface RevertEnd extends Pick<
   run: Pick<RunIdentity, 'name' | 'namespace' | 'uid'>;
 }
 
-/** What a revert writes into the status of its target. Safe to repeat. */
+/** Applies the result of a revert to its target's status. Idempotent. */
 export function applyRevertToTarget(
   target: DRPlanExecutionStatus,
   update: RevertEnd,

@@ -14,25 +14,28 @@ import type {
 } from '../../../api/plan/types.js';
 import { originOf } from '../start/checks.js';
 
-/** Above this a status is made smaller (S6.8). etcd takes 1.5 MiB, metadata included. */
+/** A status above this size is reduced (S6.8). etcd accepts 1.5 MiB, including metadata. */
 export const MAX_STATUS_BYTES = 800 * 1024;
-/** Above this even what a revert has to find out again is left out. */
+/** Above this size even outputs are dropped, and a revert has to rediscover them. */
 export const MAX_STATUS_BYTES_WITH_OUTPUTS = 1024 * 1024;
 const SHORT_MESSAGE = 120;
 
 type Item = ActionStatus | ClusterActionStatus | WorkflowExecutionStatus | StageStatus;
 
-/** One way of making a status smaller. */
+/** One way to reduce the size of a status. */
 interface Reduction {
-  /** What a person misses afterwards; absent when it can be derived from what stays. */
+  /**
+   * What the reduction omits, as listed in `status.omitted`. Absent if the data can be derived from what remains.
+   * Stored statuses are matched against this text, so it must not change.
+   */
   note?: string;
-  /** Size above which it is needed, in bytes. */
+  /** The reduction applies above this size, in bytes. */
   limit: number;
   item?: (item: Item) => Item;
   action?: (action: ActionStatus) => ActionStatus;
 }
 
-/** In this order. Phases, effects and ranks always stay: a revert needs them. */
+/** Applied in this order. Phases, effects and ordering are always kept, because a revert needs them. */
 const REDUCTIONS: readonly Reduction[] = [
   { note: 'response bodies', limit: MAX_STATUS_BYTES, action: withoutBulk },
   { note: 'the ends of long messages', limit: MAX_STATUS_BYTES, item: withShortMessage },
@@ -42,7 +45,7 @@ const REDUCTIONS: readonly Reduction[] = [
   { note: 'all reasons', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, item: without('reason') },
 ];
 
-/** The status, as much smaller as it takes to fit: response bodies go first, then messages, never phases. */
+/** Reduces a status just enough to fit. Response bodies are dropped first, then messages, but never phases. */
 export function fitStatus(status: DRPlanExecutionStatus): DRPlanExecutionStatus {
   let fitted = status;
   const applied = new Set<Reduction>();
@@ -55,14 +58,14 @@ export function fitStatus(status: DRPlanExecutionStatus): DRPlanExecutionStatus 
   return withNote(fitted, applied);
 }
 
-/** The smallest status that still shows every phase: for one that the API server refused. */
+/** Returns the smallest status that still contains every phase. Used after the API server has rejected a status. */
 export function smallestStatus(status: DRPlanExecutionStatus): DRPlanExecutionStatus {
   return withNote(REDUCTIONS.reduce(reduce, status), new Set(REDUCTIONS));
 }
 
 /**
- * Puts back what was left out of the status of an execution and can be derived. Outputs that are left out altogether
- * stay missing: see {@link hasLostOutputs}.
+ * Restores the derivable fields that were omitted from an execution's status. Outputs that were dropped entirely remain
+ * missing. See {@link hasLostOutputs}.
  */
 export function expandStages(execution: DRPlanExecution): StageStatus[] {
   const { metadata, status } = execution;
@@ -87,15 +90,15 @@ export function expandStages(execution: DRPlanExecution): StageStatus[] {
 }
 
 /**
- * Whether the outputs of an action are missing from its status: an undo then has to recognise what it wrote by the
- * marks on the objects and by the recorded prior state, as after an attempt without an answer.
+ * Whether an action's outputs are missing from its status. An undo must then identify the action's objects by their
+ * ownership metadata and the recorded prior state, as it does after an attempt that returned no result.
  */
 export const hasLostOutputs = (action: ActionStatus): boolean =>
   action.outputs === undefined && findDescriptor(action.type)?.operations !== undefined;
 
 const sizeOf = (status: DRPlanExecutionStatus): number => Buffer.byteLength(JSON.stringify(status));
 
-/** Notes what is missing, now or since an earlier time, and where it can be found. */
+/** Records in `status.omitted` what this or an earlier reduction dropped, and where to find it. */
 function withNote(status: DRPlanExecutionStatus, applied: ReadonlySet<Reduction>): DRPlanExecutionStatus {
   const notes = REDUCTIONS.flatMap((reduction) =>
     reduction.note !== undefined && (applied.has(reduction) || status.omitted?.includes(reduction.note))
@@ -106,7 +109,7 @@ function withNote(status: DRPlanExecutionStatus, applied: ReadonlySet<Reduction>
   const run = status.temporal?.workflowId;
   return {
     ...status,
-    omitted: `left out so that the object fits: ${notes.join(', ')}; Temporal has them${run === undefined ? '' : `, in the run "${run}" and its stages`}`,
+    omitted: `omitted to keep the object within its size limit: ${notes.join(', ')}; Temporal has them${run === undefined ? '' : `, in the run "${run}" and its stages`}`,
   };
 }
 
@@ -158,7 +161,7 @@ function without(...fields: string[]): <T extends object>(item: T) => T {
       : item;
 }
 
-/** What takes most room in the outputs of some types. */
+/** The largest output fields of the action types that declare one. */
 const BULKS = Object.values<ActionDescriptor>(ACTIONS).flatMap(({ bulk }) =>
   bulk === undefined ? [] : [bulk],
 );
@@ -181,15 +184,14 @@ function withShortMessage(item: Item): Item {
 }
 
 /**
- * Drops counts of zero, names that can be derived, and references that repeat `created`, which is what an undo relies
- * on.
+ * Drops zero counts, derivable names, and references that duplicate `created`, which is the field that an undo uses.
  */
 function withoutRepeats(full: ActionStatus): ActionStatus {
   const action = full.retryCount === 0 ? without('retryCount')(full) : full;
   if (action.outputs === undefined) return action;
   const { priorRef, created } = action.outputs;
   const outputs: ActionOutputs & Record<string, unknown> = { ...action.outputs };
-  // Keeps only the digits of the name that cannot be derived; an earlier release wrote none.
+  // Keep only the hex suffix of the name, which cannot be derived. Names from an earlier release have no suffix.
   const [digits = ''] = /-[0-9a-f]{16}$/.exec(priorRef?.name ?? '') ?? [];
   if (priorRef !== undefined) outputs.priorRef = { ...priorRef, name: digits };
   const key = findDescriptor(action.type)?.reference;

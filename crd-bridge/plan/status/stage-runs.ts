@@ -1,4 +1,4 @@
-/** The stages of a run that was ended from outside: they are workflows of their own, and end a while after it. */
+/** Inspects the stages of an externally ended run. They are child workflows, and end some time after the run. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { undoneOf } from '../../../api/plan/undo/undo.js';
@@ -9,30 +9,30 @@ import type { StageUpdate } from '../../../workflows/plan/contract-updates.js';
 
 /** The state of the stages of a closed run. */
 export interface StageRuns {
-  /** Those that still act. */
+  /** The stages that are still running. */
   open: RunDescription[];
-  /** Those that have ended without a result, and cannot say what they had begun. */
+  /** The stages that closed without a result and cannot report which actions they started. */
   torn: TornStage[];
-  /** Final statuses of those that have ended without status showing it. */
+  /** Final statuses of stages that have completed but are not yet shown as finished in status. */
   stages: StageUpdate[];
-  /** Execute: what a rollback inside the run has undone. */
+  /** For an Execute, the actions that a rollback within the run has undone. */
   undone: string[];
 }
 
-/** A stage, or its rollback, that was ended from outside. */
+/** A stage workflow or rollback workflow that was ended externally. */
 export interface TornStage {
   workflowId: string;
   runId: string;
   index: number;
-  /** Whether it is what status shows as the stage; a rollback inside a run is not. */
+  /** Whether this workflow is the one that status shows as the stage. False for a rollback within an Execute. */
   isShown: boolean;
 }
 
 const CONCURRENCY = 10;
 
 /**
- * Looks at the stages of a run that has closed without a final update, and at nobody else's workflows under their ids. They are asked to cancel when it closes, settle
- * what they have begun, and may take minutes for that.
+ * Inspects the stages of a run that closed without a final update, ignoring unrelated workflows that use their IDs.
+ * When the run closes, its stages are canceled and settle their interrupted actions, which can take minutes.
  */
 export async function inspectStageRuns(
   runs: Pick<Runs, 'describeChild' | 'stageResult'>,
@@ -65,7 +65,7 @@ export async function inspectStageRuns(
       return;
     }
     if (!isTerminalItem(status.phase)) await look(own, takeStatus);
-    // A stage is rolled back after it has ended.
+    // A stage is only rolled back after it has ended.
     if (status.phase === 'Pending') return;
     await look(rollback, async (stage) => {
       found.undone.push(...undoneOf(index, (await runs.stageResult(stage)).status));

@@ -1,34 +1,39 @@
-/** Why an open run makes no progress, judged by what Temporal reports of it. */
+/** Diagnoses why an open run is not progressing, from Temporal's description of it. */
 import type { RunDescription } from '../../../client/runs/runs.js';
 import { TROUBLES } from '../../core/trouble.js';
 
-/** Added to the bound before the next look: times of tasks come in whole seconds. */
+/** Added to the threshold before the next poll, because task timestamps have a resolution of one second. */
 const ROUNDING_MS = 1_000;
 
-/** What condition Progressing shows for a run that stands still. */
+/** The reason and message of the Progressing condition of a stalled run. */
 export interface Standstill {
   reason: 'NoWorker' | 'NoSiteWorker' | 'WorkersBusy' | 'WorkflowTaskFailing';
   message: string;
 }
 
-/** What is known, and when to look again where that is sooner than usual. */
+/**
+ * The run is progressing (`moves`) or stalled (`stands`). `againMs` is set if the next poll should come sooner than
+ * usual.
+ */
 export type Look = { kind: 'moves'; againMs?: number } | { kind: 'stands'; standstill: Standstill };
 
 const ENDS_WITH_BOTH = ['NoWorker', 'NoSiteWorker', 'WorkersBusy', 'TemporalMismatch', ...TROUBLES];
 
-/** Reasons of condition Progressing that end with any update of the run: then somebody has taken its task. */
+/**
+ * Reasons of the Progressing condition that any update from the run clears, because a worker has picked up its task.
+ */
 export const ENDS_WITH_NEWS: ReadonlySet<string> = new Set([...ENDS_WITH_BOTH, 'SealKeyUnknown']);
 
-/** Reasons of condition Progressing that end when a look at the run finds nothing wrong. */
+/** Reasons of the Progressing condition that are cleared when a poll of the run finds no problem. */
 export const ENDS_WITH_LOOK: ReadonlySet<string> = new Set([...ENDS_WITH_BOTH, 'WorkflowTaskFailing']);
 
 /**
- * Judges a run that is open.
+ * Determines whether an open run is stalled.
  *
- * @param answers whether a worker answers for this run now: otherwise, busy workers and missing workers look the same
- * from outside
- * @param options.now milliseconds since the epoch
- * @param options.taskWaitMs a task that no worker has taken for this long is shown (S5.50)
+ * @param doesWorkerRespond whether a worker currently answers queries for this run. Busy workers and missing workers
+ *   are otherwise indistinguishable.
+ * @param options.now milliseconds since the Unix epoch
+ * @param options.taskWaitMs a task that no worker has picked up for this long is reported (S5.50)
  */
 export async function lookAtRun(
   run: RunDescription,
@@ -43,7 +48,7 @@ export async function lookAtRun(
       kind: 'stands',
       standstill: {
         reason: 'WorkflowTaskFailing',
-        message: `workers cannot go on with "${failing.workflowId}" since ${since}: ${cut(failing.message)}; a cancel has no effect meanwhile; run a worker of the build that began the run${which}, or end it with ${wayOut(run)}`,
+        message: `the workflow task of "${failing.workflowId}" has been failing since ${since}: ${cut(failing.message)}; cancelling has no effect until it succeeds; run a worker of the build that started the run${which}, or end the run with ${wayOut(run)}`,
       },
     };
   }
@@ -55,18 +60,18 @@ export async function lookAtRun(
     return { kind: 'stands', standstill: { reason: 'NoWorker', message: noWorker(run, since) } };
   }
   if (waiting.site !== undefined) {
-    const message = `no worker of site "${waiting.site}" has taken a task of run "${workflowId}" since ${since}; run one with --site ${waiting.site}, or one more if they are busy; or cancel the run`;
+    const message = `no worker of site "${waiting.site}" has picked up a task of run "${workflowId}" since ${since}; start one with --site ${waiting.site}, add one if they are busy, or cancel the run`;
     return { kind: 'stands', standstill: { reason: 'NoSiteWorker', message } };
   }
   const what =
     waiting.what === 'wait'
-      ? 'a wait of it waits for a slot: workers watch as many objects as they may (DROVER_MAX_WAITS)'
-      : 'an action of it waits for a slot: workers carry out as many as they may (DROVER_MAX_ACTIVITIES)';
+      ? 'one of its waits needs a free slot: workers are watching the maximum number of objects (DROVER_MAX_WAITS)'
+      : 'one of its actions needs a free slot: workers are running the maximum number of actions (DROVER_MAX_ACTIVITIES)';
   return {
     kind: 'stands',
     standstill: {
       reason: 'WorkersBusy',
-      message: `workers are there, and have not taken a task of run "${workflowId}" since ${since}; ${what}; wait, end other runs, or run more workers`,
+      message: `workers are running but have not picked up a task of run "${workflowId}" since ${since}; ${what}; wait, end other runs, or add workers`,
     },
   };
 }
@@ -74,14 +79,14 @@ export async function lookAtRun(
 function noWorker(run: RunDescription, since: string): string {
   const { workflowId, build } = run;
   if (build?.isPinned !== true)
-    return `no worker has taken a task of run "${workflowId}" since ${since}; check that the worker runs and is connected to the same Temporal; a run that no worker will take any more ends with ${wayOut(run)}`;
+    return `no worker has picked up a task of run "${workflowId}" since ${since}; check that a worker is running and connected to the same Temporal; if no worker will ever run it again, end it with ${wayOut(run)}`;
   const move = `temporal workflow update-options --query 'WorkflowId STARTS_WITH "${workflowId}" AND ExecutionStatus = "Running"' --versioning-override-behavior pinned --versioning-override-deployment-name ${build.deploymentName} --versioning-override-build-id BUILD`;
-  return `run "${workflowId}" is pinned to build "${build.buildId}", and no worker of that build has taken a task of it since ${since}; run a worker of that build; or move the run to another build whose code can carry it on (${move}); or end it with ${wayOut(run)}`;
+  return `run "${workflowId}" is pinned to build "${build.buildId}", and no worker of that build has picked up one of its tasks since ${since}; run a worker of that build, move the run to a compatible build (${move}), or end it with ${wayOut(run)}`;
 }
 
-/** What ends a run that a cancel does not reach. */
+/** The command that ends a run that does not respond to cancellation. */
 const wayOut = ({ memo }: RunDescription): string =>
-  `"drover cancel ${memo?.name ?? 'NAME'} -n ${memo?.namespace ?? 'NAMESPACE'} --terminate", which ends it, settles what its actions had begun and frees the plan`;
+  `"drover cancel ${memo?.name ?? 'NAME'} -n ${memo?.namespace ?? 'NAMESPACE'} --terminate", which terminates it, settles its interrupted actions and releases the plan`;
 
 const MAX_MESSAGE = 500;
 const cut = (text: string): string =>

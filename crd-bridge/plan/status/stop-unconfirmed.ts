@@ -1,20 +1,20 @@
 /**
- * The condition `StopUnconfirmed`: what was removed from a cluster, and the pods of a stopped Job, may still run
- * (S3.27, S3.41).
+ * The `StopUnconfirmed` condition: workloads that were removed from a cluster, or the pods of a stopped Job, may still
+ * be running (S3.27, S3.41).
  */
 import type { Condition } from '../../../api/core/schema.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 
-/** Type of the condition, and reason of its Event. */
+/** The condition type, and the reason of its Event. */
 export const STOP_UNCONFIRMED = 'StopUnconfirmed';
 
 /**
- * The condition that the actions of a run call for; undefined when it would show nothing new. Once set it stays: that a
- * cluster is in reach again does not mean that anybody has looked.
+ * Builds the condition from a run's actions, or returns undefined if there is nothing new to report. Once set, the
+ * condition stays: a cluster being reachable again does not prove that the workload has stopped.
  *
- * @param alsoIn clusters that a rollback inside the run could not confirm; no action's status names them
+ * @param alsoIn clusters in which a rollback within the run could not confirm the stop. No action status lists them.
  */
 export function stopUnconfirmed(
   status: DRPlanExecutionStatus,
@@ -45,7 +45,7 @@ export function stopUnconfirmed(
   };
 }
 
-/** All places that actions could not confirm, each once. */
+/** Lists the distinct locations in which actions could not confirm a stop. */
 export const unconfirmedPlaces = (stages: readonly StageStatus[]): string[] => [
   ...new Set(
     stages.flatMap(({ workflowExecutions = [] }) =>
@@ -56,15 +56,16 @@ export const unconfirmedPlaces = (stages: readonly StageStatus[]): string[] => [
   ),
 ];
 
-/** How actions name the pods of a Job, or the Job whose pods they may not see. */
+/** Matches a location that is a Job's pod, or a Job whose pods the action is not allowed to read. */
 const IS_POD = /^(pod|Job) /;
+// Stored messages, including those of earlier releases, are sliced by the lengths of these two strings. Do not change them.
 const PREFIX = 'what was removed may still run in ';
 const SUFFIX = '; make sure that it is stopped there before anything else takes its place';
 
 const isNamed = (condition: Condition | undefined, cluster: string): boolean =>
   condition?.message.includes(`"${cluster}"`) === true;
 
-/** The condition, if it is new or has changed between the two states. */
+/** Returns the condition if it is new or has changed between the two statuses. */
 export function newlyUnconfirmed(
   before: DRPlanExecutionStatus | undefined,
   after: DRPlanExecutionStatus,

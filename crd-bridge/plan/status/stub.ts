@@ -1,4 +1,6 @@
-/** What the cache keeps of executions: all of one that goes on, a few fields of one that has ended. */
+/**
+ * Trims executions for the cache: an active execution is kept in full, and a finished one is reduced to a few fields.
+ */
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
@@ -15,12 +17,12 @@ const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
   ANNOTATIONS.forceDelete,
   ANNOTATIONS.heldFor,
 ]);
-/** Shared by thousands of executions. */
+/** One array shared by thousands of cached executions. */
 const OWN_FINALIZER = [FINALIZERS.execution];
 
 /**
- * Keeps all of an execution while it goes on, and a stub once it has ended, so that memory hardly grows with ended
- * executions. What a stub lacks is not known to be absent, so nothing is written from it.
+ * Keeps an active execution in full and reduces a finished one to a stub, so that finished executions use little
+ * memory. A field that is missing from a stub may exist on the object, so a stub is never the basis for a write.
  */
 export function trimExecution(execution: CachedExecution): CachedExecution {
   const { managedFields: _, ...metadata } = execution.metadata;

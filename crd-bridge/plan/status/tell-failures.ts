@@ -3,7 +3,7 @@ import type { Cacheable } from '../../../kube/informer.js';
 import type { EventRecorder } from '../../core/events.js';
 import { newFailures } from './projection.js';
 
-/** Records an Event for each action that one status shows as failed and the one before did not. */
+/** Records an Event for each action that is failed in `after` but not in `before`. */
 export function tellFailures(
   events: EventRecorder,
   execution: Cacheable,

@@ -3,7 +3,7 @@ import type { BridgeActivities } from '../../../workflows/plan/contract-bridge.j
 import type { BridgeVouching } from '../start/vouching.js';
 import type { DrDeps } from '../types.js';
 
-/** The activity by which a run asks what a stage of its own, ended from outside, has left half done. */
+/** Creates the activity that a run calls to find the unfinished actions of one of its externally ended stages. */
 export function unfinishedActivity({
   runs,
   vouching,
@@ -15,7 +15,7 @@ export function unfinishedActivity({
     async unfinished({ workflowId, runId, run }) {
       if (run !== undefined) await vouching.run(run);
       if (!vouching.ownsStage(workflowId))
-        throw ApplicationFailure.nonRetryable(`"${workflowId}" is no stage of who asks`, 'NotSealed');
+        throw ApplicationFailure.nonRetryable(`"${workflowId}" is not a stage of the calling workflow`, 'NotSealed');
       const stage =
         run?.workflowId === undefined
           ? { workflowId, runId }
