@@ -17,66 +17,66 @@ import type { GitOpsExecutions } from './start/checks.js';
 import type { SnapshotStore } from './start/snapshot-store.js';
 
 /**
- * An execution as the cache keeps it. Of one that has ended it keeps only a stub, so that memory hardly grows with
- * ended executions: read the live object where more of it matters.
+ * An execution as stored in the cache. A finished execution is reduced to a stub to save memory, so read the live
+ * object if you need its other fields.
  */
 export type CachedExecution = DRPlanExecution & {
-  /** Only on one that has ended: what was read from it before the rest was dropped. */
+  /** Set only on a finished execution: facts derived from it before its other fields were dropped. */
   stub?: ExecutionStub;
 };
 
-/** What is kept beside a few fields of an execution that has ended. */
+/** Facts about a finished execution that the cache keeps in addition to a few of its fields. */
 export interface ExecutionStub {
-  /** Whether the run did something that no revert or rollback has undone yet. */
+  /** Whether the run made changes that no revert or rollback has undone yet. */
   hasEffects: boolean;
-  /** Whether a revert or a rollback has undone something of it. */
+  /** Whether a revert or a rollback has undone any of its changes. */
   isTouched?: true;
-  /** Why it is never removed without a person, if so. */
+  /** If set, the reason why retention never deletes it. */
   kept?: KeptFor;
 }
 
 /**
- * Why an execution that has ended is never removed without a person:
+ * The reason why retention never deletes a finished execution:
  *
- * - `Declared`: it was applied from a file or by a GitOps tool, which would create, and so start, it again
- * - `StopUnconfirmed`: its status names what may still run, and where
- * - `Foreign`: another controller has ended it, and it is no record of ours
+ * - `Declared`: it was applied from a file or by a GitOps tool, which would recreate it and so run it again
+ * - `StopUnconfirmed`: its status lists workloads that may still be running
+ * - `Foreign`: another controller finished it, so it is not Drover's record
  */
 export type KeptFor = 'Declared' | 'StopUnconfirmed' | 'Foreign';
 
-/** What the DR kinds are configured with. */
+/** Settings of the DR plan controllers. */
 export interface DrSettings {
-  /** Plans without a service account act with the controller's own rights. */
+  /** Whether plans without a service account run with the controller's own permissions. */
   controllerIdentity: boolean;
-  /** Service account, in the plan's namespace, of plans that name none. */
+  /** The service account, in the plan's namespace, for plans that do not specify one. */
   defaultServiceAccount?: string;
   mirror: MirrorOptions;
-  /** Least time between mirrors of a run of more than 1,000 actions. */
+  /** Minimum time between status updates for a run with more than 1,000 actions. */
   largeMirrorIntervalMs: number;
   bounds: RunBounds;
-  /** Whose answers to approvals count, and whether stamps of users can be believed. */
+  /** Which approval answers are accepted, and whether recorded user names can be trusted. */
   answers: AnswerTrust;
-  /** What admission does about requests that somebody may not make. */
+  /** How admission handles unauthorized requests. */
   authorization: AuthorizationMode;
-  /** What is asked of executions that a GitOps tool keeps. */
+  /** The requirements for executions that a GitOps tool manages. */
   gitOps: GitOpsExecutions;
-  /** How long to wait for a plan that was not checked yet. */
+  /** How long to wait for a plan that has not been reconciled yet. */
   planWaitMs: number;
-  /** A task that no worker has taken for this long is shown, in milliseconds (S5.50). */
+  /** A task that no worker has picked up for this many milliseconds is reported in status (S5.50). */
   taskWaitMs: number;
 }
 
-/** What the DR kinds are built from. */
+/** Dependencies of the DR plan controllers. */
 export interface DrDeps {
   kube: KubeClient;
   log: Log;
-  /** What is made in a trace goes on with it. */
+  /** Propagates the current trace to the objects that are created within it. */
   tracing: Pick<Tracing, 'current'>;
   events: EventRecorder;
   writer: StatusWriter;
   mutex: KeyedMutex;
   runs: Runs;
-  /** Vouches for what passes through Temporal. */
+  /** Seals and verifies the payloads that pass through Temporal. */
   sealer: Sealer;
   snapshots: SnapshotStore;
   caches: {
@@ -84,24 +84,24 @@ export interface DrDeps {
     plans: Informer<DRPlan>;
     executions: Informer<CachedExecution>;
   };
-  /** First eight characters of the kube-system namespace's uid. */
+  /** The first eight characters of the kube-system namespace's UID. */
   cluster: string;
   temporal: {
     namespace: string;
     namespaceId: string;
-    /** Absent where the server does not report it. */
+    /** Absent if the server does not report it. */
     clusterId?: string;
     searchAttributes: boolean;
   };
   settings: DrSettings;
-  /** How often runs may report their progress at present. */
+  /** How often runs may currently report their progress. */
   pace: () => MirrorPace;
-  /** All policies there are. */
   policies(): readonly DRPolicy[];
-  /** Whether admission looks at what is in a namespace, so that its stamps can be believed there. */
+  /** Whether admission reviews the objects in a namespace, so that their stamps can be trusted. */
   isAdmitted: (namespace: string) => boolean;
   /**
-   * What is missing before the webhooks review what is new; undefined where nothing is, or where there are no webhooks.
+   * Describes what is missing before the webhooks can review new objects. Returns undefined if they are ready or not
+   * enabled.
    */
   admissionMissing: () => string | undefined;
 }
