@@ -116,7 +116,7 @@ export function refusedStatus(
       // Any stages left in status from earlier never finished.
       unfinished: {
         running: { reason: 'Interrupted', message: refusal.message },
-        pending: { reason: refusal.reason, message: 'the execution ended before this began' },
+        pending: { reason: refusal.reason, message: 'the execution ended before this started' },
       },
     },
   );

@@ -58,7 +58,7 @@ export const unconfirmedPlaces = (stages: readonly StageStatus[]): string[] => [
 
 /** Matches a location that is a Job's pod, or a Job whose pods the action is not allowed to read. */
 const IS_POD = /^(pod|Job) /;
-// Stored messages, including those of earlier releases, are sliced by the lengths of these two strings. Do not change them.
+// Do not change these two strings: stored messages, including those of earlier releases, are sliced by their lengths.
 const PREFIX = 'what was removed may still run in ';
 const SUFFIX = '; make sure that it is stopped there before anything else takes its place';
 
