@@ -3,24 +3,24 @@ import { unescape } from 'node:querystring';
 import { Agent, EnvHttpProxyAgent, fetch, type Dispatcher } from 'undici';
 import { errorMessage } from '../api/core/errors.js';
 
-/** How to fetch files; one per search, so that a host found dead is asked once only. */
+/** Downloads files. Use one per installation, so that an unreachable host is tried only once. */
 export interface Downloader {
   /**
-   * Fetches a whole file. User and password in the URL are sent to its origin alone, and stand in no error.
+   * Downloads a whole file. Credentials in the URL are sent only to its origin and never appear in errors.
    *
-   * @throws Error within about 3 s when the host cannot be reached, at once when it could not before.
+   * @throws Error within about 3 s if the host is unreachable, or immediately if it was unreachable before
    */
   fetch(url: string, options?: { accept?: string; onBytes?: (received: number) => void }): Promise<Buffer>;
   close(): Promise<void>;
 }
 
 const connectTimeoutMs = 3000;
-/** From the request to the first byte of the answer, name resolution and redirects included. */
+/** The time from the request to the first byte of the response, including name resolution and redirects. */
 const answerTimeoutMs = 8000;
-/** A download that receives nothing for this long is given up. */
+/** A download that receives no data for this long is aborted. */
 const stallTimeoutMs = 20_000;
 
-/** Makes a {@link Downloader}; `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` are honoured. */
+/** Creates a {@link Downloader} that honors `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`. */
 export function createDownloader(env: NodeJS.ProcessEnv = process.env): Downloader {
   const proxied = ['HTTP_PROXY', 'HTTPS_PROXY', 'http_proxy', 'https_proxy'].some((name) => env[name]);
   const connect = { timeout: connectTimeoutMs };
@@ -35,7 +35,7 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
       if (reason !== undefined) throw new Error(`${host} cannot be reached (${reason})`);
       const controller = new AbortController();
       const timer = setTimeout(
-        () => controller.abort(new Error(`no answer for ${answerTimeoutMs / 1000} s`)),
+        () => controller.abort(new Error(`no response after ${answerTimeoutMs / 1000} s`)),
         answerTimeoutMs,
       );
       let response;
@@ -56,7 +56,7 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
       } finally {
         clearTimeout(timer);
       }
-      if (!response.ok) throw new Error(`${url} answered ${response.status}`);
+      if (!response.ok) throw new Error(`${url} returned ${response.status}`);
       const chunks: Uint8Array[] = [];
       let received = 0;
       for await (const chunk of response.body ?? []) {
@@ -81,13 +81,12 @@ function withoutCredentials(address: string): { url: string; authorization?: str
   };
 }
 
-/** @throws Error when the content's SHA-256 is not the one that was published. */
+/** @throws Error if the content's SHA-256 differs from the published digest */
 export function checkDigest(content: Buffer, expected: string, what: string): void {
   const actual = createHash('sha256').update(content).digest('hex');
   if (actual !== expected.toLowerCase()) {
     throw new Error(
-      `${what} has SHA-256 ${actual} where ${expected} was published; it was not used. ` +
-        `Try again, and if it stays so do not trust the source`,
+      `${what} has SHA-256 ${actual}, but ${expected} was published, so it was not used. Try again, and do not trust the source if the mismatch persists`,
     );
   }
 }

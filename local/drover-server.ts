@@ -11,23 +11,23 @@ import type { ProcessSpec } from './processes.js';
 import { serverUrl } from './server-url.js';
 import { writeWhole, type PortName } from './state.js';
 
-/** Who gets a token of the server. */
+/** The components that get a token for the server. */
 const BEARERS = ['bridge', 'worker'] as const;
 
 /**
- * Makes sure that there are keys of the store, and tokens of bridge and worker under them, readable by their owner only.
- * Keys that are there stay: with them goes what the store has.
+ * Creates the store's keys and the bridge and worker tokens signed with them, readable only by their owner. Existing
+ * keys are kept, because the stored data is lost without them.
  */
 export async function ensureServerFiles(paths: DataPaths): Promise<void> {
   const { keys, tokens, work } = paths.server;
   for (const folder of [paths.server.root, keys, work]) await mkdir(folder, { recursive: true, mode: 0o700 });
   await chmod(keys, 0o700);
   const open = (): Promise<KeyRing> =>
-    // A ring that cannot be read again while this program ends is of no interest.
+    // A failure to reload the keyring does not matter in this short-lived process.
     openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
   if (Object.keys(await keyFolder(keys)()).length === 0) {
     const { id, value } = newSealKey(new Date());
-    // Everything in the folder is taken for a key: it gets there whole, or not at all.
+    // Every file in the directory is read as a key, so the key must appear there atomically.
     const draft = join(paths.server.root, id);
     await writeWhole(draft, `${value}\n`);
     await rename(draft, join(keys, id));
@@ -42,14 +42,14 @@ export async function ensureServerFiles(paths: DataPaths): Promise<void> {
   }
 }
 
-/** How to start the server; ready when its `/readyz` answers 200. */
+/** Builds the process spec of the server. The process is ready when its `/readyz` returns 200. */
 export function serverSpec(
   child: ChildCommand,
   context: { kubeconfig: string; paths: DataPaths; ports: Record<PortName, number>; ephemeral: boolean },
 ): ProcessSpec {
   const { kubeconfig, paths, ports, ephemeral } = context;
   const { keys, store, storeEphemeral } = paths.server;
-  // Somebody's own database, by the server's own variable, takes the place of the folder.
+  // If the user sets the server's variable for a database, that database replaces the store directory.
   const ownDatabase = child.env?.DROVER_STORE_URL ?? process.env.DROVER_STORE_URL;
   return {
     name: 'server',
@@ -64,7 +64,7 @@ export function serverSpec(
       DROVER_PORT: String(ports.server),
       DROVER_TLS_CERT: undefined,
       DROVER_TLS_KEY: undefined,
-      // Where run tasks answer, as far as they are on this machine.
+      // The callback URL for run tasks on this machine.
       DROVER_PUBLIC_URL: process.env.DROVER_PUBLIC_URL || `http://127.0.0.1:${ports.serverPublic}`,
       DROVER_PUBLIC_HOST: '127.0.0.1',
       DROVER_PUBLIC_PORT: String(ports.serverPublic),
@@ -79,8 +79,8 @@ export function serverSpec(
 }
 
 /**
- * What bridge and worker are told of the server beside them. Where everything is the user's own machine, configurations
- * may run as the worker.
+ * Returns the environment variables that point the bridge and the worker to the server. In the local environment, where
+ * everything runs on the user's own machine, configurations may run as the worker.
  */
 export function iacEnvironment(
   name: (typeof BEARERS)[number],

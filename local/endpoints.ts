@@ -3,7 +3,7 @@ import { errorMessage } from '../api/core/errors.js';
 import { serverUrl } from './server-url.js';
 import type { State } from './state.js';
 
-/** The content of `endpoints.json`. A null stands for what this data dir does not run. */
+/** The content of `endpoints.json`. Null means that this data directory does not run the component. */
 export interface Endpoints {
   /** URL of the API server. */
   kubernetes: string;
@@ -12,11 +12,11 @@ export interface Endpoints {
   temporalNamespace: string;
   /** URL of the Web UI. */
   temporalUi: string | null;
-  /** Path of the Temporal command line. */
+  /** Path of the Temporal CLI. */
   temporalCli: string | null;
-  /** URL of `drover-server`, which keeps states of Terraform runs. */
+  /** URL of `drover-server`, which stores Terraform state. */
   server: string | null;
-  /** URLs of the Prometheus pages. */
+  /** URLs of the Prometheus metrics endpoints. */
   metrics: { bridge: string | null; worker: string | null; server: string | null };
   pids: {
     etcd: number | null;
@@ -33,7 +33,7 @@ export interface Endpoints {
   };
 }
 
-/** Where things are, that the state alone does not say. */
+/** The state, plus the addresses that it does not record. */
 export interface EndpointSources {
   state: State;
   kubernetes: string;
@@ -71,7 +71,7 @@ export function endpointsOf(sources: EndpointSources): Endpoints {
   };
 }
 
-/** Reads `endpoints.json`; undefined when nothing was brought up. */
+/** Reads `endpoints.json`. Returns undefined if the environment has not been started. */
 export async function readEndpoints(path: string): Promise<Endpoints | undefined> {
   try {
     return JSON.parse(await readFile(path, 'utf8')) as Endpoints;

@@ -5,7 +5,7 @@ import { cachedCopies } from './binaries-lookup.js';
 import type { Finding } from './finding.js';
 import type { Progress } from './progress.js';
 
-/** An environment in which the cache's copies of OpenTofu are found too, after all that `DROVER_ENGINES` names. */
+/** Appends the cached copies of OpenTofu to `DROVER_ENGINES` in the given environment. */
 export async function withBuiltEngine(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
   const cached = (await cachedCopies('tofu', env)).map(({ path }) => dirname(path));
   if (cached.length === 0) return env;
@@ -28,7 +28,7 @@ export async function ensureEngine(options: {
   return withBuiltEngine(env);
 }
 
-/** What `doctor` says of engines: which are there, of what version and digest, and what to do where none is. */
+/** Returns the `doctor` findings for engines: the version and digest of each, or what to do if there is none. */
 export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]> {
   const { engines, passedOver } = await findEngines(await withBuiltEngine(env));
   const found = await Promise.all(engines.map(describeEngine));
@@ -38,7 +38,7 @@ export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]>
       subject: 'engine',
       level: 'warning',
       message: `${path} is not used: ${reason}`,
-      advice: 'correct DROVER_ENGINES: it lists programs, and folders of programs called terraform… or tofu…',
+      advice: 'fix DROVER_ENGINES: it must list binaries, or directories with binaries named terraform… or tofu…',
     })),
     ...(engines.length > 0
       ? []
@@ -46,7 +46,7 @@ export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]>
           {
             subject: 'engine',
             level: 'warning',
-            message: 'no terraform and no tofu, neither in DROVER_ENGINES nor on the PATH',
+            message: 'no terraform or tofu found in DROVER_ENGINES or on the PATH',
             advice:
               'only Terraform runs need one: install one, or build OpenTofu with "drover engines build"',
           } satisfies Finding,
@@ -54,7 +54,7 @@ export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]>
   ];
 }
 
-/** `terraform 1.11.4, /usr/local/bin/terraform, sha256 0123456789ab`. */
+/** Describes an engine, such as `terraform 1.11.4, /usr/local/bin/terraform, sha256 0123456789ab`. */
 export async function describeEngine({ name, version, path }: InstalledEngine): Promise<string> {
   const digest = await fileDigest(path).catch(() => undefined);
   return `${name} ${version}, ${path}, ${digest === undefined ? 'unreadable' : `sha256 ${digest.slice(0, 12)}`}`;

@@ -1,10 +1,9 @@
-/** One thing looked at. */
+/** The result of one `doctor` check. */
 export interface Finding {
   subject: string;
-  /** `ok`; `warning`: works, but slower or not all; `problem`: `up` will not work as things are. */
+  /** `warning` means that `up` works, but more slowly or only in part. `problem` means that `up` will fail. */
   level: 'ok' | 'warning' | 'problem';
-  /** What was found. */
   message: string;
-  /** What to do about it; present unless `ok`. */
+  /** The fix. Present unless the level is `ok`. */
   advice?: string;
 }

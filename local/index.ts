@@ -1,6 +1,6 @@
 /**
- * The embedded default: a real Kubernetes control plane and a Temporal server on
- * 127.0.0.1 without a container engine, and what is needed to look after them.
+ * The local environment: a real Kubernetes control plane and a Temporal server on 127.0.0.1, without a container
+ * engine, and the functions that manage them.
  */
 export { up } from './up.js';
 export { down } from './down.js';

@@ -5,7 +5,7 @@ import { readObjects } from './apply.js';
 import { openCluster } from './open-cluster.js';
 import { webhookConfigurations } from './system-namespace.js';
 
-/** Something that `up`, or its bridge, puts into the cluster. `problem` is undefined when it is there. */
+/** The status of something that `up` or the bridge installs in the cluster. `problem` is undefined if it exists. */
 export interface InstalledStatus {
   name: 'kinds' | 'webhooks';
   problem?: string;
@@ -14,11 +14,11 @@ export interface InstalledStatus {
 const REQUEST_TIMEOUT_MS = 5000;
 
 /**
- * Looks whether what was put into a cluster is still there: an uninstall takes it away under programs that run and answer.
- * Says nothing about what cannot be read.
+ * Checks that the CRDs and webhook configurations still exist. An uninstall removes them while the processes stay
+ * healthy. Objects that cannot be read are not reported.
  *
  * @param options.own - true for a kubeconfig of the embedded control plane, false for a user's.
- * @param options.crdDir - the definitions that `up` installs
+ * @param options.crdDir - the CRDs that `up` installs
  * @param options.webhooks - whether the bridge registers webhooks
  */
 export async function inspectInstalled(options: {
@@ -47,7 +47,7 @@ export async function inspectInstalled(options: {
           {
             name: 'webhooks' as const,
             ...(withoutWebhooks !== '' && {
-              problem: `not registered: ${withoutWebhooks}; nothing is checked when it is created`,
+              problem: `not registered: ${withoutWebhooks}; new objects are not validated`,
             }),
           },
         ]
@@ -55,7 +55,10 @@ export async function inspectInstalled(options: {
   ];
 }
 
-/** Those of some objects that are not there. @throws KubeError when the server does not answer */
+/**
+ * Returns the keys of the objects that do not exist.
+ * @throws KubeError if the server does not respond
+ */
 async function missing<K extends ObjectKey>(kube: KubeClient, keys: readonly K[]): Promise<K[]> {
   const isThere = async (key: K): Promise<boolean> => {
     try {

@@ -1,10 +1,10 @@
-/** What a kubeconfig with a client certificate holds. */
+/** The content of a kubeconfig with a client certificate. */
 export interface KubeconfigOptions {
   /** Name of the context, the cluster and (with the user's name) the user. */
   name: string;
   /** `https://127.0.0.1:PORT`. */
   server: string;
-  /** The certificate authority of the server, PEM. */
+  /** The server's CA certificate in PEM format. */
   ca: string;
   user: string;
   /** The user's client certificate and key, PEM. */
@@ -12,7 +12,7 @@ export interface KubeconfigOptions {
   key: string;
 }
 
-/** The text of a kubeconfig file (JSON, which is YAML too) with everything inline, so that it can be copied. */
+/** Renders a kubeconfig as JSON, which is also valid YAML. Everything is inline, so that the file can be copied. */
 export function kubeconfig(options: KubeconfigOptions): string {
   const base64 = (text: string): string => Buffer.from(text).toString('base64');
   const config = {
@@ -39,7 +39,10 @@ export function kubeconfig(options: KubeconfigOptions): string {
   return `${JSON.stringify(config, null, 2)}\n`;
 }
 
-/** Reads back what {@link kubeconfig} wrote. @throws Error when it is something else. */
+/**
+ * Parses the output of {@link kubeconfig}.
+ * @throws Error for any other kubeconfig
+ */
 export function parseKubeconfig(text: string): { server: string; ca: string; cert: string; key: string } {
   const config = JSON.parse(text) as {
     clusters: { cluster: Record<string, string> }[];
@@ -48,7 +51,7 @@ export function parseKubeconfig(text: string): { server: string; ca: string; cer
   const cluster = config.clusters[0]?.cluster;
   const user = config.users[0]?.user;
   const decode = (value: string | undefined): string => Buffer.from(value ?? '', 'base64').toString('utf8');
-  if (cluster?.['server'] === undefined || user === undefined) throw new Error('not a kubeconfig of our own');
+  if (cluster?.['server'] === undefined || user === undefined) throw new Error('not a kubeconfig written by Drover');
   return {
     server: cluster['server'],
     ca: decode(cluster['certificate-authority-data']),

@@ -2,16 +2,16 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ChildCommand } from './options.js';
 
-/** Megabytes of heap: half of the memory that the manifest of the program grants (`deploy/programs`). */
+/** The heap size in megabytes: half of the memory limit in the component's manifest (`deploy/programs`). */
 const HEAP_MB = { 'crd-bridge': 256, worker: 512, 'drover-server': 128 } as const;
 
 /**
- * How one of Drover's programs is started, as its image and manifest do it: in a container Node takes half of the memory
- * limit for the heap by itself, while on a machine with much memory it would take what it finds and collect later, so that
- * a trial said nothing about a pod.
+ * Builds the command that starts a Drover component with the same heap limits as in its pod. In a container, Node uses
+ * half of the memory limit for the heap. On a machine with a lot of memory, it would use more and collect garbage
+ * later, so a local test would not predict the behavior of a pod.
  *
- * @param main path of the program, `dist/programs/<room>.js`
- * @param flags further flags of Node
+ * @param main the path of the bundle, `dist/programs/<component>.js`
+ * @param flags additional Node flags
  */
 export const nodeProgram = (
   room: keyof typeof HEAP_MB,
@@ -27,6 +27,6 @@ export const nodeProgram = (
     ...flags,
     main,
   ],
-  // Each of the engine's threads would get an arena of its own from glibc, and keep it.
+  // Otherwise glibc gives each of the JavaScript engine's threads its own arena and never releases it.
   env: { MALLOC_ARENA_MAX: '2' },
 });

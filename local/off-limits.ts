@@ -1,12 +1,12 @@
 import { dataPaths } from './paths.js';
 import { readState, type PortName } from './state.js';
 
-/** Where the command line serves payloads in the clear, if it was not told otherwise. */
+/** The default port on which the CLI's codec server serves decoded payloads. */
 const CODEC_PORT = 8234;
 
-/** What a data dir serves that no action may reach; all as `HOST:PORT`. */
+/** The endpoints of a data directory that actions must not reach, as `HOST:PORT`. */
 export interface OffLimits {
-  /** Whether the cluster is the embedded one, where loopback is reached but for this. */
+  /** Whether the cluster is the embedded one, where actions may reach loopback except for these endpoints. */
   isEmbeddedCluster: boolean;
   temporal: string;
   temporalUi: string | undefined;
@@ -14,7 +14,7 @@ export interface OffLimits {
   never: string[];
 }
 
-/** What the worker of a data dir that is up was told; undefined when it was never brought up. */
+/** Returns the endpoints that the worker of a running data directory blocks, or undefined if it was never started. */
 export async function offLimits(dataDir: string): Promise<OffLimits | undefined> {
   const state = await readState(dataPaths(dataDir).state);
   if (state === undefined) return undefined;
@@ -28,7 +28,7 @@ export async function offLimits(dataDir: string): Promise<OffLimits | undefined>
   };
 }
 
-/** Everything that listens here and that no action may reach; for the API server the worker has a rule of its own. */
+/** Lists the local endpoints that actions must not reach. The worker has a separate rule for the API server. */
 export function ownEndpoints(options: {
   ports: Partial<Record<PortName, number>>;
   temporal: string;

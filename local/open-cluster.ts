@@ -5,7 +5,7 @@ import { parseKubeconfig } from './kubeconfig.js';
 import { openUserCluster } from './user-cluster.js';
 
 /**
- * A client for the cluster of a data dir.
+ * Creates a client for the cluster of a data directory.
  *
  * @param own - true for a kubeconfig of the embedded control plane, false for a user's.
  */
@@ -13,8 +13,8 @@ export const openCluster = async (kubeconfigFile: string, own: boolean): Promise
   own ? openOwnCluster(kubeconfigFile) : (await openUserCluster({ file: kubeconfigFile })).kube;
 
 /**
- * A client for a kubeconfig of the embedded control plane. Without the library that reads any kubeconfig: it is large,
- * and what we have written ourselves does not need it.
+ * Creates a client for a kubeconfig of the embedded control plane. It avoids the general kubeconfig library, which is
+ * large and not needed for files that Drover wrote.
  */
 export const openOwnCluster = async (kubeconfigFile: string): Promise<KubeClient> =>
   createEndpointClient(certificateEndpoint(parseKubeconfig(await readFile(kubeconfigFile, 'utf8'))));

@@ -1,4 +1,6 @@
-/** An operator of the task-flow kit beside the embedded control plane: two processes, each with no more than its generated role. */
+/**
+ * Runs a task-flow operator on the embedded control plane, as two processes that each have only their generated role.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../kube/client.js';
@@ -30,7 +32,7 @@ export async function oceanbaseOperator(env: Record<string, string> = {}): Promi
   };
 }
 
-/** Installs an operator, and starts what does not run of it. */
+/** Installs an operator and starts those of its processes that are not running. */
 export async function startOperator(
   { name, program, manifests, simulator }: LocalOperator,
   runner: Runner,
@@ -89,7 +91,7 @@ export async function startOperator(
   ]);
 }
 
-/** The administrator's kubeconfig with the token of a service account in place of the certificate. */
+/** Returns the administrator's kubeconfig with a service account token in place of the certificate. */
 async function kubeconfigOf(admin: KubeClient, adminFile: string, account: string): Promise<object> {
   const { status } = await admin.raw<{ status: { token: string } }>({
     method: 'POST',

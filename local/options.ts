@@ -5,99 +5,99 @@ import type { PlacementOptions } from './placement/stand.js';
 import type { Progress } from './progress.js';
 import type { HubsOptions } from './state.js';
 
-/** A program of ours that `up` starts once Kubernetes and Temporal serve. */
+/** A Drover component that `up` starts once Kubernetes and Temporal are ready. */
 export interface ChildCommand {
   command: string;
   args: string[];
-  /** Added to the environment `up` gives it; undefined takes a variable away. */
+  /** Added to the environment that `up` provides. Undefined removes a variable. */
   env?: Record<string, string | undefined>;
-  /** Of bridge and worker: how long it may take to get ready, in milliseconds. Default 150,000. */
+  /** For the bridge and the worker: the readiness timeout in milliseconds. Defaults to 150,000. */
   readyTimeoutMs?: number;
 }
 
-/** An operator to run beside the embedded control plane. */
+/** An operator to run on the embedded control plane. */
 export interface LocalOperator {
   name: string;
   program: ChildCommand;
-  /** Its CRDs, accounts and roles. */
+  /** The operator's CRDs, service accounts and roles. */
   manifests: TypedObject[];
   /** The simulator of OceanBase, for the operator that needs it. */
   simulator?: ChildCommand;
 }
 
-/** What to bring up. */
 export interface UpOptions {
-  /** Where everything is kept; made when missing. */
+  /** The directory for all data. It is created if missing. */
   dataDir: string;
-  /** Temporal in memory, no fsync, data thrown away by `down`. Default false: everything on disk. */
+  /**
+   * Runs Temporal in memory, skips fsync, and lets `down` delete the data. By default, everything is stored on disk.
+   */
   ephemeral?: boolean;
   /** A kubeconfig file: use that cluster instead of the embedded control plane. */
   kubeconfig?: string;
-  /** Use the cluster kubectl would use now instead of the embedded control plane. */
+  /** Use kubectl's current cluster instead of the embedded control plane. */
   useCurrentCluster?: boolean;
   /** `HOST:PORT` of the user's own Temporal, instead of the embedded one. */
   temporal?: string;
   /** Temporal namespace. Default `default`. */
   temporalNamespace?: string;
-  /** Folder of the CustomResourceDefinitions to apply. Default none, for a cluster that something else is put on. */
+  /** The directory of the CRDs to apply. By default none are applied, which suits a cluster used for something else. */
   crdDir?: string;
-  /** Applied to the embedded control plane after the definitions. */
+  /** Applied to the embedded control plane after the CRDs. */
   extraObjects?: TypedObject[];
   /** Not started when absent. */
   bridge?: ChildCommand;
-  /** False: the bridge of the embedded control plane serves no admission. Default true. */
+  /** If false, the bridge on the embedded control plane serves no admission webhooks. Defaults to true. */
   webhook?: boolean;
   /** Not started when absent. */
   worker?: ChildCommand;
   /** An operator of the task-flow kit. Not started when absent. */
   operator?: LocalOperator;
-  /** `drover-server`. Not started when absent: bridge and worker then serve no Terraform runs. */
+  /** `drover-server`. If absent, it is not started and Terraform runs are disabled. */
   server?: ChildCommand;
-  /** Two managed clusters with simulated agents beside the embedded control plane. Absent: only what is there already is revived. */
+  /** Adds two managed clusters with simulated agents. If absent, only existing ones are restarted. */
   placement?: PlacementOptions;
-  /** Hubs with agents and simulated clusters. Absent: only those that are there already are revived. */
+  /** Adds hubs with agents and simulated clusters. If absent, only existing ones are restarted. */
   hubs?: HubsOptions;
   progress: Progress;
   /**
-   * Ends it early: what this call has started is stopped again, what ran before is left alone, and {@link UpInterrupted} is
-   * thrown.
+   * Aborts the call. Processes that this call started are stopped, those that were already running are left alone, and
+   * {@link UpInterrupted} is thrown.
    */
   signal?: AbortSignal;
-  /** The environment looked at (PATH, KUBECONFIG, XDG_CACHE_HOME). Default the process's own. */
+  /** The environment to read PATH, KUBECONFIG and XDG_CACHE_HOME from. Defaults to `process.env`. */
   env?: NodeJS.ProcessEnv;
   /**
-   * Asked before anything is changed in the user's own cluster; false stops.
-   * Without it the change is reported by a `notice` event and made.
+   * Called before anything is changed in the user's own cluster. Returning false aborts. If absent, the change is
+   * reported in a `notice` event and applied.
    */
   confirm?: (question: string) => Promise<boolean>;
 }
 
-/** What is up. */
 export interface UpResult {
   endpoints: Endpoints;
   /** Path of the kubeconfig to use. */
   kubeconfig: string;
   /** Path of a kubectl, when one was found or built. */
   kubectl: string | null;
-  /** The managed clusters beside it; empty without any. */
+  /** The managed clusters, if any. */
   sites: SiteAddress[];
-  /** Kubeconfig files of the hubs beside it, by name. */
+  /** The kubeconfig files of the hubs, by name. */
   hubs?: Record<string, string>;
-  /** The processes started by this call; empty when all was up already. */
+  /** The processes that this call started. Empty if everything was already running. */
   started: string[];
   elapsedSeconds: number;
 }
 
-/** An `up` that was ended by its signal. */
+/** Thrown when `up` is aborted by its signal. */
 export class UpInterrupted extends Error {
   override readonly name = 'UpInterrupted';
 
-  /** @param stopped what it had started, and has stopped again */
+  /** @param stopped the processes that the call had started and then stopped */
   constructor(stopped: readonly string[]) {
     super(
       stopped.length === 0
         ? 'interrupted; nothing had been started'
-        : `interrupted; what it had started is stopped again: ${stopped.join(', ')}`,
+        : `interrupted; stopped the processes that had been started: ${stopped.join(', ')}`,
     );
   }
 }

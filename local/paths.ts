@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** Where everything of one embedded default lives on disk. */
+/** The files and directories of one local environment. */
 export interface DataPaths {
   root: string;
   kubeconfig: string;
@@ -11,33 +11,33 @@ export interface DataPaths {
   logs: string;
   data: string;
   etcd: string;
-  /** etcd's data of an ephemeral `up`, apart from the durable data so that throwing it away cannot hurt that. */
+  /** The etcd data of an ephemeral `up`. It is separate from the durable data, so that deleting it is safe. */
   etcdEphemeral: string;
-  /** What the simulator of OceanBase holds. */
+  /** The state of the OceanBase simulator. */
   oceanbaseJournal: string;
   pki: string;
-  /** The keys with which bridge and worker seal what they vouch for (mode 0600). */
+  /** The keyring that the bridge and the worker use to seal payloads (mode 0600). */
   sealRing: string;
-  /** What `drover-server` and hosts of engines keep. */
+  /** The data of `drover-server` and of the engine hosts. */
   server: ServerPaths;
   temporalDb: string;
 }
 
-/** Where states, their keys and the tokens to reach them are. */
+/** The locations of the Terraform state store, its keys and its access tokens. */
 export interface ServerPaths {
   root: string;
-  /** The ring: without it nothing in the store can be read. */
+  /** The keyring. The store cannot be read without it. */
   keys: string;
   store: string;
-  /** The store of an ephemeral `up`; `down` throws it away. */
+  /** The store of an ephemeral `up`, which `down` deletes. */
   storeEphemeral: string;
-  /** Files of tokens (mode 0600). */
+  /** Token files (mode 0600). */
   tokens: { bridge: string; worker: string };
-  /** Work folder of the worker as a host of engines. */
+  /** The directory in which the worker runs engines. */
   work: string;
 }
 
-/** The files and folders inside a data dir (see {@link DataPaths}); creates nothing. */
+/** Returns the paths inside a data directory (see {@link DataPaths}). Creates nothing. */
 export function dataPaths(dataDir: string): DataPaths {
   const root = resolve(dataDir);
   const data = join(root, 'data');
@@ -67,7 +67,7 @@ export function dataPaths(dataDir: string): DataPaths {
   };
 }
 
-/** The folder that holds downloaded and built programs: `$XDG_CACHE_HOME/drover`, else `~/.cache/drover`. */
+/** Returns the directory for downloaded and built binaries: `$XDG_CACHE_HOME/drover`, or else `~/.cache/drover`. */
 export function cacheDir(env: NodeJS.ProcessEnv = process.env): string {
   const base = env['XDG_CACHE_HOME'];
   return join(base !== undefined && base.startsWith('/') ? base : join(homedir(), '.cache'), 'drover');

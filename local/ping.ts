@@ -2,14 +2,14 @@ import { errorMessage } from '../api/core/errors.js';
 import { KubeError } from '../kube/error.js';
 import { openCluster } from './open-cluster.js';
 
-/** Only the status of the answer counts. */
+/** Only the response status matters. */
 const MAX_ANSWER_BYTES = 1000;
 
 /**
- * Asks the API server a kubeconfig points at whether it is ready.
+ * Checks whether the API server in a kubeconfig is ready.
  *
  * @param own - true for a kubeconfig of the embedded control plane, false for a user's.
- * @returns undefined when it is, else why not.
+ * @returns undefined if it is ready, otherwise the reason
  */
 export async function pingKubernetes(kubeconfigFile: string, own: boolean): Promise<string | undefined> {
   try {
@@ -18,6 +18,6 @@ export async function pingKubernetes(kubeconfigFile: string, own: boolean): Prom
     return undefined;
   } catch (error) {
     const isAnswer = error instanceof KubeError && error.code !== 0 && error.reason !== 'ServerStarting';
-    return isAnswer ? `answered ${error.code}` : errorMessage(error);
+    return isAnswer ? `returned ${error.code}` : errorMessage(error);
   }
 }

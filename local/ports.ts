@@ -2,9 +2,8 @@ import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
- * Listening ports are taken from below the ephemeral ranges of Linux (32768+)
- * and macOS (49152+), so that no outgoing connection sits on a remembered port
- * while the processes are down.
+ * Ports are chosen below the ephemeral ranges of Linux (32768+) and macOS (49152+), so that no outgoing connection
+ * takes a remembered port while the processes are down.
  */
 const lowest = 20000;
 const count = 12000;
@@ -20,7 +19,7 @@ export function isPortFree(port: number): Promise<boolean> {
 
 const LOOK_MS = 50;
 
-/** A process that was killed holds its port for a moment longer. */
+/** Waits briefly for a port to become free, because a killed process holds its port for a moment. */
 async function becomesFree(
   port: number,
   { isFree = isPortFree, patienceMs = 2000 }: Pick<PortRequest<string>, 'isFree' | 'patienceMs'>,
@@ -33,17 +32,16 @@ async function becomesFree(
   }
 }
 
-/** What to choose ports from. */
 export interface PortRequest<Name extends string> {
   /** The ports wanted, by name. */
   names: readonly Name[];
-  /** Ports used before; kept whenever `keep` says so or they are free. */
+  /** Previously used ports. Each is reused if it is free or `keep` returns true. */
   remembered: Partial<Record<Name, number>>;
-  /** True for a port whose own process is alive: it is in use, and rightly so. */
+  /** True for a port that is in use by its own, still running process. */
   keep: (name: Name) => boolean;
-  /** Ports that others have chosen, and may not listen on yet: none of them is chosen anew. */
+  /** Ports that were chosen elsewhere but may not be bound yet. They are never chosen as new ports. */
   reserved?: readonly number[];
-  /** How long a remembered port may be taken by what has just died, in milliseconds (default 2,000). */
+  /** How long to wait for a remembered port to be released, in milliseconds (default 2,000). */
   patienceMs?: number;
   /** Replaceable for tests. */
   isFree?: (port: number) => Promise<boolean>;
@@ -52,10 +50,9 @@ export interface PortRequest<Name extends string> {
 }
 
 /**
- * Chooses a port on 127.0.0.1 for every name: the remembered one when possible,
- * else a free one, no two the same.
+ * Chooses a distinct port on 127.0.0.1 for every name: the remembered port if possible, otherwise a free one.
  *
- * @throws Error when no free port is found after many tries.
+ * @throws Error if no free port is found after many attempts
  */
 export async function choosePorts<Name extends string>(
   request: PortRequest<Name>,

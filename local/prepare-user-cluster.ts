@@ -7,10 +7,9 @@ import { writeWhole } from './state.js';
 import type { UserCluster } from './user-cluster.js';
 
 /**
- * Puts the definitions into the user's own cluster, where they are not there as they are to be, and the kubeconfig where
- * bridge and worker find it.
+ * Applies missing or outdated CRDs to the user's own cluster, and writes the kubeconfig for the bridge and the worker.
  *
- * @throws Error when the cluster does not let us in, or the user does not confirm the change.
+ * @throws Error if the cluster rejects the credentials, or the user does not confirm the change
  */
 export async function prepareUserCluster(
   options: UpOptions,
@@ -21,7 +20,7 @@ export async function prepareUserCluster(
   const definitions = await changedDefinitions(options, cluster);
   if (definitions.length > 0) {
     const names = definitions.map(({ metadata }) => metadata.name).join(', ');
-    const what = `applying the definitions ${names} to context ${cluster.context} (${cluster.server})`;
+    const what = `applying the CRDs ${names} to context ${cluster.context} (${cluster.server})`;
     if (options.confirm !== undefined && !(await options.confirm(what))) {
       throw new Error(`not confirmed: ${what}; nothing was changed`);
     }
@@ -37,14 +36,14 @@ async function letIn({ kube, context, server }: UserCluster): Promise<void> {
   } catch (error) {
     if (!(error instanceof KubeError) || error.code === 0) throw error;
     throw new Error(
-      `the cluster of context ${context} (${server}) answered ${error.code}: ${error.message}; ` +
+      `the cluster of context ${context} (${server}) returned ${error.code}: ${error.message}; ` +
         `check the kubeconfig's credentials`,
       { cause: error },
     );
   }
 }
 
-/** Definitions that applying them would change. */
+/** Returns the CRDs that an apply would create or change. */
 async function changedDefinitions(
   { crdDir, progress }: UpOptions,
   { kube }: UserCluster,
@@ -57,7 +56,7 @@ async function changedDefinitions(
       progress({
         kind: 'notice',
         subject: 'cluster',
-        message: `${definition.metadata.name} is installed and may not be changed with these credentials; it is used as it is`,
+        message: `${definition.metadata.name} is installed, but these credentials may not change it; using it as is`,
       });
     }
   }

@@ -5,27 +5,27 @@ import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
 import { isAlive, type ProcessName, type ProcessRecord } from './state.js';
 
-/** A program to run in the background. */
+/** A process to run in the background. */
 export interface ProcessSpec {
   name: ProcessName;
   command: string;
   args: string[];
   /** Added to the caller's environment; undefined removes a variable. */
   env?: Record<string, string | undefined>;
-  /** File that gets its output, appended. */
+  /** The file that the output is appended to. */
   log: string;
-  /** True once it serves. May throw: that counts as "not yet". */
+  /** Returns true once the process is ready. An error counts as not ready. */
   ready: () => Promise<boolean>;
-  /** How long it may take to be ready, in milliseconds. */
+  /** The readiness timeout in milliseconds. */
   readyTimeoutMs: number;
 }
 
 const logRotationBytes = 50 << 20;
 
 /**
- * Starts a process that outlives the caller, its output going to the log file.
+ * Starts a process that outlives the caller and writes its output to the log file.
  *
- * @throws Error when the program cannot be started or ends at once.
+ * @throws Error if the process cannot be started or exits immediately
  */
 export async function startDetached(
   spec: Omit<ProcessSpec, 'ready' | 'readyTimeoutMs'>,
@@ -49,7 +49,7 @@ export async function startDetached(
     const pid = child.pid;
     const identity = pid === undefined ? undefined : await processIdentity(pid);
     if (pid === undefined || identity === undefined) {
-      throw new Error(`ended at once`);
+      throw new Error('exited immediately');
     }
     return {
       pid,
@@ -70,9 +70,9 @@ export async function startDetached(
 }
 
 /**
- * Waits until a started process serves.
+ * Waits until a started process is ready.
  *
- * @throws Error with the last lines of its log when it ends first or takes too long, and the signal's reason.
+ * @throws Error with the last lines of its log if it exits or times out; the signal's reason if aborted
  */
 export async function waitReady(
   spec: ProcessSpec,
@@ -89,7 +89,7 @@ export async function waitReady(
       last = ` (last: ${errorMessage(error)})`;
     }
     if (!(await isAlive(record))) {
-      throw new Error(`${spec.name} ended before it was ready${await logTail(spec.log, record.logFrom)}`);
+      throw new Error(`${spec.name} exited before it was ready${await logTail(spec.log, record.logFrom)}`);
     }
     if (Date.now() > deadline) {
       const seconds = Math.round(spec.readyTimeoutMs / 1000);
@@ -101,15 +101,13 @@ export async function waitReady(
   }
 }
 
-/** How a process ended when told to. */
 export type StopOutcome = 'was-not-running' | 'stopped' | 'killed';
 
 /**
- * Stops a recorded process: SIGTERM, and SIGKILL after `graceMs`. A process
- * that merely has the recorded pid is left alone. Children the process left in
- * its own process group are killed with it.
+ * Stops a recorded process with SIGTERM, then SIGKILL after `graceMs`. A different process that reuses the PID is left
+ * alone. Remaining children in the process group are killed too.
  *
- * @throws Error when it survives SIGKILL for 5 s.
+ * @throws Error if the process survives SIGKILL for 5 s
  */
 export async function stopProcess(record: ProcessRecord | undefined, graceMs: number): Promise<StopOutcome> {
   if (record === undefined || !(await isAlive(record))) return 'was-not-running';
@@ -119,7 +117,7 @@ export async function stopProcess(record: ProcessRecord | undefined, graceMs: nu
     outcome = 'killed';
     send(record.pid, 'SIGKILL');
     if (!(await goneWithin(record, 5000))) {
-      throw new Error(`process ${record.pid} (${record.command[0]}) is still there 5 s after SIGKILL`);
+      throw new Error(`process ${record.pid} (${record.command[0]}) is still running 5 s after SIGKILL`);
     }
   }
   send(-record.pid, 'SIGKILL');
@@ -144,7 +142,7 @@ function send(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** The last lines a process wrote to its log since `from` (bytes), laid out to follow an error message. */
+/** Returns the last lines logged after byte offset `from`, formatted as the suffix of an error message. */
 async function logTail(path: string, from: number, lines = 15): Promise<string> {
   const content = await readFile(path).catch(() => Buffer.alloc(0));
   const tail = content.subarray(from).toString('utf8').trimEnd().split('\n').slice(-lines).join('\n');

@@ -3,22 +3,22 @@
  * itself prints nothing; the caller turns these into lines or a spinner.
  */
 export type ProgressEvent =
-  /** Something began or a short step was taken: worth one line. */
+  /** A step has started. */
   | { kind: 'step'; subject: string; message: string }
-  /** Something long still goes on (a build, a download, a wait); comes about once a second. */
+  /** A long step, such as a build, download or wait, is still running. Emitted about once per second. */
   | { kind: 'busy'; subject: string; message: string; elapsedSeconds: number }
-  /** Something is finished. */
+  /** A step has finished. */
   | { kind: 'done'; subject: string; message: string; elapsedSeconds: number }
-  /** Something a person should know, though nothing is wrong. */
+  /** Information for the user that is not an error. */
   | { kind: 'notice'; subject: string; message: string };
 
 /** Receives {@link ProgressEvent}s. Must not throw. */
 export type Progress = (event: ProgressEvent) => void;
 
 /**
- * Waits for all, also when one fails, so that nothing goes on unseen after an error.
+ * Waits for all promises even if one fails, so that no work continues unobserved after an error.
  *
- * @throws the first failure, in the order given.
+ * @throws the first failure, in the order given
  */
 export async function allOf(work: readonly Promise<unknown>[]): Promise<void> {
   for (const result of await Promise.allSettled(work)) {

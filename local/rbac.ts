@@ -1,6 +1,6 @@
 import type { TypedObject } from '../kube/object.js';
 
-/** The users the embedded control plane knows besides the administrator. */
+/** The users of the embedded control plane, other than the administrator. */
 export const identities = {
   bridge: 'drover:bridge',
   worker: 'drover:worker',
@@ -26,8 +26,8 @@ function binding(name: string, roleName: string, user: string): TypedObject {
 }
 
 /**
- * Who speaks for the person at the keyboard to `drover-server`: it wants a token that is for it alone, and the
- * administrator has a certificate.
+ * Returns the service account and RBAC that represent the local user to `drover-server`. The server requires a token
+ * issued for its own audience, and the administrator has only a certificate.
  */
 export function embeddedPerson(namespace: string): TypedObject[] {
   const name = 'drover-person';
@@ -43,7 +43,7 @@ export function embeddedPerson(namespace: string): TypedObject[] {
   ];
 }
 
-/** What each identity of the embedded default may do, all named `drover-embedded-*`. */
+/** Returns the RBAC objects for the local environment's identities, all named `drover-embedded-*`. */
 export function embeddedRbac(): TypedObject[] {
   const every = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
   return [
@@ -68,7 +68,7 @@ export function embeddedRbac(): TypedObject[] {
     role('drover-embedded-clusternet', [
       { apiGroups: ['apps.clusternet.io', 'clusters.clusternet.io'], resources: ['*'], verbs: every },
       { apiGroups: [''], resources: ['events'], verbs: ['create', 'patch'] },
-      // Credentials of child clusters, where there are real ones.
+      // The credentials of child clusters, if real ones exist.
       { apiGroups: [''], resources: ['secrets'], resourceNames: ['child-cluster-deployer'], verbs: ['get'] },
     ]),
     binding('drover-embedded-clusternet', 'drover-embedded-clusternet', identities.clusternet),

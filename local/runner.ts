@@ -5,7 +5,7 @@ import { startDetached, stopProcess, waitReady, type ProcessSpec } from './proce
 import { reported, type Progress } from './progress.js';
 import { isAlive, writeJson, type ProcessName, type State } from './state.js';
 
-/** Starts what is not running, records it, and waits until it serves. */
+/** Starts processes that are not running, records them, and waits until they are ready. */
 export class Runner {
   readonly state: State;
   readonly started: ProcessName[] = [];
@@ -27,9 +27,10 @@ export class Runner {
   }
 
   /**
-   * Makes sure that one process runs and serves.
+   * Ensures that a process is running and ready. A process that this call starts is stopped if it does not become
+   * ready.
    *
-   * @throws Error with the end of its log when it does not come up, or the signal's reason; it is stopped again then.
+   * @throws Error with the end of its log if it does not become ready; the signal's reason if aborted
    */
   async ensure(spec: ProcessSpec): Promise<void> {
     this.#signal?.throwIfAborted();
@@ -42,7 +43,7 @@ export class Runner {
     await reported(
       this.#progress,
       spec.name,
-      died ? `${spec.name} is not running any more; starting it again` : `starting ${spec.name}`,
+      died ? `${spec.name} is no longer running; restarting it` : `starting ${spec.name}`,
       async () => {
         await mkdir(this.#paths.logs, { recursive: true });
         const record = await startDetached(spec);
@@ -62,7 +63,10 @@ export class Runner {
     );
   }
 
-  /** Stops what {@link ensure} has started, and forgets it. @returns the names, in the order in which they were started */
+  /**
+   * Stops the processes that {@link ensure} started and removes their records.
+   * @returns their names, in start order
+   */
   async stopStarted(): Promise<ProcessName[]> {
     const { processes } = this.state;
     const mine = Object.fromEntries(this.started.map((name) => [name, processes[name]]));

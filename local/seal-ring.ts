@@ -3,8 +3,8 @@ import { newSealKey } from '../api/core/seal.js';
 import { writeJson } from './state.js';
 
 /**
- * Makes sure that there is a ring of seal keys, readable by its owner only. One that is there keeps its keys: runs that
- * go on were vouched for by them.
+ * Creates the seal keyring if it does not exist, readable only by its owner. Existing keys are kept, because runs in
+ * progress were sealed with them.
  */
 export async function ensureSealRing(path: string): Promise<void> {
   try {

@@ -13,10 +13,10 @@ import type { Runner } from './runner.js';
 import { removeWebhooks, systemNamespace } from './system-namespace.js';
 
 /**
- * Starts the control plane, the fake node and the Clusternet simulator, applies
- * rights and definitions, and waits until pods can be scheduled.
+ * Starts the control plane, the fake node and the Clusternet simulator, applies RBAC and CRDs, and waits until pods can
+ * be scheduled.
  *
- * @throws Error saying what did not come up.
+ * @throws Error that names what failed to start
  */
 export async function startControlPlane(
   options: UpOptions,
@@ -28,7 +28,7 @@ export async function startControlPlane(
   await runner.ensure(plane.specs.apiserver);
   const { admin } = plane;
   await allOf([
-    // kwok and the simulator need their rights before they are of use.
+    // kwok and the simulator cannot work until their RBAC exists.
     Promise.all(embeddedRbac().map((object) => applyObject(admin, object))).then(() =>
       runner.ensure(plane.specs.kwok),
     ),
@@ -72,7 +72,7 @@ interface Node extends KubeObject {
   status?: { conditions?: { type: string; status: string }[] };
 }
 
-/** Pods are scheduled once the node is Ready and the controllers have taken its taints off. */
+/** Pods can be scheduled once the node is Ready and the controllers have removed its taints. */
 async function waitNode(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
   await until(`node ${fakeNodeName} to be ready for pods`, signal, async () => {
     const node = await admin.get<Node>(nodeKey);
@@ -97,7 +97,7 @@ async function until(
     signal?.throwIfAborted();
     if (Date.now() > deadline) {
       throw new Error(
-        `waited ${timeoutMs / 1000} s for ${what}; look at the logs of controllerManager, scheduler and kwok`,
+        `waited ${timeoutMs / 1000} s for ${what}; check the logs of controllerManager, scheduler and kwok`,
       );
     }
     await sleep(100);

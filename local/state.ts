@@ -4,7 +4,7 @@ import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
 import { DATA_DIR_ADVICE, wordsFor } from './data-dir.js';
 
-/** Every process the embedded default may run, in the order they are started. */
+/** Every process that the local environment may run, in start order. */
 export const processNames = [
   'etcd',
   'apiserver',
@@ -28,10 +28,9 @@ export const processNames = [
   'operatorWorker',
 ] as const;
 
-/** The name of one process of the embedded default. */
 export type ProcessName = (typeof processNames)[number];
 
-/** Every port the embedded default may listen on, all on 127.0.0.1. */
+/** Every port that the local environment may listen on, all on 127.0.0.1. */
 export const portNames = [
   'etcd',
   'etcdPeer',
@@ -65,10 +64,9 @@ export const portNames = [
   'ocmHub',
 ] as const;
 
-/** The name of one port of the embedded default. */
 export type PortName = (typeof portNames)[number];
 
-/** One started process, recorded so that it is recognised later beyond its pid. */
+/** A started process, with enough information to recognize it later even if its PID is reused. */
 export interface ProcessRecord {
   pid: number;
   /** See `processIdentity`. */
@@ -80,7 +78,7 @@ export interface ProcessRecord {
   logFrom: number;
 }
 
-/** What a data dir was brought up as; it cannot change while anything of it runs. */
+/** The mode that a data directory was started in. It cannot change while any of its processes run. */
 export interface Mode {
   ephemeral: boolean;
   /** `embedded`, or `user: <server url>` for the user's own cluster. */
@@ -89,18 +87,18 @@ export interface Mode {
   temporal: string;
 }
 
-/** Hubs beside the embedded control plane, for migrations. */
+/** Additional hubs for migrations. */
 export interface HubsOptions {
   names: string[];
   /** How their agents are reached (default `native`). */
   transport?: 'native' | 'kafka' | 'http';
-  /** Layout of CloudEvents (default `current`). */
+  /** The CloudEvents format (default `current`). */
   protocol?: 'current' | 'directional' | 'seed';
 }
 
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */
 export interface State {
-  /** What the bridge was given as `--systems`. */
+  /** The value of the bridge's `--systems`. */
   systems?: string[];
   hubs?: HubsOptions;
   version: 1;
@@ -109,20 +107,23 @@ export interface State {
   processes: Partial<Record<ProcessName, ProcessRecord>>;
 }
 
-/** Reads `state.json`; undefined when there is none. @throws Error when it cannot be understood. */
+/**
+ * Reads `state.json`. Returns undefined if it does not exist.
+ * @throws Error if it cannot be parsed
+ */
 export async function readState(path: string): Promise<State | undefined> {
   let text: string;
   try {
     text = await readFile(path, 'utf8');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // Below a file there is nothing either.
+    // ENOTDIR means that a parent is a file, so the state does not exist either.
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
     throw new Error(`${path} cannot be read: ${wordsFor(error)}; ${DATA_DIR_ADVICE}`, { cause: error });
   }
   const fault = (why: string): Error =>
     new Error(
-      `${path}: ${why}; if nothing of this data dir runs any more, delete the file and run "drover up" again`,
+      `${path}: ${why}; if no process of this data dir is running, delete the file and run "drover up" again`,
     );
   let value: State;
   try {
@@ -136,12 +137,12 @@ export async function readState(path: string): Promise<State | undefined> {
   return value;
 }
 
-/** Writes a JSON file so that readers see the old or the new content, never a part. */
+/** Writes a JSON file atomically. */
 export async function writeJson(path: string, value: unknown): Promise<void> {
   await writeWhole(path, `${JSON.stringify(value, null, 2)}\n`);
 }
 
-/** Writes a file, readable by its owner only, in one step. */
+/** Writes a file atomically, readable only by its owner. */
 export async function writeWhole(path: string, content: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   const draft = `${path}.${process.pid}.tmp`;
@@ -149,7 +150,7 @@ export async function writeWhole(path: string, content: string): Promise<void> {
   await rename(draft, path);
 }
 
-/** True when the recorded process still runs and is not another one that got its pid. */
+/** True if the recorded process is still running, and its PID has not been reused by another process. */
 export async function isAlive(record: ProcessRecord | undefined): Promise<boolean> {
   return record !== undefined && (await processIdentity(record.pid)) === record.identity;
 }

@@ -12,7 +12,7 @@ import { isPortFree } from './ports.js';
 
 /** One process of a data dir. */
 export interface ProcessStatus {
-  /** Of a further cluster such as `east: etcd`. */
+  /** Prefixed with the cluster name for additional clusters, such as `east: etcd`. */
   name: ProcessName | `${string}: ${ProcessName}`;
   state: 'running' | 'died';
   pid: number;
@@ -20,7 +20,7 @@ export interface ProcessStatus {
   log: string;
 }
 
-/** One thing that should answer. `problem` is undefined when it does. */
+/** The health of one service. `problem` is undefined if it responds. */
 export interface ServiceStatus {
   name: 'kubernetes' | 'temporal' | 'temporalUi' | 'bridge' | 'worker' | 'server';
   address: string;
@@ -30,22 +30,22 @@ export interface ServiceStatus {
 /** The state of one data dir. */
 export interface StatusResult {
   dataDir: string;
-  /** `down`: nothing runs; `up`: all runs and answers; `degraded`: the rest. */
+  /** `down`: nothing is running. `up`: everything is running and healthy. `degraded`: anything else. */
   summary: 'up' | 'degraded' | 'down';
   mode: Mode | undefined;
   endpoints: Endpoints | undefined;
   kubeconfig: string;
   processes: ProcessStatus[];
   services: ServiceStatus[];
-  /** What is put into the cluster; empty while the cluster does not answer. */
+  /** The status of the CRDs and webhooks. Empty while the cluster does not respond. */
   installed: InstalledStatus[];
 }
 
 /**
- * Looks at what `up` started for a data dir: which processes live, whether what they serve answers, and whether what was
- * put into the cluster is still there.
+ * Reports the status of a data directory: which processes are running, whether their services respond, and whether the
+ * CRDs and webhooks are still installed.
  *
- * @param options.crdDir - the definitions that `up` installs; absent: nothing is said about them
+ * @param options.crdDir - the CRDs that `up` installs; if absent, they are not checked
  */
 export async function status(options: { dataDir: string; crdDir?: string }): Promise<StatusResult> {
   const paths = dataPaths(options.dataDir);
@@ -98,7 +98,7 @@ async function processesOf(state: State | undefined, cluster?: string): Promise<
   return processes;
 }
 
-/** A bridge that was told to serve no webhooks does not listen there. */
+/** A bridge with webhooks disabled does not listen on the webhook port. */
 const listens = async (port: number | undefined): Promise<boolean> =>
   port !== undefined && !(await isPortFree(port));
 
@@ -129,7 +129,7 @@ async function answers(url: string): Promise<string | undefined> {
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(3000) });
     const body = await response.text();
-    return response.status === 200 ? undefined : `answered ${response.status}: ${body.slice(0, 200)}`;
+    return response.status === 200 ? undefined : `returned ${response.status}: ${body.slice(0, 200)}`;
   } catch (error) {
     return reason(error);
   }

@@ -8,20 +8,18 @@ import { standRecords } from './placement/records.js';
 import { isAlive, readState } from './state.js';
 import { up } from './up.js';
 
-/** How to watch over what is up. */
 export interface SuperviseOptions extends UpOptions {
-  /** Ends the watch; nothing is stopped by that. */
+  /** Ends supervision without stopping any process. */
   signal: AbortSignal;
-  /** Milliseconds between two looks. Default 1000. */
+  /** The polling interval in milliseconds. Defaults to 1000. */
   everyMs?: number;
 }
 
 const MAX_PAUSE_MS = 30_000;
 
 /**
- * Watches over a data dir that is up and starts again what dies, until the
- * signal aborts or someone takes the data dir down. A restart that fails is
- * reported and tried again after a growing pause.
+ * Monitors a running data directory and restarts processes that die, until the signal aborts or the environment is
+ * stopped. A failed restart is reported and retried with backoff.
  */
 export async function supervise(options: SuperviseOptions): Promise<'aborted' | 'taken-down'> {
   const paths = dataPaths(options.dataDir);
@@ -41,7 +39,7 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
       continue;
     }
     try {
-      // What is changed in the user's own cluster was confirmed when it was brought up.
+      // The user confirmed the changes to their own cluster at the first start.
       await up({ ...options, confirm: undefined });
       failures = 0;
     } catch (error) {

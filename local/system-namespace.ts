@@ -4,7 +4,7 @@ import type { ObjectKey } from '../kube/object.js';
 /** The namespace of Drover's own objects, as on any cluster. */
 export const systemNamespace = 'drover-system';
 
-/** What the bridge registers when it serves admission. */
+/** The webhook configurations that the bridge registers. */
 export const webhookConfigurations: readonly (ObjectKey & { plural: string })[] = (
   ['Validating', 'Mutating'] as const
 ).map((sort) => ({
@@ -15,8 +15,8 @@ export const webhookConfigurations: readonly (ObjectKey & { plural: string })[] 
 }));
 
 /**
- * Takes away the webhook configurations that a bridge with admission has left: they fail closed, and the one that is
- * started now does not answer them.
+ * Deletes webhook configurations left by an earlier bridge. They fail closed, and the bridge that is starting now does
+ * not serve them.
  */
 export async function removeWebhooks(kube: KubeClient): Promise<void> {
   for (const key of webhookConfigurations) await kube.delete(key);

@@ -8,27 +8,26 @@ import type { PortName } from './state.js';
 /** Search attributes every run carries, all of type Keyword. */
 export const searchAttributes = ['DrCluster', 'DrNamespace', 'DrPlan', 'DrOperation', 'DrPhase'] as const;
 
-/** How long the embedded Temporal keeps the history of a finished run; its own default is a day. */
+/** How long the embedded Temporal server keeps the history of a finished run. Temporal's default is one day. */
 const retentionDays = 30;
 
 const keyword = 2; // temporal.api.enums.v1.IndexedValueType.INDEXED_VALUE_TYPE_KEYWORD
 
 /**
- * The embedded server has one history shard, which by default is looked at 20
- * times a second, so that every hop waits up to 50 ms; asked 2000 times a second
- * a run with one action takes a quarter of the time.
+ * The embedded server has one history shard, which is polled 20 times per second by default, so every hop waits up to
+ * 50 ms. At 2000 polls per second, a run with one action takes a quarter of the time.
  */
 const dynamicConfig: Readonly<Record<string, string>> = {
   'history.transferProcessorMaxPollRPS': '2000',
   'history.timerProcessorMaxPollRPS': '2000',
   'history.outboundProcessorMaxPollRPS': '2000',
-  // How late a timer may fire, for hosts whose clocks differ; the default of a second would delay status as much.
+  // How late a timer may fire, to allow for clock skew between hosts. The default of one second would delay status
+  // updates by as much.
   'history.timerProcessorMaxTimeShift': '"10ms"',
-  // It would ask a host on the internet for newer versions.
+  // The version check would contact a host on the internet.
   'frontend.enableServerVersionCheck': 'false',
 };
 
-/** What the Temporal server is laid out from. */
 export interface TemporalServerOptions {
   paths: DataPaths;
   ports: Record<PortName, number>;
@@ -38,7 +37,7 @@ export interface TemporalServerOptions {
   namespace: string;
 }
 
-/** Says how to start the Temporal development server, on disk unless ephemeral. */
+/** Builds the process spec of the Temporal development server, which stores data on disk unless it is ephemeral. */
 export function temporalSpec(options: TemporalServerOptions): ProcessSpec {
   const { ports, paths } = options;
   const address = `127.0.0.1:${ports.temporal}`;
@@ -59,7 +58,7 @@ export function temporalSpec(options: TemporalServerOptions): ProcessSpec {
       ...searchAttributes.flatMap((name) => ['--search-attribute', `${name}=Keyword`]),
       ...Object.entries(dynamicConfig).flatMap(([k, v]) => ['--dynamic-config-value', `${k}=${v}`]),
     ],
-    // A larger heap between collections: about 5 % less CPU per run.
+    // A larger heap between collections saves about 5% CPU per run.
     env: { GOGC: '800' },
     log: join(paths.logs, 'temporal.log'),
     ready: async () => (await checkTemporal(address, options.namespace)) === undefined,
@@ -68,9 +67,9 @@ export function temporalSpec(options: TemporalServerOptions): ProcessSpec {
 }
 
 /**
- * Asks a Temporal server whether it serves a namespace.
+ * Checks whether a Temporal server serves a namespace.
  *
- * @returns undefined when it does, else why not.
+ * @returns undefined if it does, otherwise the reason
  */
 export async function checkTemporal(address: string, namespace: string): Promise<string | undefined> {
   let connection: Connection | undefined;
@@ -88,11 +87,10 @@ export async function checkTemporal(address: string, namespace: string): Promise
 }
 
 /**
- * Registers the search attributes that are missing and, on the embedded server,
- * lengthens the retention. Doing it again changes nothing.
+ * Registers missing search attributes and, on the embedded server, extends the retention. Idempotent.
  *
- * @returns the search attributes that were added.
- * @throws Error when the server refuses.
+ * @returns the search attributes that were added
+ * @throws Error if the server rejects a request
  */
 export async function prepareNamespace(
   address: string,
