@@ -84,21 +84,21 @@ const portOwner: Readonly<Record<PortName, ProcessName>> = {
 };
 
 /**
- * Brings up Kubernetes, Temporal, the bridge and the worker, and returns when
- * all of them serve. What runs already is left as it is; what has died is
- * started again on its old port and data.
+ * Starts Kubernetes, Temporal, the bridge and the worker, and returns when all of them are ready. Running processes are
+ * left alone. Processes that have died are restarted with their previous ports and data.
  *
- * @throws Error for a person: what is missing or did not start, and what to do; {@link UpInterrupted}.
+ * @throws Error with a user-facing message: what is missing or did not start, and how to fix it
+ * @throws {@link UpInterrupted} if the signal aborts
  */
 export async function up(options: UpOptions): Promise<UpResult> {
   const started = Date.now();
   const paths = dataPaths(options.dataDir);
   if (options.kubeconfig !== undefined && options.useCurrentCluster) {
-    throw new Error('a kubeconfig file and the current cluster were both asked for; give one of them');
+    throw new Error('both a kubeconfig file and the current cluster were specified; use only one');
   }
   if (options.operator !== undefined && (options.kubeconfig !== undefined || options.useCurrentCluster))
     throw new Error(
-      'an operator with a simulated database is brought up on the embedded control plane alone',
+      'an operator with a simulated database requires the embedded control plane',
     );
   await makeDataDir(paths.root);
   const onWait = (pid: number): void =>
@@ -128,7 +128,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   if (!mode.ephemeral) await recordDataVersions(paths, programs);
   const placement = options.placement ?? ((await hasStand(paths)) ? {} : undefined);
   if (placement !== undefined && mode.cluster !== 'embedded')
-    throw new Error('managed clusters are brought up beside the embedded control plane alone');
+    throw new Error('managed clusters require the embedded control plane');
   const stand =
     placement === undefined
       ? undefined
@@ -150,9 +150,9 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
   const temporal = options.temporal ?? `127.0.0.1:${ports.temporal}`;
   const beside: string[] = [];
   try {
-    // Before anything is changed in a cluster: what the user named must answer.
+    // Verify the user's Temporal server before changing anything in a cluster.
     if (options.temporal !== undefined) await useTemporal(temporal, namespace, progress);
-    // Who is asked and says no is left with nothing that runs.
+    // Ask first, so that nothing is left running if the user declines.
     if (!('specs' in cluster)) await prepareUserCluster(options, cluster, paths);
     const planeReady =
       'specs' in cluster ? startControlPlane(options, cluster, runner, paths) : Promise.resolve();
@@ -228,13 +228,13 @@ const modeOf = (options: UpOptions, userCluster: UserCluster | undefined): Mode 
   temporal: options.temporal ?? 'embedded',
 });
 
-/** Programs that a mode needs. */
+/** Returns the binaries that a mode needs. */
 const programsFor = ({ cluster, temporal }: Mode): Exclude<ProgramName, 'kubectl'>[] => [
   ...(cluster === 'embedded' ? controlPlanePrograms : []),
   ...(temporal === 'embedded' ? (['temporal'] as const) : []),
 ];
 
-/** Starts server, bridge and worker, as far as they are wanted. */
+/** Starts the server, the operator, the bridge and the worker, if requested. */
 async function startChildren(
   options: UpOptions,
   runner: Runner,
@@ -274,7 +274,7 @@ async function startChildren(
   ]);
 }
 
-/** Waits for work unless the signal aborts; a download or build that has begun goes on by itself. */
+/** Waits for `work` unless the signal aborts. A download or build that has started continues in the background. */
 async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work;
   let onAbort = (): void => undefined;
@@ -316,8 +316,7 @@ async function loadState(paths: DataPaths, mode: Mode): Promise<State> {
         const words = (m: Mode): string =>
           `cluster ${m.cluster}, Temporal ${m.temporal}${m.ephemeral ? ', ephemeral' : ''}`;
         throw new Error(
-          `${paths.root} is up with ${words(state.mode)}, and ${words(mode)} was asked for; ` +
-            `run "drover down" for it first, or use another data dir`,
+          `${paths.root} is running with ${words(state.mode)}, but ${words(mode)} was requested; run "drover down" for it first, or use another data dir`,
         );
       }
     }
@@ -335,14 +334,14 @@ async function choosePortsFor(state: State): Promise<Record<PortName, number>> {
   });
 }
 
-/** What a program that is started anew may take to stop, in milliseconds. */
+/** How long a process that is being restarted may take to stop, in milliseconds. */
 const STOP_MS = 15_000;
-/** Ports by which bridge and worker reach what they stand on. */
+/** The ports at which the bridge and the worker reach their dependencies. */
 const STOOD_ON = ['apiserver', 'temporal', 'server'] as const satisfies PortName[];
 
 /**
- * Somebody has taken the port of a program that had died: bridge and worker were told its old address, and would ask there
- * for ever. They are started anew.
+ * Stops the bridges and workers, so that they are restarted, if a dependency has moved to another port. This happens
+ * when another process takes the port of one that died. They would otherwise retry the old address forever.
  */
 async function stopMisled(state: State, before: State['ports']): Promise<void> {
   const hasMoved = STOOD_ON.some((name) => before[name] !== undefined && before[name] !== state.ports[name]);
@@ -354,7 +353,10 @@ async function stopMisled(state: State, before: State['ports']): Promise<void> {
   );
 }
 
-/** Records the systems that have a stand here. A bridge that serves others is started anew. */
+/**
+ * Records which systems have a test environment here. A bridge that serves different systems is stopped, so that it is
+ * restarted.
+ */
 async function chooseSystems(state: State, stands: Record<string, object | undefined>): Promise<void> {
   const systems = Object.keys(stands).filter((system) => stands[system] !== undefined);
   if (systems.join() === (state.systems ?? []).join()) return;

@@ -6,7 +6,7 @@ export interface UserCluster {
   kube: KubeClient;
   context: string;
   server: string;
-  /** The kubeconfig with every path made absolute, for our own processes. */
+  /** The kubeconfig for Drover's processes, with every path made absolute. */
   kubeconfig: string;
 }
 
@@ -17,7 +17,7 @@ export interface UserCluster {
  * @throws Error when there is no such file or it has no usable current context.
  */
 export async function openUserCluster(source: { file: string } | 'current'): Promise<UserCluster> {
-  // Loaded on demand: it is large, and the embedded control plane does not need it.
+  // Loaded on demand, because the library is large and the embedded control plane does not need it.
   const [{ KubeConfig }, { createKubeClient }] = await Promise.all([
     import('../kube/client-node.js'),
     import('../kube/kubeconfig-client.js'),
@@ -25,7 +25,7 @@ export async function openUserCluster(source: { file: string } | 'current'): Pro
   const config = new KubeConfig();
   if (source === 'current') config.loadFromDefault();
   else if (existsSync(source.file)) config.loadFromFile(source.file);
-  else throw new Error(`there is no kubeconfig file ${source.file}`);
+  else throw new Error(`kubeconfig file ${source.file} does not exist`);
   const cluster = config.getCurrentCluster();
   const where = source === 'current' ? 'the current kubeconfig' : source.file;
   if (cluster === null || config.getCurrentUser() === null) {

@@ -1,10 +1,10 @@
 import { inflateRawSync } from 'node:zlib';
 
 /**
- * Reads one file out of a zip archive (a Python wheel is one).
+ * Reads one file from a zip archive, such as a Python wheel.
  *
- * @returns undefined when no entry's name satisfies `wanted`.
- * @throws Error when the archive is damaged or packed in an unknown way.
+ * @returns undefined if no entry's name satisfies `wanted`
+ * @throws Error if the archive is corrupt or uses an unknown compression method
  */
 export function unzipEntry(archive: Buffer, wanted: (name: string) => boolean): Buffer | undefined {
   const end = archive.lastIndexOf(Buffer.from([0x50, 0x4b, 0x05, 0x06]));
@@ -25,7 +25,7 @@ export function unzipEntry(archive: Buffer, wanted: (name: string) => boolean): 
     const start = local + 30 + archive.readUInt16LE(local + 26) + archive.readUInt16LE(local + 28);
     const data = archive.subarray(start, start + packed);
     const content = method === 0 ? data : method === 8 ? inflateRawSync(data) : undefined;
-    if (content === undefined) throw new Error(`${name} is packed by unknown method ${method}`);
+    if (content === undefined) throw new Error(`${name} uses unknown compression method ${method}`);
     if (content.length !== size) throw new Error(`${name} has ${content.length} bytes instead of ${size}`);
     return content;
   }
