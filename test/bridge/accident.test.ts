@@ -94,7 +94,7 @@ describe('an execution that was there before', () => {
     for (const copy of copies) {
       const ended = await stack.ended(copy);
       expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
-      expect(ended.status?.message).toContain('to run the plan on purpose, create a new execution');
+      expect(ended.status?.message).toContain("to run the plan intentionally, create a new execution");
       expect(ended.status?.completionTime).toBeDefined();
     }
     expect(recorder.of(`/${plan}`)).toHaveLength(1);
@@ -116,7 +116,7 @@ describe('an execution that was there before', () => {
     const again = await stack.ended(await create(stack, plan, tracked, spec));
     expect(again.status).toMatchObject({ phase: 'Failed', reason: 'NameReused' });
     expect(again.status?.message).toContain(first.metadata.uid);
-    expect(again.status?.message).toContain('to run the plan on purpose, use a new name');
+    expect(again.status?.message).toContain("to run the plan intentionally, use a new name");
     expect(recorder.of(`/${plan}`)).toHaveLength(1);
     await prune(again);
     const byHand = await stack.ended(await create(stack, plan, { name: plan }, spec));

@@ -119,7 +119,7 @@ describe('drover uninstall', () => {
       try {
         const refused = await drover('uninstall', '--yes');
         expect(refused).toMatchObject({ code: 3, out: '' });
-        expect(refused.err).toContain(`a bridge renews ConfigMap ${stack.namespace}/drover-claim; nothing`);
+        expect(refused.err).toContain(`a bridge is renewing ConfigMap ${stack.namespace}/drover-claim; nothing`);
         expect(refused.err).toMatch(/stop it and the worker.*--ignore-bridge/s);
         expect(await stack.getPlan('nobody')).toBeDefined();
         expect(await drover('uninstall', '--keep-kinds', '--ignore-bridge', '--yes')).toMatchObject({

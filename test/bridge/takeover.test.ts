@@ -155,7 +155,7 @@ it(
       (missing) => missing.includes('previous controller still runs'),
     );
     expect(bridge.notReady()).toEqual([
-      `the previous controller still runs: Deployment "${stack.namespace}/${name}" has 1 ready replica; scale it to zero, then executions begin here by themselves`,
+      `the previous controller is still running: Deployment "${stack.namespace}/${name}" has 1 ready replica; scale it to zero, and executions start here automatically`,
     ]);
     await new Promise((resolve) => setTimeout(resolve, 1500));
     expect(await replica.writes()).toBe(0);

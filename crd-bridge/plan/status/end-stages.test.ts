@@ -78,7 +78,7 @@ const ACTION = {} as Unfinished['actions'][number];
 describe('stages of a run that was ended from outside', () => {
   it('may cancel themselves for two minutes, and are ended then [S5.59]', async () => {
     const { world, look } = temporal({ 'id/s0': { state: 'Running' } });
-    expect(await look(119)).toEqual({ kind: 'acting', message: 'stages that still act: id/s0' });
+    expect(await look(119)).toEqual({ kind: 'acting', message: "stages that are still running: id/s0" });
     expect(world.terminated).toEqual([]);
     expect(await look(120)).toMatchObject({ kind: 'acting' });
     expect(world.terminated).toEqual(['id/s0']);
@@ -143,7 +143,7 @@ describe('stages of a run that was ended from outside', () => {
     expect(await look(30)).toMatchObject({
       kind: 'over',
       stages: [{ index: 0, settled: [] }],
-      unsettled: ['no worker settles what "id/s0" had begun'],
+      unsettled: ["no worker is available to settle the interrupted actions of \"id/s0\""],
     });
     // Workers that are there and full take it in a while.
     world.settlement = { kind: 'open', isAnswered: true, waiting };
