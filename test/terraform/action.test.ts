@@ -1,4 +1,7 @@
-/** Actions of type Terraform, on the real stack and engine: a plan makes a run, waits for it, and takes down what it made. */
+/**
+ * Terraform actions on the real stack and engine: a plan creates a run, waits for it, and destroys its resources on
+ * revert.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -48,7 +51,7 @@ output "key" {
   sensitive = true
 }
 `;
-/** One that takes a while to come up. */
+/** A configuration that takes `seconds` to apply. */
 const slowSite = (seconds: number): string =>
   `resource "terraform_data" "site" {\n  provisioner "local-exec" { command = "sleep ${seconds}" }\n}\n`;
 
@@ -70,7 +73,7 @@ const builds = (of: string, block: Partial<TerraformAction> = {}, more: Partial<
   terraform: { workspaceRef: { name: of }, ...block },
   ...more,
 });
-/** A plan of these actions, executed. */
+/** Creates a plan with these actions and executes it. */
 async function execute(actions: Action[], spec: object = {}, more: object = {}): Promise<DRPlanExecution> {
   const name = unique('plan');
   await stack.simplePlan(name, actions, more);
@@ -80,11 +83,11 @@ async function execute(actions: Action[], spec: object = {}, more: object = {}):
 const site = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0);
 const run = async (name: string): Promise<TerraformRun | undefined> =>
   iac.get<TerraformRun>('TerraformRun', name);
-/** The run of the action, once it shows it. */
+/** Waits until the action's outputs name its run, and returns that run. */
 async function runOf(execution: DRPlanExecution): Promise<TerraformRun> {
   const seen = await stack.until(execution, (now) => site(now)?.outputs?.run !== undefined);
   const found = await run(site(seen)?.outputs?.run?.name ?? '');
-  if (found === undefined) throw new Error('the action shows a run that is not there');
+  if (found === undefined) throw new Error('the run in the action\'s outputs does not exist');
   return found;
 }
 const reaches = (name: string, phase: string): Promise<TerraformRun | undefined> =>
@@ -112,8 +115,8 @@ const answer = async (name: string, verb: 'approve' | 'reject'): Promise<void> =
   await iac.annotate('TerraformRun', name, { [`${TERRAFORM_GROUP}/${verb}`]: planDigest.slice(0, 12) });
 };
 
-describe('a site', () => {
-  it('is built, told to later actions by what is not secret, and taken down in the revert [T14.1] [T14.3]', async () => {
+describe('a site built by a Terraform action', () => {
+  it('is built, passes its non-sensitive outputs to later actions, and is destroyed on revert [T14.1] [T14.3]', async () => {
     const of = await workspace();
     const path = unique('switch');
     const ended = await stack.ended(
@@ -172,7 +175,7 @@ describe('a site', () => {
     );
   });
 
-  it('that nobody has undone stays, and the revert says so [T14.3]', async () => {
+  it('is kept if the action has no undo, and the revert reports that [T14.3]', async () => {
     const of = await workspace();
     const variables = [{ key: 'site', value: 'south' }];
     const ended = await stack.ended(await execute([builds(of, { variables })]));
@@ -180,7 +183,7 @@ describe('a site', () => {
     expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'UndoNone' });
     expect(condition(revert, 'FullyReverted')?.status).toBe('False');
     expect(await resourcesOf(of)).toBe(1);
-    // The same once more changes nothing, so that there is nothing to undo.
+    // Applying the same configuration again changes nothing, so there is nothing to undo.
     const again = await stack.ended(
       await execute([builds(of, { variables, undo: 'Destroy' })], { rerun: 'Allowed' }),
     );
@@ -193,7 +196,7 @@ describe('a site', () => {
     expect(await resourcesOf(of)).toBe(1);
   });
 
-  it('of the example is built, switched to, and taken down [T14.1] [T14.3]', async () => {
+  it('is built, switched to and destroyed by the example plan [T14.1] [T14.3]', async () => {
     const { namespace } = stack;
     for (const file of ['00-setup', '40-recovery-site']) {
       const text = await readFile(`examples/terraform/${file}.yaml`, 'utf8');
@@ -256,7 +259,7 @@ describe('a preflight', () => {
   const STAGE = { name: 's', workflows: [{ workflowRef: { name: 'w' } }] };
   const EXECUTE = { planRef: 'p', operationType: 'Execute' as const };
 
-  it('says whether the workspace is there, and whether somebody will have to approve [T14.1]', async () => {
+  it('reports whether the workspace exists and whether the run will need approval [T14.1]', async () => {
     const of = await workspace({ autoApply: false });
     await poll(
       () => iac.get<Workspace>('Workspace', of),
@@ -272,8 +275,8 @@ describe('a preflight', () => {
   });
 });
 
-describe('a run of an action', () => {
-  it('waits for the approval of its plan, says whose, and goes on at once [T14.2]', async () => {
+describe('a run created by an action', () => {
+  it('waits for approval of its plan, names the approvers, and continues promptly once approved [T14.2]', async () => {
     const of = await workspace({
       autoApply: false,
       approval: { approvers: { users: ['drover:admin'], groups: ['infra'] }, quorum: 1 },
@@ -281,7 +284,7 @@ describe('a run of an action', () => {
     const started = await execute([builds(of, { variables: [{ key: 'site', value: 'a' }] })]);
     const made = await runOf(started);
     const waiting = await says(started, `drover tf approve ${made.metadata.name}`);
-    expect(site(waiting)?.message).toContain('an approval of drover:admin, group infra');
+    expect(site(waiting)?.message).toContain('approval from drover:admin, group infra');
     await answer(made.metadata.name, 'approve');
     const applied = await reaches(made.metadata.name, 'applied');
     const ended = await stack.ended(started);
@@ -300,7 +303,7 @@ describe('a run of an action', () => {
     });
   });
 
-  it('needs the verbs of a run of whoever asked for the whole [T14.2]', async () => {
+  it('requires the user who requested the execution to have the permissions for the run [T14.2]', async () => {
     const of = await workspace();
     const name = unique('plan');
     await stack.simplePlan(name, [builds(of, { variables: [{ key: 'site', value: 'x' }] })], {
@@ -337,7 +340,7 @@ describe('a run of an action', () => {
     expect((await runOf(done)).status?.requester).toBe(user);
   });
 
-  it('of a workspace that is not there, or of a bad variable, fails before it begins [T14.1]', async () => {
+  it('fails before it starts if the workspace does not exist or a variable is invalid [T14.1]', async () => {
     const none = await stack.ended(await execute([builds('nowhere')]));
     expect(site(none)).toMatchObject({ reason: 'WorkspaceNotFound', effect: 'None' });
     const of = await workspace();
@@ -353,7 +356,7 @@ describe('a run of an action', () => {
     expect(site(filled)?.message).toContain('spec.variables[0].key: is "TF_LOG"');
   });
 
-  it('is cancelled with the whole while it waits, and its end is waited for while it applies [T14.3]', async () => {
+  it('is cancelled with the execution while waiting, but is allowed to finish while applying [T14.3]', async () => {
     const waits = await workspace({ autoApply: false }, slowSite(0));
     const waiting = await execute([builds(waits)]);
     const { name } = (await runOf(waiting)).metadata;
@@ -369,15 +372,15 @@ describe('a run of an action', () => {
       (now) => now?.status?.stage === 'applying',
     );
     await cancel(applying);
-    await says(applying, 'a cancel does not stop an apply');
+    await says(applying, 'cancelling does not interrupt an apply');
     expect((await run(busy?.metadata.name ?? ''))?.status?.phase).toBe('running');
     const ended = await stack.ended(applying);
-    // What was applied is not taken back: it is there, and a revert can undo it.
+    // Cancelling does not roll back the apply. The resources exist, and a revert can undo them.
     expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { run: { phase: 'applied' } } });
     expect(await resourcesOf(applies)).toBe(1);
   });
 
-  it('whose apply has an unknown end fails, and is undone once that is reconciled [T14.3] [T8.8]', async () => {
+  it('fails if the outcome of the apply is unknown, and its undo waits for the reconcile run [T14.3] [T8.8]', async () => {
     const of = await workspace({}, slowSite(90));
     const started = await execute([builds(of, { undo: 'Destroy' })]);
     const made = await runOf(started);
@@ -410,7 +413,7 @@ describe('a run of an action', () => {
       (now) => now?.status?.conditions?.some(({ reason }) => reason === 'NeedsReconcile') === true,
     );
     expect(held?.status?.phase).toBe('pending');
-    await says(revert, 'a run that reconciles has to end first');
+    await says(revert, 'a reconcile run must finish first');
     await cancel(revert);
     expect(site(await stack.ended(revert))).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
     await answer(reconcile, 'reject');

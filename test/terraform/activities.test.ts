@@ -1,4 +1,7 @@
-/** The activities of hosts on the real engine and server: what a worker that dies at any place leaves, and who goes on. */
+/**
+ * Host activities on the real engine and server: the state that a worker crash leaves at each step, and how the next
+ * worker resumes.
+ */
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readFile, readdir, writeFile } from 'node:fs/promises';
@@ -26,7 +29,7 @@ const happened = async (file: string): Promise<string[]> =>
   (await readFile(join(bench.root, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
 const grant = (run: string) => call(bench.main.tfGrant, { run });
 
-/** Plans a run, and permits what came of it. */
+/** Plans a run and permits the resulting plan. */
 async function planned(run: string): Promise<void> {
   const worker = await bench.worker();
   await worker.start(run, `${run}-plan-1`);
@@ -38,7 +41,7 @@ async function planned(run: string): Promise<void> {
 }
 
 describe('the slot', () => {
-  it('is taken once, by one run; another is told who has it [T3.3] [T3.4]', async () => {
+  it('is granted once, to one run, and other requests learn who holds it [T3.3] [T3.4]', async () => {
     const first = await bench.run(workspace, '');
     const answer = await grant(first);
     expect(answer).toMatchObject({ kind: 'granted' });
@@ -64,7 +67,7 @@ describe('the slot', () => {
     });
   });
 
-  it('is not taken for what nobody has pinned, nor for a run that is over, and nobody asks again [T2.6] [T3.4]', async () => {
+  it('is denied to an unpinned or finished run with a non-retryable error [T2.6] [T3.4]', async () => {
     const run = await bench.run(workspace, '', { type: 'plan_only' });
     await good(bench.server.bridge('POST', `/runs/v1/${run}/finish`, {}));
     for (const forged of [randomUUID(), run, `../../state/v1/${workspace}`, '..'])
@@ -82,7 +85,7 @@ output "hidden" {
 output "long" { value = "${'x'.repeat(2000)}" }
 `;
 
-  it('is planned and applied; what is told is facts, digests and short outputs that are not sensitive [T17.1] [T17.2] [T5.5]', async () => {
+  it('is planned and applied, and reports only summaries, digests and short non-sensitive outputs [T17.1] [T17.2] [T5.5]', async () => {
     const run = await bench.run(workspace, files);
     const worker = await bench.worker();
     expect(await worker.start(run, `${run}-plan-1`)).toMatchObject({
@@ -116,27 +119,27 @@ output "long" { value = "${'x'.repeat(2000)}" }
     expect(await happened('created')).toEqual(['first']);
   });
 
-  it('goes on when the worker is killed between any two steps: the next one adopts it [T7.4] [T16.1]', async () => {
+  it('is adopted by the next worker if its worker is killed between any two steps [T7.4] [T16.1]', async () => {
     const run = await bench.run(workspace, noting('first'));
     const plan = `${run}-plan-1`;
-    // Killed before the runner was there.
+    // The worker is killed before the runner starts.
     const broken = await bench.worker('one', { program: '/nonexistent' });
     await broken.start(run, plan);
     const next = await bench.worker();
     expect(await next.host.look(plan)).toBe('free');
     expect((await next.untilOver(run, plan)).end?.verdict.kind).toBe('plan');
-    // Killed after it was, and before it said so.
+    // The worker is killed after the runner starts, but before it reports the start.
     await planned(run);
     const apply = `${run}-apply`;
     for (let i = 0; i < 3; i += 1) await (await bench.worker()).start(run, apply);
     const { end } = await (await bench.worker()).untilOver(run, apply);
     expect(end?.verdict).toMatchObject({ verdict: { phase: 'applied' } });
-    // Asked for when it is over.
+    // The start is requested again after the operation has finished.
     expect(await (await bench.worker()).start(run, apply)).toMatchObject({ kind: 'started' });
     expect(await happened('created')).toEqual(['first']);
   });
 
-  it('tells its news from the main queue as well, and nothing of other runs [T16.1] [T2.6]', async () => {
+  it('also reports its progress on the main queue, but not to other runs [T16.1] [T2.6]', async () => {
     const run = await bench.run(workspace, '', { type: 'plan_only' });
     const worker = await bench.worker();
     await worker.start(run, `${run}-plan-1`);
@@ -153,7 +156,7 @@ output "long" { value = "${'x'.repeat(2000)}" }
     });
   });
 
-  it('needs an engine that the host has [T2.4]', async () => {
+  it('is rejected if the host does not have its engine version [T2.4]', async () => {
     const pin = { type: 'plan_only', engine: { name: 'terraform', version: '0.0.1' } } as const;
     const run = await bench.run(workspace, '', pin);
     expect(await (await bench.worker()).start(run, `${run}-plan-1`)).toMatchObject({
@@ -163,16 +166,16 @@ output "long" { value = "${'x'.repeat(2000)}" }
     });
   });
 
-  it('waits while the host has as many engines as it may have, dead ones not counted [T2.5]', async () => {
+  it('waits while the host is at its operation limit, which does not count dead runners [T2.5]', async () => {
     const settings = { maxOperations: 1 };
     const slow = await bench.run(workspace, firstAndSlow(30));
     await planned(slow);
     const worker = await bench.worker('one', settings);
-    // The runner of the plan needs a moment to end.
+    // The plan's runner needs a moment to exit.
     await pollFor('room', async () => (await worker.start(slow, `${slow}-apply`)).kind === 'started');
     const other = await bench.run(randomUUID(), '', { type: 'plan_only' });
     expect(await worker.start(other, `${other}-plan-1`)).toMatchObject({ kind: 'full' });
-    // What it has already it goes on with.
+    // A full host still accepts an operation that it is already running.
     expect(await worker.start(slow, `${slow}-apply`)).toMatchObject({ kind: 'started' });
     expect(await (await bench.worker('two', settings)).start(other, `${other}-plan-1`)).toMatchObject({
       kind: 'started',
@@ -194,7 +197,7 @@ output "long" { value = "${'x'.repeat(2000)}" }
 });
 
 describe('a runner that dies', () => {
-  it('in an apply is found dead by whoever watches; the slot stays for a recovery [T7.4] [T8.8] [T16.2]', async () => {
+  it('is detected by the watcher during an apply, and the slot stays reserved for recovery [T7.4] [T8.8] [T16.2]', async () => {
     const run = await bench.run(workspace, firstAndSlow(1));
     await planned(run);
     const apply = `${run}-apply`;
@@ -205,14 +208,14 @@ describe('a runner that dies', () => {
     kill(pid, 'SIGKILL');
     const { end } = await worker.untilOver(run, apply);
     expect(end?.verdict).toMatchObject({ verdict: { phase: 'apply_unknown', reason: 'RunnerLost' } });
-    // Its engine went on, and its state is there.
+    // The engine kept running, and its state was saved.
     expect(end?.state?.resourceCount).toBeGreaterThan(0);
     const { turn } = await good(bench.server.worker('GET', `/runs/v1/${run}/slot`));
     expect(await call(bench.main.tfRelease, { run, turn: turn as number })).toEqual({ kind: 'recovery' });
     expect(await happened('created')).toEqual(['first', 'slow']);
   });
 
-  it('before it began is not waited for: the plan is made anew; a stranger who has its number is left alone [T7.4] [T7.5] [T16.2]', async () => {
+  it('is revoked if it had not begun, so the plan is retried, and an unrelated process with its PID is not killed [T7.4] [T7.5] [T16.2]', async () => {
     const run = await bench.run(workspace, noting('first'));
     const worker = await bench.worker();
     const child = spawn('sh', ['-c', 'sleep 30 & wait'], { detached: true, stdio: 'ignore' });
@@ -227,7 +230,7 @@ describe('a runner that dies', () => {
     expect((await worker.untilOver(run, `${run}-plan-2`)).end?.verdict).toMatchObject({ kind: 'plan' });
   });
 
-  it('is brought home although nobody watches; folders go when their run is over, and no earlier [T16.6] [T7.2]', async () => {
+  it('is recovered without a watcher, and its directories are deleted only after the run finishes [T16.6] [T7.2]', async () => {
     const run = await bench.run(workspace, noting('first'));
     await planned(run);
     const apply = `${run}-apply`;
@@ -240,13 +243,13 @@ describe('a runner that dies', () => {
     await good(bench.server.bridge('POST', `/runs/v1/${run}/finish`, {}));
     await sweep();
     expect(await readdir(join(bench.root, 'one', 'ops'))).toEqual([]);
-    // A host keeps its name.
+    // The host ID survives a worker restart.
     expect((await bench.worker()).host.id).toBe(worker.host.id);
   });
 });
 
 describe('revoking', () => {
-  it('ends what has not begun, for ever [T15.2]', async () => {
+  it('permanently ends an operation that has not begun [T15.2]', async () => {
     const run = await bench.run(workspace, noting('first'));
     const plan = `${run}-plan-1`;
     await (await bench.worker('one', { program: '/nonexistent' })).start(run, plan);
@@ -261,7 +264,7 @@ describe('revoking', () => {
     expect(await happened('created')).toEqual([]);
   });
 
-  it('of what has begun says so [T15.2]', async () => {
+  it('reports when the operation has already begun [T15.2]', async () => {
     const run = await bench.run(workspace, noting('first'));
     await planned(run);
     const operation = `${run}-plan-1`;

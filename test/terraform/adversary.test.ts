@@ -1,4 +1,4 @@
-/** What somebody with few rights, or with Temporal's address alone, can make of a run on the whole stack. */
+/** What a user with few permissions, or with access only to Temporal, can do to a run on the full stack. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { TF_SIGNALS } from '../../workflows/terraform/contract.js';
 import { createAccount } from '../support/accounts.js';
@@ -32,7 +32,7 @@ beforeAll(async () => {
 afterAll(() => stack.close());
 
 describe.concurrent('a run', () => {
-  it('does not read a secret by two expressions that enclose it [T5.5]', async ({ expect }) => {
+  it('cannot leak a secret through two HCL expressions that enclose it [T5.5]', async ({ expect }) => {
     const workspace = await iac.workspace(NAMED, {
       serviceAccountName: 'reader',
       variables: [fromSecret('password')],
@@ -46,7 +46,7 @@ describe.concurrent('a run', () => {
     expect(status.reason).toBe('PlanFailed');
   });
 
-  it('shows no secret that is a key, and is applied although a secret is one of our words [T5.5]', async ({
+  it('redacts a secret used as a resource key, and applies even if a secret equals a Drover keyword [T5.5]', async ({
     expect,
   }) => {
     const workspace = await iac.workspace(NAMED.replace('upper(var.name)', 'var.password'), {
@@ -59,7 +59,7 @@ describe.concurrent('a run', () => {
     });
   });
 
-  it('is approved by somebody who was refused before, whatever signals it got [T6.4] [T17.1]', async ({
+  it('can be approved by a user whose earlier approval was rejected, even after malformed signals [T6.4] [T17.1]', async ({
     expect,
   }) => {
     const workspace = await iac.workspace(NAMED, { autoApply: false });

@@ -1,4 +1,7 @@
-/** An agent carries out runs of its pool, without Kubernetes; killed in the middle of an apply, the next one goes on (T2.5, T16.1). */
+/**
+ * An agent executes the runs of its pool without Kubernetes access. If it is killed during an apply, the next agent
+ * resumes the run (T2.5, T16.1).
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -34,7 +37,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Starts an agent that knows Temporal and the server, and no cluster. */
+/** Starts an agent that can reach Temporal and the state server, but no cluster. */
 async function start(): Promise<void> {
   const cluster = clusterId(await readClusterUid(stack.kube));
   agent = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'worker.js')], {
@@ -65,7 +68,7 @@ const create = (kind: string, name: string, spec: object): Promise<KubeObject> =
 const happened = async (file: string): Promise<string[]> =>
   (await readFile(join(folder, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
 
-it('carries out the runs of its pool; killed in an apply, the next one of the host goes on, and nothing is done twice [T2.5] [T16.1] [T7.4]', async () => {
+it('executes the runs of its pool, and after a kill during an apply the host\'s next agent resumes without repeating work [T2.5] [T16.1] [T7.4]', async () => {
   const { namespace, kube } = stack;
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'engine', namespace } });
   await create('Workspace', 'network', {

@@ -1,4 +1,4 @@
-/** An apply by the real engine: what each way to end it leaves, and that nothing of it is lost. */
+/** Applies with the real engine: the result of each way an apply can end, and that no state is lost. */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,7 +24,7 @@ beforeEach(async () => {
 });
 afterEach(() => rig.close());
 
-/** Waits until the slow resource is being made, and the first one is in a stored state. */
+/** Waits until the slow resource is being created and the first one is in a stored state. */
 async function inTheMiddle(apply: Piece): Promise<void> {
   await pollFor('the slow resource', async () => (await rig.happened('created')).includes('slow'));
   await pollFor('a state with the first one', () => {
@@ -40,13 +40,13 @@ async function applying(seconds = 30): Promise<Piece> {
   return apply;
 }
 
-/** Resources of the final state, with their status. */
+/** Lists the resources of the final state with their status. */
 const inState = async (): Promise<string[]> =>
   (await rig.stateResources()).flatMap(({ name, instances }) =>
     instances.map(({ status }) => `${name} ${status ?? 'whole'}`),
   );
 
-it('an apply ends applied, its state final, its resources told as they moved [T8.7] [T8.3] [T4.4]', async () => {
+it('a successful apply stores a final state and reports each resource\'s progress [T8.7] [T8.3] [T4.4]', async () => {
   const apply = await rig.planned({ files: firstAndSlow(0) });
   await apply.start();
   const result = await apply.result();
@@ -62,11 +62,11 @@ it('an apply ends applied, its state final, its resources told as they moved [T8
   expect(syncs.flatMap(({ moves }) => moves).length).toBeGreaterThanOrEqual(2);
   expect((await apply.record()).state).toBe('ended');
   expect(await exists(apply.paths.result)).toBe(true);
-  // Nothing was told twice: the log is what the engine wrote, once.
+  // No output was sent twice: the stored log equals the engine's output.
   expect(await apply.log()).toBe(await readFile(apply.paths.out, 'utf8'));
 });
 
-it('the second apply of one state, and an empty plan, change nothing [T8.7]', async () => {
+it('applying the same configuration again produces an empty plan and changes nothing [T8.7]', async () => {
   const files = firstAndSlow(0);
   const first = await rig.planned({ files });
   await first.start();
@@ -79,7 +79,7 @@ it('the second apply of one state, and an empty plan, change nothing [T8.7]', as
   expect(await rig.happened('created')).toEqual(['first', 'slow']);
 });
 
-it('each whole content is stored while the engine works [T8.4]', async () => {
+it('stores each complete state snapshot while the engine is running [T8.4]', async () => {
   const apply = await applying(1);
   const serials = apply.seen().states.map(({ serial }) => serial);
   expect(serials).toEqual([...serials].sort((a, b) => a - b));
@@ -87,7 +87,7 @@ it('each whole content is stored while the engine works [T8.4]', async () => {
 });
 
 describe('the interrupt matrix [T7.7] [T8.7]', () => {
-  it('an interrupt by request is one SIGINT: state saved, slow one tainted, cancelled', async () => {
+  it('a requested interrupt sends one SIGINT, saves the state, taints the slow resource and ends as cancelled', async () => {
     const apply = await applying();
     await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'somebody asked' } });
     const result = await apply.result();
@@ -101,7 +101,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(result.inDoubt).toEqual([]);
   });
 
-  it('a SIGTERM to the runner, as by the deletion of its pod, is the same, and failed', async () => {
+  it('a SIGTERM to the runner, as on pod deletion, has the same effect but ends as failed', async () => {
     const apply = await applying();
     kill(await runnerOf(apply), 'SIGTERM');
     const result = await apply.result();
@@ -109,10 +109,10 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(await inState()).toEqual(['first whole', 'slow tainted']);
   });
 
-  it('further signals are swallowed: a second SIGINT would lose state', async () => {
+  it('further signals are ignored, because a second SIGINT would lose state', async () => {
     const apply = await applying();
     const runner = await runnerOf(apply);
-    // Many while the engine still works on the first.
+    // Send many signals while the engine is still handling the first.
     for (let i = 0; i < 40; i += 1) {
       kill(runner, i % 2 === 0 ? 'SIGINT' : 'SIGTERM');
       await sleep(5);
@@ -127,13 +127,13 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(await inState()).toEqual(['first whole', 'slow tainted']);
   });
 
-  it('applyTimeout interrupts and waits, and kills nothing', async () => {
+  it('applyTimeout interrupts the engine and waits for it without killing it', async () => {
     const apply = await rig.planned({ files: firstAndSlow(30), times: { kill: 100 } });
-    // Long enough for the engine to get there on a busy machine.
+    // Long enough for the engine to reach the slow resource on a busy machine.
     apply.order.operation.timeoutMs = 10_000;
     await apply.start();
     const engine = await apply.engine();
-    // Before that it does not take signals yet.
+    // The engine does not handle signals before this point.
     await inTheMiddle(apply);
     kill(engine, 'SIGSTOP');
     await pollFor('the interrupt', () => exists(apply.paths.interrupted));
@@ -147,7 +147,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(verdictOf(result)).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
   });
 
-  it('a kill comes after an interrupt only, and leaves it unknown what the slow one is [T8.9]', async () => {
+  it('a kill is sent only after an interrupt, and leaves the slow resource in doubt [T8.9]', async () => {
     const apply = await rig.planned({ files: firstAndSlow(30), times: { kill: 800 } });
     await apply.start();
     await inTheMiddle(apply);
@@ -164,7 +164,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(result.leftProcesses).toBeGreaterThan(0);
   });
 
-  it('kill -9 of the engine: the first is saved, the slow one is in doubt, what it had started is ended [T7.6] [T8.6] [T8.9]', async () => {
+  it('kill -9 of the engine keeps the first resource, leaves the slow one in doubt, and terminates child processes [T7.6] [T8.6] [T8.9]', async () => {
     const apply = await applying();
     const runner = await runnerOf(apply);
     kill(await apply.engine(), 'SIGKILL');
@@ -181,7 +181,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(await rig.happened('done')).toEqual(['first']);
   });
 
-  it('a provisioner that fails: the sibling is saved, the bad one tainted', async () => {
+  it('a failing provisioner taints its resource, and the other resource is saved', async () => {
     const apply = await rig.planned({
       files: noting('first') + noting('bad', { after: 'first', then: 'exit 3' }),
     });
@@ -197,7 +197,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(result.moves.at(-1)).toMatchObject({ address: 'terraform_data.bad', status: 'failed' });
   });
 
-  it('an orphan of a provisioner is ended before the result [T7.6]', async () => {
+  it('a provisioner\'s orphaned process is terminated before the result is reported [T7.6]', async () => {
     const apply = await rig.planned({
       files: noting('first', {
         then: `(trap '' TERM; sleep 60; echo orphan >> $SCRATCH/done) >/dev/null 2>&1 &`,
@@ -211,10 +211,10 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
   });
 });
 
-describe('before the fence nothing is done [T8.1]', () => {
+describe('an apply has no effect before it passes the fence [T8.1]', () => {
   const files = noting('first');
 
-  it('a state that has changed since the plan is refused', async () => {
+  it('rejects a state that has changed since the plan', async () => {
     const stale = await rig.planned({ files });
     const other = await rig.planned({ files });
     await other.start();
@@ -225,12 +225,12 @@ describe('before the fence nothing is done [T8.1]', () => {
       phase: 'failed',
       reason: 'StaleState',
       hasNoEffect: true,
-      message: expect.stringMatching(/made from no state; now there is lineage .*, serial \d/),
+      message: expect.stringMatching(/created from no state, but the workspace now has lineage .*, serial \d/),
     });
     expect(await rig.happened('created')).toEqual(['first']);
   });
 
-  it('another program than the one that made the plan is refused [T6.3]', async () => {
+  it('rejects an engine binary other than the one that created the plan [T6.3]', async () => {
     const apply = await rig.planned({ files });
     apply.order.operation.engine.digest = '0'.repeat(64);
     await apply.start();
@@ -238,7 +238,7 @@ describe('before the fence nothing is done [T8.1]', () => {
     expect(await rig.happened('created')).toEqual([]);
   });
 
-  it.each(['NoPermit', 'NotHolder', 'OtherTurn'] as const)('%s: nothing is begun [T8.2]', async (reason) => {
+  it.each(['NoPermit', 'NotHolder', 'OtherTurn'] as const)('does not start on %s [T8.2]', async (reason) => {
     const apply = await rig.planned({ files, ...(reason === 'NoPermit' && { permitted: 'f'.repeat(64) }) });
     if (reason !== 'NoPermit') {
       const { turn } = await rig.server.store.slots.slot(rig.workspace);
@@ -255,7 +255,7 @@ describe('before the fence nothing is done [T8.1]', () => {
     expect(await exists(apply.paths.spawning)).toBe(false);
   });
 
-  it('a server that does not answer in time is one that did not say yes [T8.2]', async () => {
+  it('treats a server that does not respond in time as a denial [T8.2]', async () => {
     const apply = await rig.planned({ files, times: { begin: 600 } });
     rig.proxy.meddle = ({ what }) => Promise.resolve(what === 'POST begin' ? 503 : undefined);
     await apply.start();
@@ -264,7 +264,7 @@ describe('before the fence nothing is done [T8.1]', () => {
     expect(await rig.happened('created')).toEqual([]);
   });
 
-  it('an answer that is lost is asked for again with the same nonce [T8.2]', async () => {
+  it('retries with the same nonce when a response is lost [T8.2]', async () => {
     const apply = await rig.planned({ files });
     let lost = 0;
     rig.proxy.meddleAfter = ({ what }) =>
@@ -274,7 +274,7 @@ describe('before the fence nothing is done [T8.1]', () => {
     expect(await rig.happened('created')).toEqual(['first']);
   });
 
-  it('the folder of the plan is used again where it is here, and made anew where it is not', async () => {
+  it('reuses the plan\'s directory if it exists on this host, and recreates it otherwise', async () => {
     const plan = await rig.plan({ files });
     await plan.start();
     await plan.result();
@@ -291,7 +291,7 @@ describe('before the fence nothing is done [T8.1]', () => {
   });
 });
 
-it('numbers that JavaScript cannot hold stay what they are in the state [T8.5]', async () => {
+it('preserves numbers in the state that JavaScript cannot represent [T8.5]', async () => {
   const apply = await rig.planned({
     files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n',
   });

@@ -1,4 +1,4 @@
-/** What admission says about objects of Terraform runs, as the API server tells it: bad input, rights, requests. */
+/** Admission of Terraform objects, as seen through the API server: invalid input, permissions and requests. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
@@ -28,7 +28,7 @@ const WRITE = iac(
 );
 const USE: Rule = { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['use'] };
 
-/** Somebody with these rights in the namespace. */
+/** Creates a user with these permissions in the namespace. */
 async function person(...rules: Rule[]): Promise<{ name: string; as: IacObjects }> {
   const name = unique('person');
   if (rules.length > 0)
@@ -44,7 +44,7 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-describe('bad input is refused with path, value and what is allowed', () => {
+describe('invalid input is rejected with the path, the value and what is allowed', () => {
   it.each<[string, object, RegExp]>([
     [
       'a backend',
@@ -61,24 +61,24 @@ describe('bad input is refused with path, value and what is allowed', () => {
       files({ 'e.tofu': 'terraform {\n encryption {}\n}\n' }),
       /spec\.configuration\.files: e\.tofu.*encryption/,
     ],
-    ['a file outside', files({ '../x.tf': '' }), /spec\.configuration\.files: has a file "\.\.\/x\.tf"/],
+    ['a file outside the configuration', files({ '../x.tf': '' }), /spec\.configuration\.files: has an invalid file name "\.\.\/x\.tf"/],
     [
-      'a refused variable',
+      'a reserved variable name',
       { variables: [{ key: 'TF_CLI_ARGS_plan', value: '-x', variableType: 'environment' }] },
-      /spec\.variables\[0\]\.key: is "TF_CLI_ARGS_plan".*refused are/,
+      /spec\.variables\[0\]\.key: is "TF_CLI_ARGS_plan".*the reserved names are/,
     ],
     [
-      'a zone that is none',
+      'an unknown time zone',
       { driftCheckTimeZone: 'Mars/Olympus' },
-      /spec\.driftCheckTimeZone: is "Mars\/Olympus"; must be a time zone/,
+      /spec\.driftCheckTimeZone: is "Mars\/Olympus"; must be a known time zone/,
     ],
     [
-      'a window without length',
+      'an empty drift check window',
       { driftCheckStartTime: '07:00', driftCheckEndTime: '07:00' },
-      /the window has no length/,
+      /must differ, or the window is empty/,
     ],
     [
-      'a long plan',
+      'an excessive plan timeout',
       { planTimeout: '25h' },
       /spec\.planTimeout: is "25h"; must be more than 0s and at most 24h/,
     ],
@@ -86,45 +86,45 @@ describe('bad input is refused with path, value and what is allowed', () => {
     expect(await refusalOf(admin.create('Workspace', unique('w'), workspace(more)))).toMatch(message);
   });
 
-  it('blocks in comments and heredocs are none [T1.2] [T5.3]', async () => {
+  it('ignores blocks in comments and heredocs [T1.2] [T5.3]', async () => {
     const text =
       '# terraform { backend "s3" {} }\nlocals {\n a = <<E\nterraform {\n backend "s3" {}\n}\nE\n}\n';
     const spec = workspace(files({ 'x.tf': text }));
     expect((await admin.create<{ spec: object }>('Workspace', unique('w'), spec)).spec).toMatchObject(spec);
   });
 
-  it('a run of no workspace, with a changed spec, or without the time that a GitOps tool must say [T1.3]', async () => {
+  it('rejects a run with a missing workspace, a changed spec, or a missing or future request time [T1.3]', async () => {
     const gone = { workspaceRef: { name: 'gone' } };
     expect(await refusalOf(admin.create('TerraformRun', unique('r'), gone))).toMatch(
-      /spec\.workspaceRef\.name: there is no workspace ".*\/gone"/,
+      /spec\.workspaceRef\.name: workspace ".*\/gone" not found/,
     );
     const tracked = { annotations: { 'argocd.argoproj.io/tracking-id': 'x' } };
     expect(await refusalOf(admin.create('TerraformRun', unique('r'), run(), tracked))).toMatch(
-      /when it was asked for/,
+      /the run has no request time/,
     );
     const ahead = run({ requestedAt: '2999-01-01T00:00:00Z' });
     expect(await refusalOf(admin.create('TerraformRun', unique('r'), ahead))).toMatch(
-      /at most five minutes ahead/,
+      /at most five minutes in the future/,
     );
     const name = unique('r');
     await admin.create('TerraformRun', name, run({ type: 'plan_only' }));
     expect(await refusalOf(admin.change('TerraformRun', name, { description: 'other' }))).toMatch(
-      /cannot be changed/,
+      /the spec of a run (cannot be changed|is immutable)/,
     );
   });
 
-  it('what applies in a workspace that only plans [T1.3]', async () => {
+  it('rejects a run that would apply in a plan-only workspace [T1.3]', async () => {
     const name = unique('w');
     await admin.create('Workspace', name, workspace({ planOnly: true }));
     const spec = { workspaceRef: { name } };
     expect(await refusalOf(admin.create('TerraformRun', unique('r'), spec))).toMatch(
-      /spec\.type: is plan_and_apply, and .* planOnly/,
+      /spec\.type: is plan_and_apply, but .* planOnly/,
     );
   });
 });
 
 describe('rights', () => {
-  it('a run needs the verbs of what it does, and the account of its workspace [T1.5]', async () => {
+  it('a run requires the verbs for its operations and use of its workspace\'s service account [T1.5]', async () => {
     const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
     await planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only' }));
     expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), run()))).toMatch(
@@ -145,7 +145,7 @@ describe('rights', () => {
     expect(await refusalOf(pooled.as.create('Workspace', unique('w'), spec))).toMatch(/"use" on agentpools/);
   });
 
-  it('a lock needs its verb, and an unlock its own [T1.5]', async () => {
+  it('locking and unlocking each require their own verb [T1.5]', async () => {
     const name = unique('w');
     await admin.create('Workspace', name, workspace());
     const locker = await person(WRITE, USE, iac(['workspaces'], ['lock', 'update']));
@@ -153,7 +153,7 @@ describe('rights', () => {
     expect(await refusalOf(locker.as.change('Workspace', name, { locked: false }))).toMatch(/"unlock"/);
   });
 
-  it('verb plan alone reads no secret by a configuration or environment of its own [T1.7]', async () => {
+  it('the plan verb alone cannot read secrets through a run\'s own configuration or variables [T1.7]', async () => {
     const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
     const own = run({ type: 'plan_only', ...files() });
     expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), own))).toMatch(
@@ -182,7 +182,7 @@ describe('rights', () => {
     await all.as.create('RunTask', unique('t'), spec);
   });
 
-  it('a global target needs that too, and the account that reads keys must be theirs to use [T1.5] [T1.7]', async () => {
+  it('a global target needs update on all workspaces, and setting a service account needs the use verb [T1.5] [T1.7]', async () => {
     const spec = { endpointUrl: 'https://tasks.example.com/' };
     const target = { ...spec, notificationType: 'webhook' };
     const some = await person(WRITE);
@@ -201,7 +201,7 @@ describe('rights', () => {
     }
   });
 
-  it('a workspace that is being deleted gets no account that its author may not use [T1.5] [SEC2]', async () => {
+  it('a terminating workspace cannot be given a service account that the user may not use [T1.5] [SEC2]', async () => {
     const name = unique('w');
     await admin.create('Workspace', name, workspace(), { finalizers: ['example.com/stays'] });
     await admin.delete('Workspace', name);
@@ -228,11 +228,11 @@ describe('rights', () => {
   });
 });
 
-it('a trigger that closes a circle is refused, and names it [T12.2]', async () => {
+it('rejects a trigger that closes a cycle, and names the cycle [T12.2]', async () => {
   const [a, b] = [unique('a'), unique('b')];
   await admin.create('RunTrigger', unique('t'), { source: { name: a }, target: { name: b }, enabled: false });
   const { namespace } = stack;
-  // The cache may be a moment behind.
+  // The cache may lag briefly.
   await expect
     .poll(
       () =>
@@ -251,7 +251,7 @@ describe('requests', () => {
   const records = (object: { metadata: { annotations?: Record<string, string> } }): unknown =>
     JSON.parse(object.metadata.annotations?.['iac.drover.dev/requests'] ?? '[]');
 
-  it('a run says who asked for it, whatever it claims itself [T1.5]', async () => {
+  it('a run records its real requester and drops forged annotations [T1.5]', async () => {
     const name = unique('r');
     const claims = {
       'iac.drover.dev/requested-by': 'root',
@@ -266,7 +266,7 @@ describe('requests', () => {
     expect(records(made)).toEqual([]);
   });
 
-  it('are taken off and recorded; who asked for a run may cancel it [T1.5] [T1.8]', async () => {
+  it('are removed from the object and recorded, and a run\'s requester may cancel it [T1.5] [T1.8]', async () => {
     const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
     const name = unique('r');
     await planner.as.create('TerraformRun', name, run({ type: 'plan_only' }));
@@ -275,7 +275,7 @@ describe('requests', () => {
     expect(await refusalOf(other.as.annotate('TerraformRun', name, cancel))).toMatch(
       /may not cancel workspace/,
     );
-    // Nor by saying in the same breath that the run is theirs.
+    // Claiming to be the requester in the same patch does not help.
     const claim = { ...cancel, 'iac.drover.dev/requested-by': other.name };
     expect(await refusalOf(other.as.annotate('TerraformRun', name, claim))).toMatch(
       /may not cancel workspace/,
@@ -283,33 +283,33 @@ describe('requests', () => {
     const asked = await planner.as.annotate('TerraformRun', name, cancel);
     expect(asked.metadata.annotations?.['iac.drover.dev/cancel']).toBeUndefined();
     expect(records(asked)).toMatchObject([{ verb: 'cancel', text: 'true', user: planner.name }]);
-    // Nobody writes such a record by hand.
+    // Users cannot overwrite the request record.
     const forged = await admin.annotate('TerraformRun', name, { 'iac.drover.dev/requests': '[]' });
     expect(records(forged)).toHaveLength(1);
   });
 
-  it('bad syntax, and what nothing waits for, is refused with what is allowed [T1.8] [T6.5]', async () => {
+  it('are rejected with the allowed values if they are malformed or premature [T1.8] [T6.5]', async () => {
     const name = unique('r');
     await admin.create('TerraformRun', name, run());
     const ask = (verb: string, text: string) =>
       refusalOf(admin.annotate('TerraformRun', name, { [`iac.drover.dev/${verb}`]: text }));
-    expect(await ask('approve', 'yes')).toMatch(/iac\.drover\.dev\/approve is "yes"; allowed is DIGEST/);
-    expect(await ask('approve', 'a1b2c3d4e5f6')).toMatch(/no plan waits for an answer/);
-    expect(await ask('cancel', 'please')).toMatch(/allowed is true, or interrupt/);
-    expect(await ask('trigger', 'app')).toMatch(/allowed is NAME=on or NAME=off/);
+    expect(await ask('approve', 'yes')).toMatch(/iac\.drover\.dev\/approve is "yes"; expected DIGEST/);
+    expect(await ask('approve', 'a1b2c3d4e5f6')).toMatch(/no plan is waiting for approval/);
+    expect(await ask('cancel', 'please')).toMatch(/expected true, or interrupt/);
+    expect(await ask('trigger', 'app')).toMatch(/expected NAME=on or NAME=off/);
     const early = { annotations: { 'iac.drover.dev/cancel': 'true' } };
     expect(await refusalOf(admin.create('TerraformRun', unique('r'), run(), early))).toMatch(
-      /create it first/,
+      /create the object first/,
     );
   });
 
-  it('at a workspace need unlock [T1.5] [T1.8]', async () => {
+  it('on a workspace require the unlock verb [T1.5] [T1.8]', async () => {
     const somebody = await person(WRITE);
-    const resolve = { 'iac.drover.dev/resolve': 'mended' };
+    const resolve = { 'iac.drover.dev/resolve': 'repaired' };
     expect(await refusalOf(somebody.as.annotate('Workspace', 'app', resolve))).toMatch(
       /may not unlock workspace/,
     );
     const asked = await admin.annotate('Workspace', 'app', resolve);
-    expect(records(asked)).toMatchObject([{ verb: 'resolve', text: 'mended' }]);
+    expect(records(asked)).toMatchObject([{ verb: 'resolve', text: 'repaired' }]);
   });
 });
