@@ -1,4 +1,4 @@
-/** Runs of workspaces on the whole stack, with a real engine: what the bridge does from the object to its end. */
+/** Terraform runs on the full stack with a real engine: what the bridge does from a run's creation to its end. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IAC_ANNOTATIONS, TERRAFORM_API } from '../../api/terraform/annotations.js';
 import type { RunTrigger } from '../../api/terraform/schema/run-trigger.js';
@@ -66,7 +66,7 @@ const conditionOf = (
 
 describe('a run', () => {
   it(
-    'is planned, approved by an annotation, applied; the workspace shows it, and stays while it has resources [T3.1] [T3.6] [T3.7] [T4.2] [T6.5]',
+    'is planned, approved by annotation and applied, and its workspace reflects it and cannot be deleted while it has resources [T3.1] [T3.6] [T3.7] [T4.2] [T6.5]',
     { timeout: 300_000 },
     async () => {
       const workspace = await makeWorkspace();
@@ -83,7 +83,7 @@ describe('a run', () => {
       const approve = (text: string) =>
         iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
       expect(await refusalOf(approve('0123456789ab'))).toMatch(
-        /is the digest of another plan; the one that waits is/,
+        /digest \S+ does not match the pending plan/,
       );
       const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
       await approve(`${digest} looks right`);
@@ -99,10 +99,10 @@ describe('a run', () => {
         ({ status }) => status?.lock === undefined && status?.stateVersion?.resourceCount === 1,
       );
       expect(after?.status?.stateVersion?.serial).toBeGreaterThan(0);
-      expect(await refusalOf(approve(`${digest} late`))).toMatch(/the run is applied: nothing can be asked/);
+      expect(await refusalOf(approve(`${digest} late`))).toMatch(/the run is applied and no longer accepts requests/);
 
       expect(await refusalOf(iac.delete('Workspace', workspace))).toMatch(
-        /its state has 1 resources; take them down/,
+        /its state has 1 resources; destroy them/,
       );
       const destroy = await makeRun(workspace, { isDestroy: true });
       const waiting = await untilRun(destroy, ({ status }) => status?.phase === 'apply_pending');
@@ -120,7 +120,7 @@ describe('a run', () => {
   );
 
   it(
-    'is not approved by who asked for it, where the workspace says so; a reject ends it [T6.4] [T6.5]',
+    'cannot be approved by its requester if the workspace forbids it, and ends when rejected [T6.4] [T6.5]',
     { timeout: 200_000 },
     async () => {
       const workspace = await makeWorkspace({ approval: { excludeRequester: true } });
@@ -128,7 +128,7 @@ describe('a run', () => {
       const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
       const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
       const approving = iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': digest });
-      expect(await refusalOf(approving)).toMatch(/lets nobody approve a run of their own/);
+      expect(await refusalOf(approving)).toMatch(/does not allow requesters to approve their own runs/);
       await iac.annotate('TerraformRun', name, { 'iac.drover.dev/reject': `${digest} not now` });
       const rejected = await ended(name);
       expect(rejected?.status).toMatchObject({ phase: 'cancelled', reason: 'Rejected' });
@@ -137,7 +137,7 @@ describe('a run', () => {
   );
 
   it(
-    'of a workspace that applies by itself needs nobody, and starts the run that a trigger names [T1.1] [T6.6] [T12.1] [T12.4]',
+    'needs no approval with autoApply, and starts a run in a trigger\'s target workspace [T1.1] [T6.6] [T12.1] [T12.4]',
     { timeout: 300_000 },
     async () => {
       const [source, target] = [
@@ -169,7 +169,7 @@ describe('a run', () => {
     },
   );
 
-  it('that changed after the plan has to be acknowledged [T6.5]', { timeout: 200_000 }, async () => {
+  it('requires an acknowledgment if the workspace changed after the plan [T6.5]', { timeout: 200_000 }, async () => {
     const workspace = await makeWorkspace();
     const name = await makeRun(workspace);
     const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
@@ -178,7 +178,7 @@ describe('a run', () => {
     const approve = (text: string) => iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
     const shown = await untilRun(name, ({ status }) => status?.acknowledge !== undefined);
     expect(shown?.status?.acknowledge).toMatchObject([
-      { word: 'WorkspaceChanged', why: expect.stringContaining('another variables') as string },
+      { word: 'WorkspaceChanged', why: expect.stringContaining('variables changed after the plan') as string },
     ]);
     const { out } = await drover('tf', 'describe', name, '-n', stack.namespace);
     expect(out).toContain(`tf approve ${name} --digest ${digest} --ack WorkspaceChanged`);
@@ -197,7 +197,7 @@ describe('a run', () => {
     expect((await ended(name))?.status?.phase).toBe('applied');
   });
 
-  it('is cancelled by an annotation, and goes when it is deleted [T15.4]', { timeout: 200_000 }, async () => {
+  it('can be cancelled by annotation, and is removed when deleted [T15.4]', { timeout: 200_000 }, async () => {
     const workspace = await makeWorkspace();
     const first = await makeRun(workspace);
     await untilRun(first, ({ status }) => status?.phase === 'apply_pending');
@@ -214,7 +214,7 @@ describe('a run', () => {
     await untilWorkspace(workspace, ({ status }) => status?.lock === undefined);
   });
 
-  it('does not start after its deadline, nor as a copy [T1.3]', { timeout: 100_000 }, async () => {
+  it('does not start if it is a restored copy [T1.3]', { timeout: 100_000 }, async () => {
     const workspace = await makeWorkspace();
     const name = unique('r');
     const labels = { 'velero.io/restore-name': 'x' };
@@ -238,7 +238,7 @@ describe('a run', () => {
   );
 
   it(
-    'whose object was deleted by force and whose workflow is gone keeps no slot for ever, nor anything at the server [T3.4] [T5.1] [T16.3]',
+    'releases its slot and server data after its object is force-deleted and its workflow is terminated [T3.4] [T5.1] [T16.3]',
     { timeout: 200_000 },
     async () => {
       const workspace = await makeWorkspace();
@@ -254,7 +254,7 @@ describe('a run', () => {
       );
       const { workflow } = stack.temporal;
       await workflow.getHandle(pending?.status?.temporal?.workflowId ?? '').terminate('by a test');
-      // It looks at itself every ten minutes; and when it is told, by whomever, that somebody has gone.
+      // The workspace reconciles every ten minutes, and whenever any sender signals that a run has released the slot.
       const { workflowId = '' } = held?.status?.temporal ?? {};
       await workflow.getHandle(workflowId).signal('released', { run: pending?.metadata.uid });
       const next = await makeRun(workspace);
@@ -265,7 +265,7 @@ describe('a run', () => {
   );
 
   it(
-    'gets nothing by a grant that somebody sends while the store knows less than was seen [T9.5] [SEC15]',
+    'gains nothing from a forged grant while the store\'s state is older than the last observed state [T9.5] [SEC15]',
     { timeout: 200_000 },
     async () => {
       const workspace = await makeWorkspace();

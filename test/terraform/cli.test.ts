@@ -1,4 +1,4 @@
-/** `drover tf` as a person uses it: its own process, against bridge, worker, server and the engine of this machine. */
+/** `drover tf` as a user runs it: in its own process, against the bridge, worker, server and this machine's engine. */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -42,7 +42,7 @@ afterAll(async () => {
 });
 
 const tf = (...args: string[]): Promise<Ended> => drover('tf', ...args, '-n', stack.namespace);
-/** A command that must end as it is said. @returns what it wrote to standard output */
+/** Runs a command and asserts its exit code. @returns the standard output */
 async function ends(code: number, ...args: string[]): Promise<string> {
   const ended = await tf(...args);
   expect(ended.code, `tf ${args.join(' ')}: ${ended.out}${ended.err}`).toBe(code);
@@ -76,7 +76,7 @@ describe('drover tf', () => {
     expect(wrong.err).toContain('not 0123456789ab');
     const unasked = await tf('approve', 'first');
     expect(unasked).toMatchObject({ code: 4 });
-    expect(unasked.err).toContain('this needs a confirmation');
+    expect(unasked.err).toContain('confirmation is required');
 
     const applied = await ends(0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
     expect(applied).toMatch(/approved by \S+: as agreed/);
@@ -84,7 +84,7 @@ describe('drover tf', () => {
     expect(await ends(0, 'describe', 'first')).toContain('site = "north"');
   });
 
-  it('shows what the engine has written, and what a plan alone would do', async () => {
+  it('shows the engine\'s logs and the changes of a plan-only run', async () => {
     const log = await ends(0, 'logs', 'first', '-f');
     expect(log).toContain('terraform_data.net["a b"]: Creation complete');
     expect(await ends(0, 'logs', 'first', '--operation', 'apply', '--raw')).toContain(
@@ -95,7 +95,7 @@ describe('drover tf', () => {
     expect(await ends(0, 'get')).toMatch(/^first +network +plan_and_apply +applied/m);
   });
 
-  it('ends with 2 where the plan is rejected, and with 5 while the workspace is locked', async () => {
+  it('exits with 2 if the plan is rejected, and with 5 while the workspace is locked', async () => {
     await ends(5, 'run', 'network', '--var', 'site=east', '--name', 'rejected', '--yes');
     await ends(0, 'reject', 'rejected', '--comment', 'not now', '--yes');
     expect(await ends(2, 'watch', 'rejected')).toContain('Rejected');
@@ -104,12 +104,12 @@ describe('drover tf', () => {
     const waits = await tf('plan', 'network', '--name', 'held', '--yes');
     expect(waits.code, waits.err).toBe(5);
     expect(waits.err).toContain('tf unlock network');
-    expect((await tf('lock', 'network', '--yes')).err).toContain('is locked already');
+    expect((await tf('lock', 'network', '--yes')).err).toContain('is already locked');
     await ends(0, 'unlock', 'network', '--yes');
     await ends(0, 'watch', 'held');
   });
 
-  it("lets a person's engine work on the state, and rolls it back", async () => {
+  it('lets a user\'s own engine modify the state, and rolls the state back', async () => {
     const versions = await ends(0, 'state', 'versions', 'network');
     expect(versions).toMatch(/final/);
     const file = join(folder, 'pulled.tfstate');
@@ -152,7 +152,7 @@ describe('drover tf', () => {
     await ends(0, 'state', 'unlock', 'network', '--yes');
   });
 
-  it('asks a run task whether it answers', async () => {
+  it('tests whether a run task responds', async () => {
     const asked: string[] = [];
     const service = createServer((request, response) => {
       asked.push(request.url ?? '');
@@ -169,7 +169,7 @@ describe('drover tf', () => {
           metadata: { name, namespace: stack.namespace },
           spec: { endpointUrl: `http://127.0.0.1:${port}/${name}` },
         });
-      expect(await ends(0, 'test', 'good')).toContain('run task good answers');
+      expect(await ends(0, 'test', 'good')).toContain('run task good responded');
       expect(await ends(1, 'test', 'bad')).toContain("run task bad failed the test: NotAnswered");
       expect(asked).toEqual(expect.arrayContaining(['/good', '/bad']));
     } finally {
@@ -185,7 +185,7 @@ describe('drover tf', () => {
     expect((await run('bash', ['-c', script])).stdout).toBe('network\n');
   });
 
-  it('says what is wrong, and what to do', async () => {
+  it('reports errors with a suggested fix', async () => {
     const unknown = await tf('describe', 'frist');
     expect(unknown).toMatchObject({ code: 3 });
     expect(unknown.err).toContain('did you mean "first"?');
@@ -193,9 +193,9 @@ describe('drover tf', () => {
     expect(await tf('run', 'network', '--var', 'novalue', '--yes')).toMatchObject({ code: 64 });
     const stranger = await tf('logs', 'first', '--account', 'nobody');
     expect(stranger).toMatchObject({ code: 3 });
-    expect(stranger.err).toContain('there is no ServiceAccount "nobody"');
+    expect(stranger.err).toContain('ServiceAccount "nobody" not found');
     const poor = await tf('state', 'pull', 'network', '--account', 'default');
     expect(poor).toMatchObject({ code: 3 });
-    expect(poor.err).toContain('drover-server refuses (403)');
+    expect(poor.err).toContain('request to drover-server failed (403)');
   });
 });

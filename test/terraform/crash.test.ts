@@ -1,4 +1,7 @@
-/** Runner and engine killed at each step; duplicates; a server that is away: nothing lost, nothing twice (T16.2). */
+/**
+ * Nothing is lost or done twice when the runner or engine is killed at any step, runners are duplicated, or the server
+ * is unavailable (T16.2).
+ */
 import { readFile } from 'node:fs/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
@@ -15,7 +18,7 @@ afterEach(() => rig.close());
 const inState = async (): Promise<string[]> => (await rig.stateResources()).map(({ name }) => name);
 
 describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
-  it.each(['GET state', 'POST begin'])('at %s: it had not begun, and is revoked', async (request) => {
+  it.each(['GET state', 'POST begin'])('at %s: the operation has not begun and is revoked', async (request) => {
     const apply = await rig.planned({ files: noting('first') });
     const struck = rig.killAt(apply, request, 'before');
     const pid = await apply.start();
@@ -27,7 +30,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
     expect(await rig.happened('created')).toEqual([]);
   });
 
-  it('after begin was heard: begun, the engine was not started, so nothing was done [T8.7]', async () => {
+  it('after the server accepts begin: the engine never started, so the apply has no effect [T8.7]', async () => {
     const apply = await rig.planned({ files: noting('first') });
     const struck = rig.killAt(apply, 'POST begin', 'after');
     const pid = await apply.start();
@@ -46,7 +49,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
     expect(await rig.happened('created')).toEqual([]);
   });
 
-  it('while the engine works: that goes on, its state is brought home, and the outcome is unknown [T8.6] [T8.7]', async () => {
+  it('while the engine is running: the engine continues, its state is recovered, and the outcome is unknown [T8.6] [T8.7]', async () => {
     const apply = await rig.planned({ files: firstAndSlow(2) });
     const pid = await apply.start();
     await pollFor('the slow one', async () => (await rig.happened('created')).includes('slow'));
@@ -64,7 +67,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
     expect(await apply.log()).toBe(await readFile(apply.paths.out, 'utf8'));
   });
 
-  it('and its engine is killed too: the first one is saved, the slow one named as in doubt [T8.9]', async () => {
+  it('together with its engine: the first resource is saved and the slow one is reported as in doubt [T8.9]', async () => {
     const apply = await rig.planned({ files: firstAndSlow(30) });
     const pid = await apply.start();
     await pollFor('the slow one', async () => (await rig.happened('created')).includes('slow'));
@@ -79,7 +82,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
     expect(result.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
   });
 
-  it('and its engine goes on: an interrupt reaches that once [T7.7]', async () => {
+  it('and its engine continues: an interrupt reaches the engine exactly once [T7.7]', async () => {
     const apply = await rig.planned({ files: firstAndSlow(30) });
     const pid = await apply.start();
     await pollFor('the slow one', async () => (await rig.happened('created')).includes('slow'));
@@ -99,7 +102,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
     await struck;
     await gone(pid);
     rig.heal();
-    // Twice, as after the death of the worker that does it.
+    // Salvage twice, as happens when the worker that does it crashes.
     expect(await apply.salvage()).toMatchObject({ kind: 'over', record: { state: 'ended' } });
     expect(await apply.salvage()).toMatchObject({ kind: 'over', record: { state: 'ended' } });
     expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
@@ -108,7 +111,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
   });
 });
 
-it('the runner of a plan is killed: lost after it began, revoked before, and its engine is ended [T7.4]', async () => {
+it('a plan whose runner is killed after it began is reported as lost [T7.4]', async () => {
   const plan = await rig.plan({ files: 'output "o" { value = 1 }\n' });
   const struck = rig.killAt(plan, 'PUT artefact/planFile', 'before');
   const pid = await plan.start();
@@ -119,7 +122,7 @@ it('the runner of a plan is killed: lost after it began, revoked before, and its
   expect(verdictOf(await plan.result())).toMatchObject({ phase: 'lost' });
 });
 
-it('of several runners one works, and the others end [T7.3] [T7.4]', async () => {
+it('only one of several runners executes the operation, and the others exit [T7.3] [T7.4]', async () => {
   const apply = await rig.planned({ files: noting('first', { seconds: 1 }) });
   const pids = await Promise.all([apply.start(), apply.start(), apply.start()]);
   const result = await apply.result();
@@ -133,7 +136,7 @@ it('of several runners one works, and the others end [T7.3] [T7.4]', async () =>
   expect(await apply.salvage()).toMatchObject({ kind: 'over' });
 });
 
-it('a folder without a runner, or with one that lives, is not salvaged [T7.5]', async () => {
+it('does not salvage a directory that has no runner or a live runner [T7.5]', async () => {
   const apply = await rig.planned({ files: noting('first', { seconds: 1 }) });
   await apply.prepare();
   expect(await apply.salvage()).toEqual({ kind: 'free' });
@@ -143,7 +146,7 @@ it('a folder without a runner, or with one that lives, is not salvaged [T7.5]', 
   expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
 });
 
-it('without a server the engine goes on, and all is brought when that is back [T7.3]', async () => {
+it('the engine continues while the server is unavailable, and everything is uploaded when it returns [T7.3]', async () => {
   const apply = await rig.planned({ files: firstAndSlow(1) });
   await apply.start();
   await pollFor('the engine', async () => (await rig.happened('created')).length > 0);
@@ -157,7 +160,7 @@ it('without a server the engine goes on, and all is brought when that is back [T
   expect(await apply.log()).toBe(await readFile(apply.paths.out, 'utf8'));
 });
 
-it('a server that is away for too long ends the runner, and leaves the folder as it is [T7.3]', async () => {
+it('the runner exits and keeps its directory if the server is unavailable for too long [T7.3]', async () => {
   const apply = await rig.planned({ files: noting('first'), times: { serverAway: 500 } });
   rig.proxy.meddle = ({ what }) =>
     Promise.resolve(what === 'POST state' || what === 'PUT result' ? 503 : undefined);
@@ -170,8 +173,9 @@ it('a server that is away for too long ends the runner, and leaves the folder as
   expect(await inState()).toEqual(['first']);
 });
 
-it('requests that are cut or refused for a while change nothing', async () => {
-  // Counted for each route: one count over all of them falls into step with the pulse, and then fails a route for ever.
+it('tolerates requests that are temporarily dropped or fail', async () => {
+  // Faults are counted per route. A single counter could fall into step with the periodic sync and fail one route
+  // forever.
   const faults = new Map<string, ('cut' | 500 | undefined)[]>();
   const ofPulse = Array.from({ length: 30 }, () => ['cut', undefined, 500, undefined] as const).flat();
   rig.proxy.meddle = ({ what, operation }) => {

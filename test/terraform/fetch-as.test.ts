@@ -1,4 +1,7 @@
-/** What a run reads of its cluster it reads as the account of its workspace, and tells nobody (T1.5, T5.1, T5.5). */
+/**
+ * A run reads from its cluster as its workspace's service account, and never reveals the secrets that it reads (T1.5,
+ * T5.1, T5.5).
+ */
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -64,7 +67,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Fetches for a workspace of the bench's namespace. */
+/** Fetches a run's inputs for a workspace in the test namespace. */
 async function fetch(
   workspace: Partial<WorkspaceSpec>,
   { controllerIdentity = false, account }: { controllerIdentity?: boolean; account?: string } = {},
@@ -108,7 +111,7 @@ async function fetch(
     run,
     new AbortController().signal,
   );
-  // Whatever comes of it: no secret is in what Temporal gets.
+  // Whatever the outcome, the result that Temporal receives contains no secret.
   expect(JSON.stringify(answer)).not.toContain(CANARY);
   return { answer, run };
 }
@@ -117,8 +120,8 @@ const secretVariable = (name: string, key: string): Partial<WorkspaceSpec> => ({
   variables: [{ key: 'password', valueFrom: { secretKeyRef: { name, key } } }],
 });
 
-describe('as the account of the workspace', () => {
-  it('values of Secrets are read and kept secret, those of ConfigMaps are read [T5.1] [T5.5]', async () => {
+describe('reading as the workspace\'s service account', () => {
+  it('reads values from Secrets and ConfigMaps, and marks those from Secrets as sensitive [T5.1] [T5.5]', async () => {
     const { answer, run } = await fetch({
       variables: [
         { key: 'password', valueFrom: { secretKeyRef: { name: 'login', key: 'password' } } },
@@ -133,12 +136,12 @@ describe('as the account of the workspace', () => {
     ]);
   });
 
-  it('a ConfigMap is a configuration [T5.1]', async () => {
+  it('reads a configuration from a ConfigMap [T5.1]', async () => {
     const { answer } = await fetch({ configuration: { configMapRef: { name: 'config' } } });
     expect(answer).toMatchObject({ kind: 'fetched' });
   });
 
-  it('what is not there is named [T5.1]', async () => {
+  it('names the missing object or key [T5.1]', async () => {
     const cases: [Partial<WorkspaceSpec>, string, string][] = [
       [secretVariable('none', 'x'), 'SecretNotFound', '/none'],
       [secretVariable('login', 'token'), 'SecretNotFound', 'it has password, username'],
@@ -152,14 +155,14 @@ describe('as the account of the workspace', () => {
       });
   });
 
-  it('that the installation names for workspaces which name none; never as more than that [T5.1]', async () => {
+  it('uses the installation\'s default account if the workspace has none, and never exceeds its permissions [T5.1]', async () => {
     const secret = { ...secretVariable('login', 'password'), serviceAccountName: undefined };
     expect((await fetch(secret, { account: READER })).answer).toMatchObject({ kind: 'fetched' });
     const { answer } = await fetch(secret, { account: 'nobody', controllerIdentity: true });
     expect(answer).toMatchObject({ kind: 'refused', reason: 'Forbidden' });
   });
 
-  it('nothing is read that it may not read, and nothing without an account [T5.1]', async () => {
+  it('reads nothing without permission or without a service account [T5.1]', async () => {
     const secret = secretVariable('login', 'password');
     const { answer } = await fetch({ ...secret, serviceAccountName: 'nobody' });
     expect(answer).toMatchObject({ kind: 'refused', reason: 'Forbidden' });
@@ -172,12 +175,12 @@ describe('as the account of the workspace', () => {
   });
 });
 
-describe('credentials of git', () => {
+describe('git credentials', () => {
   const at = (name: string): Partial<WorkspaceSpec> => ({
     configuration: { git: { url: git.url, ref: 'main', credentialsSecretRef: { name } } },
   });
 
-  it('are sent to its host, and stand in no argument and no variable of a process [T5.2] [T5.5]', async () => {
+  it('are sent to the git host, and appear in no process arguments or environment [T5.2] [T5.5]', async () => {
     await git.commit(FILES.files);
     const expected = `Basic ${Buffer.from(`user:${CANARY}`).toString('base64')}`;
     const seen: string[] = [];
@@ -196,7 +199,7 @@ describe('credentials of git', () => {
     expect(seen.filter((text) => text.includes(CANARY))).toEqual([]);
   });
 
-  it('that are refused, or not for this host, are in no message [T5.5]', async () => {
+  it('appear in no message when they are rejected or not allowed for the host [T5.5]', async () => {
     git.instead = (_, response) => {
       response.writeHead(401, { 'www-authenticate': `Basic realm="${CANARY}"` }).end(CANARY);
       return true;
@@ -208,7 +211,7 @@ describe('credentials of git', () => {
   });
 });
 
-/** Arguments and variables of all processes of git. */
+/** Returns the arguments and environment of every git process. */
 async function processes(): Promise<string[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const texts = await Promise.all(

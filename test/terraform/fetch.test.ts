@@ -1,4 +1,7 @@
-/** What is fetched for a run: files, archives, git and outputs of others, packed the same whoever does it (T5.1, T5.2, T9.4). */
+/**
+ * Fetching a run's inputs: files, archives, git and other workspaces' outputs. Every worker packs them identically
+ * (T5.1, T5.2, T9.4).
+ */
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readdir, rm, symlink, unlink } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
@@ -98,7 +101,7 @@ async function pin(
   return run;
 }
 
-/** Names resolve to this machine, and to nothing else. */
+/** Resolves the test host names to loopback, and fails for all others. */
 const resolve = (host: string) =>
   host === GIT_HOST || host === 'localhost'
     ? Promise.resolve([{ address: '127.0.0.1', family: 4 }])
@@ -108,11 +111,11 @@ const fetch = (run: string, { allowLoopback = true } = {}) =>
   fetchRun(
     {
       server: iac,
-      // These runs read nothing of a cluster.
+      // These runs do not read from a cluster.
       cluster: {
         kube: createEndpointClient({
           server: 'https://127.0.0.1:1',
-          authenticate: () => Promise.reject(new Error('nothing is read of it')),
+          authenticate: () => Promise.reject(new Error('unexpected cluster access')),
         }),
         confirmIdentity: createIdentityCheck(),
         controllerIdentity: true,
@@ -125,10 +128,10 @@ const fetch = (run: string, { allowLoopback = true } = {}) =>
     new AbortController().signal,
   );
 
-/** Fetches a run that is to be refused. */
+/** Fetches a run that is expected to be rejected. */
 async function refusal(configuration: Configuration, more: Parameters<typeof pin>[1] = {}) {
   const answer = await fetch(await pin(configuration, more));
-  if (answer.kind !== 'refused') throw new Error('it was fetched');
+  if (answer.kind !== 'refused') throw new Error('expected the fetch to be rejected');
   return answer;
 }
 
@@ -163,14 +166,14 @@ async function tarOf(entries: [Partial<Header> & { name: string }, string?][]): 
   return Buffer.concat(chunks);
 }
 
-/** An archive on the web. */
+/** Serves an archive from the test web server. */
 function served(path: string, body: Buffer, sha256 = digestOf(body)): Configuration {
   pages.set(path, { body });
   return { archive: { url: `http://localhost:${(web.address() as AddressInfo).port}${path}`, sha256 } };
 }
 
 describe('files of a workspace', () => {
-  it('are packed in the order of their names, and give the same archive every time [T5.1]', async () => {
+  it('are packed in name order, and produce the same archive every time [T5.1]', async () => {
     const files = { 'main.tf': MAIN, 'modules/a/x.tf': '', 'b.tf': '' };
     const first = await pin({ files });
     expect(await fetch(first)).toEqual({ kind: 'fetched', lineage: '', serial: 0 });
@@ -179,11 +182,11 @@ describe('files of a workspace', () => {
     const second = await pin({ files: { 'b.tf': '', 'modules/a/x.tf': '', 'main.tf': MAIN } });
     await fetch(second);
     expect((await stored(second)).bytes.equals(archive.bytes)).toBe(true);
-    // Asked again, nothing is fetched anew.
+    // A repeated request does not fetch again.
     expect(await fetch(first)).toEqual({ kind: 'fetched', lineage: '', serial: 0 });
   });
 
-  it('of a run are its own where it changes nothing, and nowhere else [T5.1]', async () => {
+  it('can be overridden only by a run that does not apply [T5.1]', async () => {
     const run = { configuration: { files: { 'own.tf': MAIN } } };
     const own = await pin({ files: { 'main.tf': MAIN } }, { run });
     await fetch(own);
@@ -204,7 +207,7 @@ describe('files of a workspace', () => {
     expect(await refusal({ files })).toMatchObject({ reason });
   });
 
-  it('are looked through where the engine works, which must be there [T5.3]', async () => {
+  it('are scanned only in the working directory, which must exist [T5.3]', async () => {
     const files = { 'main.tf': 'terraform { cloud {} }', 'env/main.tf': MAIN };
     const run = await pin({ files }, { pin: { workdir: 'env' } });
     expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
@@ -221,7 +224,7 @@ describe('variables', () => {
       (await server.worker('GET', `/runs/v1/${run}/artefact/variables`)).bytes.toString('utf8'),
     ) as unknown;
 
-  it('of a run win over those of its workspace of the same key and type [T5.1]', async () => {
+  it('of a run override workspace variables with the same key and type [T5.1]', async () => {
     const workspace = {
       variables: [
         { key: 'size', value: '1' },
@@ -242,7 +245,7 @@ describe('variables', () => {
     ]);
   });
 
-  it('of refused names are refused, and no value is told [T5.4]', async () => {
+  it('with reserved names are rejected without revealing the value [T5.4]', async () => {
     const variables = [{ key: 'TF_LOG', value: 'canary-value', variableType: 'environment' as const }];
     const { reason, message } = await refusal({ files: { 'main.tf': MAIN } }, { workspace: { variables } });
     expect(reason).toBe('InvalidVariable');
@@ -257,7 +260,7 @@ describe('an archive', () => {
     [{ name: 'link.tf', type: 'symlink', linkname: 'main.tf' }],
   ];
 
-  it('is unpacked, compressed or not, over redirects, and packed as its files are [T5.2]', async () => {
+  it('is downloaded through redirects, unpacked whether compressed or not, and repacked identically [T5.2]', async () => {
     const tar = await tarOf(entries);
     const plain = await pin(served('/plain', tar));
     expect(await fetch(plain)).toMatchObject({ kind: 'fetched' });
@@ -276,7 +279,7 @@ describe('an archive', () => {
     ]);
   });
 
-  it('of another digest is not unpacked [T5.2]', async () => {
+  it('with a mismatched digest is not unpacked [T5.2]', async () => {
     const body = await tarOf(entries);
     expect(await refusal(served('/other', body, 'a'.repeat(64)))).toMatchObject({
       reason: 'InvalidArchive',
@@ -287,15 +290,15 @@ describe('an archive', () => {
   it.each([
     ['..', { name: '../main.tf' }],
     ['a device', { name: 'null', type: 'character-device' }],
-    ['an absolute name', { name: '/main.tf' }],
-    ['a link that leads out', { name: 'x', type: 'symlink', linkname: '../../etc' }],
+    ['an absolute path', { name: '/main.tf' }],
+    ['a symlink that escapes it', { name: 'x', type: 'symlink', linkname: '../../etc' }],
   ] as [string, Partial<Header> & { name: string }][])('with %s is refused [T5.2]', async (_, header) => {
     expect(await refusal(served('/bad', await tarOf([[header]])))).toMatchObject({
       reason: 'InvalidArchive',
     });
   });
 
-  it('that is none, or too large once unpacked, is refused [T5.2] [T1.6]', async () => {
+  it('that is corrupt, or too large when unpacked, is rejected [T5.2] [T1.6]', async () => {
     expect(await refusal(served('/text', Buffer.from('no archive'.repeat(100))))).toMatchObject({
       reason: 'InvalidArchive',
     });
@@ -306,12 +309,12 @@ describe('an archive', () => {
     expect(await refusal(served('/bomb', bomb))).toMatchObject({ reason: 'TooLarge' });
   });
 
-  it('that is not served is asked for four times, and one that is refused once [T5.2]', async () => {
+  it('is requested four times on a server error, and once on a client error [T5.2]', async () => {
     const away = served('/away', Buffer.from(''));
     pages.set('/away', { status: 503 });
     expect(await refusal(away)).toMatchObject({
       reason: 'FetchFailed',
-      message: expect.stringMatching(/answered 503 .*4 times/),
+      message: expect.stringMatching(/returned HTTP 503 .*4 times/),
     });
     expect(asked).toHaveLength(4);
     asked.length = 0;
@@ -319,12 +322,12 @@ describe('an archive', () => {
     pages.delete('/gone');
     expect(await refusal(gone)).toMatchObject({
       reason: 'FetchFailed',
-      message: expect.stringMatching(/answered 404/),
+      message: expect.stringMatching(/returned HTTP 404/),
     });
     expect(asked).toHaveLength(1);
   });
 
-  it('is not asked for where nothing may be reached, also not by a redirect [T5.2]', async () => {
+  it('is not requested from an address that the egress policy blocks, even through a redirect [T5.2]', async () => {
     const run = await pin(served('/a', await tarOf(entries)));
     expect(await fetch(run, { allowLoopback: false })).toMatchObject({ reason: 'EgressRefused' });
     expect(asked).toEqual([]);
@@ -337,7 +340,7 @@ describe('an archive', () => {
 describe('git', () => {
   const at = (ref: string): Configuration => ({ git: { url: git.url, ref } });
 
-  it('is fetched by branch, tag and commit, from the address that was checked, whatever the system’s names say [T5.2]', async () => {
+  it('is fetched by branch, tag and commit from the checked address, regardless of the system resolver [T5.2]', async () => {
     const first = await git.commit({ 'main.tf': MAIN, 'env/x.tf': '' }, ['v1']);
     const second = await git.commit({ 'main.tf': `${MAIN}# changed\n` });
     const cases: [string, string][] = [
@@ -352,12 +355,12 @@ describe('git', () => {
       const { files, names } = await stored(run);
       expect(names).toEqual(['env/x.tf', 'main.tf']);
       expect(files.get('main.tf')?.includes('changed')).toBe(commit === second);
-      // Told again after a lost answer.
+      // A retry after a lost response returns the same commit.
       expect(await fetch(run)).toMatchObject({ commit });
     }
   });
 
-  it('gives all files as they are: no submodules, hooks, filters or attributes of the repository have a say [T5.2]', async () => {
+  it('returns files unchanged, ignoring the repository\'s submodules, hooks, filters and attributes [T5.2]', async () => {
     await git.commit({
       '.gitattributes': '*.tf export-ignore filter=evil text eol=crlf\n',
       '.gitmodules': '[submodule "m"]\n\tpath = m\n\turl = https://git.example.test/other\n',
@@ -370,7 +373,7 @@ describe('git', () => {
     expect(git.asked.every(({ url }) => url.startsWith('/tree/'))).toBe(true);
   });
 
-  it('whose links lead out is refused [T5.2]', async () => {
+  it('rejects a repository with a symlink that escapes it [T5.2]', async () => {
     const link = join(folder, 'git', 'tree', 'out');
     await symlink('../../etc', link);
     await git.commit({});
@@ -379,7 +382,7 @@ describe('git', () => {
     await git.commit({});
   });
 
-  it('is not redirected, not fetched in the clear, and not from where nothing may be reached [T5.2]', async () => {
+  it('rejects redirects, plain HTTP and addresses that the egress policy blocks [T5.2]', async () => {
     git.instead = (request, response) => {
       response.writeHead(302, { location: `https://localhost:${git.port}${request.url}` }).end();
       return true;
@@ -395,7 +398,7 @@ describe('git', () => {
     expect(git.asked).toEqual([]);
   });
 
-  it('without the ref, or without leave, fails at once and says so [T5.2]', async () => {
+  it('fails immediately if the ref does not exist or access is denied [T5.2]', async () => {
     expect(await refusal(at('nowhere'))).toMatchObject({
       reason: 'FetchFailed',
       message: expect.stringMatching(/nowhere/),
@@ -452,7 +455,7 @@ describe('outputs of other workspaces [T9.4]', () => {
     expect(found.bytes.toString()).not.toContain('s3cret');
   });
 
-  it('of one that does not share, or has none, are refused', async () => {
+  it('are rejected if the workspace does not share them or has none', async () => {
     const files = { 'main.tf': MAIN };
     expect(await refusal({ files }, { remoteData: [named('closed')] })).toMatchObject({
       reason: 'OutputsNotShared',
@@ -464,7 +467,7 @@ describe('outputs of other workspaces [T9.4]', () => {
   });
 });
 
-it('what was stored before a crash counts, though something else is there now [T5.1]', async () => {
+it('keeps the archive stored before a crash, even if the source has changed [T5.1]', async () => {
   const body = await tarOf([[{ name: 'main.tf' }, MAIN]]);
   const run = await pin(served('/a', body));
   const before = Buffer.from('an archive of an earlier try');

@@ -1,4 +1,4 @@
-/** Whom the Jobs of operations go with, on a real API server with its collector of garbage (T7.2). */
+/** Ownership of operation Jobs, on a real API server with its garbage collector (T7.2). */
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { jobOf } from '../../activities/terraform/job.js';
@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-it('the Job of an apply stays when its run is deleted by force; that of a plan goes with it [T7.2]', async () => {
+it('force-deleting a run deletes its plan Job but keeps its apply Job [T7.2]', async () => {
   const { kube, namespace } = stack;
   const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name: 'run' };
   const made = await kube.create<KubeObject>({
@@ -57,7 +57,7 @@ it('the Job of an apply stays when its run is deleted by force; that of a plan g
     () => kube.get(key),
     (now) => now === undefined,
   );
-  // What is collected is collected by now.
+  // Once the plan Job is collected, the garbage collector has processed this run's dependents.
   await poll(
     () => jobOfName(plan),
     (now) => now === undefined || now.metadata.deletionTimestamp !== undefined,

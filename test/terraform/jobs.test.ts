@@ -1,4 +1,7 @@
-/** executionMode k8s: Jobs made as the account of the workspace, runners that show their pod's own token, and proof of death. */
+/**
+ * executionMode k8s: Jobs created as the workspace's service account, runners that authenticate with their pod's token,
+ * and proof that a runner has died.
+ */
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -40,7 +43,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-jobs-'));
   bench = await openBench(servers.kubeconfig);
   const { kube, namespace } = bench;
-  // The runs here have no workspace, which admission would refuse.
+  // These runs have no workspace, so admission would reject them.
   const labels = { [LABELS.admission]: 'disabled' };
   await kube.patch(
     { apiVersion: 'v1', kind: 'Namespace', name: namespace },
@@ -88,7 +91,7 @@ async function makeK8sRun(
     run: { workspaceRef: { name: 'network' } },
     remoteData: [],
   } as NonNullable<RunPin['specs']>;
-  // Without the run that owns it a Job is garbage, and is collected.
+  // A Job whose owning run does not exist would be garbage collected.
   const owner = await bench.kube.create<KubeObject>({
     apiVersion: TERRAFORM_API,
     kind: 'TerraformRun',
@@ -121,7 +124,7 @@ async function untilOver(run: string, operation: string): Promise<OperationNews>
   });
 }
 
-/** Carries an operation out in its pod. */
+/** Runs an operation in its pod. */
 async function carryOut(run: string, operation: string): Promise<OperationNews> {
   await start(run, operation);
   await player.play(jobName(operation));
@@ -137,7 +140,7 @@ async function planned(run: string): Promise<void> {
 }
 
 describe('a Job', () => {
-  it('is made once, as the account, and runs an operation with nothing secret in it [T7.2] [T2.3]', async () => {
+  it('is created once, as the service account, contains no secrets, and runs an operation [T7.2] [T2.3]', async () => {
     const run = await makeK8sRun(noting('first'));
     const job = jobName(`${run}-plan-1`);
     const answer = await start(run, `${run}-plan-1`);
@@ -159,14 +162,14 @@ describe('a Job', () => {
     expect(await happened('created')).toEqual(['first']);
   });
 
-  it('is not made by an account that may not make it, nor of a run of another mode [T7.2] [T2.5]', async () => {
+  it('is not created if the account lacks permission or the execution mode does not match [T7.2] [T2.5]', async () => {
     const run = await makeK8sRun('', { account: 'nobody' });
     expect(await start(run, `${run}-plan-1`)).toMatchObject({ kind: 'refused', reason: 'Forbidden' });
     const local = { run, operation: `${run}-plan-1`, place: { mode: 'local' } as const };
     expect(await call(jobs.tfStartOperation, local)).toMatchObject({ kind: 'refused' });
   });
 
-  it('whose pod dies in an apply leaves it unknown [T7.5] [T8.7]', async () => {
+  it('whose pod dies during an apply leaves the outcome unknown [T7.5] [T8.7]', async () => {
     const workspace = randomUUID();
     const run = await makeK8sRun(firstAndSlow(30), { workspace });
     await planned(run);
@@ -174,8 +177,8 @@ describe('a Job', () => {
     await start(run, apply);
     await player.play(jobName(apply));
     await pollFor('the second resource', async () => (await happened('created')).includes('slow'));
-    // What its runner has not told yet nobody knows of, once its folder is gone.
-    const before = await pollFor('the server to be told of it', async () => {
+    // Anything that the runner has not yet reported is lost with its directory.
+    const before = await pollFor('the server to receive the progress', async () => {
       const news = await call(jobs.tfWatchOperation, {
         run,
         operation: apply,
@@ -192,12 +195,12 @@ describe('a Job', () => {
     player.crash(jobName(apply));
     const { end } = await untilOver(run, apply);
     expect(end?.verdict).toMatchObject({ verdict: { phase: 'apply_unknown', reason: 'RunnerLost' } });
-    // What it had stored is what the next plan begins with; what had begun without an end is named.
+    // The next plan starts from the stored state. Changes that started but did not finish are listed as in doubt.
     expect(end?.state).toMatchObject({ resourceCount: 1 });
     expect(end?.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
   });
 
-  it('that somebody pretends for what a host carries out proves nothing [T7.5] [SEC15]', async () => {
+  it('forged for an operation that runs on a host does not prove that the runner died [T7.5] [SEC15]', async () => {
     const run = await makeRun(server, randomUUID(), {
       archive: await archiveOf({ 'main.tf': '' }),
       variables: Buffer.from('[]'),
@@ -228,7 +231,7 @@ describe('a Job', () => {
     expect(await call(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
   });
 
-  it('whose pod is gone proves nothing: it is waited for [T7.5]', async () => {
+  it('is still waited for when its pod disappears, which does not prove that the runner died [T7.5]', async () => {
     const run = await makeK8sRun(firstAndSlow(30));
     const plan = `${run}-plan-1`;
     await start(run, plan);
@@ -245,7 +248,7 @@ describe('a Job', () => {
     expect(await call(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
   });
 
-  it('that ends before it began lets the plan be made anew [T16.2] [T7.5]', async () => {
+  it('that fails before the operation begins allows the plan to be retried [T16.2] [T7.5]', async () => {
     const run = await makeK8sRun('');
     const plan = `${run}-plan-1`;
     await start(run, plan);
@@ -256,7 +259,7 @@ describe('a Job', () => {
 });
 
 describe('the token of a pod', () => {
-  it('opens the operation of its Job, and nobody else’s does [T2.3]', async () => {
+  it('grants access only to its own Job\'s operation, and other pods\' tokens do not [T2.3]', async () => {
     const { kube, namespace } = bench;
     const run = await makeK8sRun('');
     const plan = `${run}-plan-1`;
@@ -275,7 +278,7 @@ describe('the token of a pod', () => {
     expect(await statusOf(await player.token(own, ACCOUNT))).toBe(200);
     expect(await statusOf(await player.token(own, ACCOUNT), `${run}-plan-2`)).toBe(403);
     expect(await statusOf(await player.token(stranger, ACCOUNT))).toBe(403);
-    // Of an operation on a host a pod is nobody, whatever it is called.
+    // A pod has no access to an operation that runs on a host, regardless of the pod's name.
     const other = await makeRun(server, randomUUID(), {
       archive: Buffer.from('a'),
       variables: Buffer.from('[]'),
