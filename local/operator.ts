@@ -18,7 +18,7 @@ import { systemNamespace } from './system-namespace.js';
 
 const TOKEN_SECONDS = 365 * 86_400;
 
-/** The operator for OceanBase, with the simulator as its database. */
+/** The OceanBase operator, with the simulator as its database. */
 export async function oceanbaseOperator(env: Record<string, string> = {}): Promise<LocalOperator> {
   const program = (name: string): ChildCommand => ({
     command: process.execPath,
