@@ -1,4 +1,4 @@
-/** The command of the benchmarks: `npm run bench`. */
+/** The entry point of `npm run bench`. */
 import { errorMessage } from '../api/core/errors.js';
 import { processTerminal } from '../client/cli/core/terminal.js';
 import { createProgress } from './lib/progress.js';
@@ -18,7 +18,7 @@ switch (parsed.kind) {
     break;
   case 'invalid':
     terminal.note(parsed.message);
-    terminal.note('"npm run bench -- --help" tells more');
+    terminal.note('run "npm run bench -- --help" for usage');
     process.exitCode = 2;
     break;
   case 'model':
@@ -34,12 +34,12 @@ switch (parsed.kind) {
     const stop = new AbortController();
     process.once('SIGINT', () => {
       terminal.note(
-        'stopping after this repetition; Ctrl-C again ends at once and may leave processes behind',
+        'stopping after this repetition; press Ctrl-C again to exit immediately, which may leave processes running',
       );
       stop.abort(new Error('interrupted'));
     });
     try {
-      // Before anything is measured for an hour.
+      // Read the baseline first, so that a bad path fails before an hour of measuring.
       const earlier = options.compare === undefined ? undefined : await readResults(options.compare);
       const results = await runBench(options, createProgress(process.stderr), stop.signal);
       if (options.out !== undefined) await writeResults(options.out, results);

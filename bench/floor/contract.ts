@@ -1,4 +1,6 @@
-/** What the parts of the empty run agree on. Must stay free of anything that cannot run in Temporal's sandbox. */
+/**
+ * Types shared by the parts of the empty run. This file must not import anything that cannot run in Temporal's sandbox.
+ */
 
 /** Workflow types and task queues of the empty run. */
 export const FLOOR = {
@@ -8,20 +10,20 @@ export const FLOOR = {
   statusQueue: 'drover-bench-floor-status',
 } as const;
 
-/** Input of the parent. */
+/** The input of the parent workflow. */
 export interface FloorInput {
   stages: number;
   actions: number;
-  /** How long each activity waits for its answer, in milliseconds. */
+  /** How long each activity waits for a simulated response, in milliseconds. */
   waitMs: number;
 }
 
-/** The work of an action, without the work: nothing but the wait for an answer. */
+/** Stands in for an action. It does no work and only waits for a simulated response. */
 export interface WorkActivities {
   act(waitMs: number): Promise<void>;
 }
 
-/** The step that writes the terminal status, without writing. */
+/** Stands in for the step that writes the terminal status. It writes nothing. */
 export interface StatusActivities {
   finish(): Promise<void>;
 }

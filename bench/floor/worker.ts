@@ -1,6 +1,6 @@
 /**
- * A worker of the empty run, as a process of its own: `work` stands for the worker, `status` for the bridge. Tells its
- * parent when it is ready, and ends when it is told to or its parent is gone.
+ * A worker process for the empty run. The role `work` stands in for the worker and `status` for the bridge. It notifies
+ * its parent when it is ready, and exits on SIGTERM or when the parent disconnects.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
@@ -13,7 +13,7 @@ const connection = await NativeConnection.connect({ address });
 const common = { connection, namespace, shutdownGraceTime: 0 };
 const work: WorkActivities = { act: (waitMs) => (waitMs > 0 ? sleep(waitMs) : Promise.resolve()) };
 const status: StatusActivities = { finish: () => Promise.resolve() };
-// The same sizes as those of the worker and the bridge.
+// The same limits as in the worker and the bridge.
 const worker =
   role === 'work'
     ? await Worker.create({

@@ -1,6 +1,6 @@
 /**
- * An empty run: the workflows, children and activities of a run of the same shape and nothing else: no conditions, no
- * timers, no state, no payloads.
+ * An empty run has the workflows, child workflows and activities of a real run of the same shape, but no conditions,
+ * timers, state or payloads.
  */
 import { ActivityCancellationType, executeChild, proxyActivities, workflowInfo } from '@temporalio/workflow';
 import { FLOOR } from './contract.js';
@@ -17,7 +17,7 @@ const { finish } = proxyActivities<StatusActivities>({
   cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
 });
 
-/** The run: its stages one after another, then the step that would end its status. */
+/** Runs the stages in sequence, then the step that would write the terminal status. */
 export async function floorParent({ stages, actions, waitMs }: FloorInput): Promise<void> {
   for (let stage = 0; stage < stages; stage += 1) {
     await executeChild(floorChild, {
@@ -28,7 +28,7 @@ export async function floorParent({ stages, actions, waitMs }: FloorInput): Prom
   await finish();
 }
 
-/** A stage: its actions one after another. */
+/** Runs the actions of one stage in sequence. */
 export async function floorChild(actions: number, waitMs: number): Promise<void> {
   for (let action = 0; action < actions; action += 1) await act(waitMs);
 }

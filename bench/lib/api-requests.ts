@@ -1,4 +1,4 @@
-/** What the API server has been asked, from its own counters. */
+/** Counts API requests, using the API server's own metrics. */
 import type { KubeClient } from '../../kube/client.js';
 
 /** Counters by `VERB resource` or `VERB resource/subresource`. */
@@ -10,10 +10,13 @@ export interface ApiCounters {
 
 const MAX_BYTES = 64 << 20;
 const WRITES = new Set(['POST', 'PUT', 'PATCH', 'APPLY', 'DELETE', 'DELETECOLLECTION']);
-/** What the control plane writes by itself, however many runs there are. */
+/** Resources that the control plane writes regardless of the number of runs. */
 const BACKGROUND = new Set(['leases', 'nodes', 'nodes/status', 'apiservices', 'apiservices/status']);
 
-/** Reads the counters. @throws KubeError when this account may not */
+/**
+ * Reads the counters.
+ * @throws KubeError if this account may not read `/metrics`
+ */
 export async function readApiCounters(kube: KubeClient): Promise<ApiCounters> {
   const text = await kube.text(
     { method: 'GET', path: '/metrics', headers: { accept: 'text/plain' }, timeoutMs: 60_000 },
@@ -22,7 +25,7 @@ export async function readApiCounters(kube: KubeClient): Promise<ApiCounters> {
   return parseApiCounters(text);
 }
 
-/** Takes the counters out of the API server's metrics page. */
+/** Extracts the counters from the API server's metrics. */
 export function parseApiCounters(text: string): ApiCounters {
   const counters: ApiCounters = { requests: new Map(), bodyBytes: new Map() };
   const add = (map: Map<string, number>, key: string, value: number): void => {
@@ -49,7 +52,7 @@ function labelsOf(text: string): Record<string, string> {
   );
 }
 
-/** What was added between two readings; what did not change is left out. */
+/** Returns the increase of each counter between two readings. Unchanged counters are omitted. */
 export function difference(
   after: ReadonlyMap<string, number>,
   before: ReadonlyMap<string, number>,
@@ -62,12 +65,11 @@ export function difference(
   );
 }
 
-/** What kind of request a counter stands for. */
 export type RequestClass = 'write' | 'event' | 'review' | 'read' | 'background';
 
 /**
- * Sorts a counter: a write changes an object, an Event is one that tells of it, a review asks whether somebody may do
- * something and changes nothing, background is what the control plane does by itself.
+ * Classifies a counter. A write changes an object, an event is a write of an Event, a review checks authentication or
+ * permissions and changes nothing, and background is the control plane's own traffic.
  */
 export function classOf(counter: string): RequestClass {
   const [verb = '', resource = ''] = counter.split(' ');

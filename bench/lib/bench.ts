@@ -4,36 +4,39 @@ import type { Progress } from './progress.js';
 import type { Recorder } from './recorder.js';
 import type { System } from './system.js';
 
-/** What a scenario works with. */
+/** The context that a scenario runs in. */
 export interface Bench {
   system: System;
   peer: Peer;
   recorder: Recorder;
   progress: Progress;
-  /** Sizes, by name: those that the scenario declares, as they were chosen. */
+  /** Returns the chosen value of a size that the scenario declares. */
   size(name: string): number;
-  /** Commands that end and start the controller of a cluster that somebody else looks after. */
+  /** Commands that kill and restart the controller of an externally managed cluster. */
   commands: { kill?: string; restart?: string };
-  /** A new, empty namespace; removed after the repetition. */
+  /** Creates an empty namespace, which is removed after the repetition. */
   namespace(): Promise<string>;
-  /** Keeps a remark beside the figures. */
+  /** Records a note next to the figures. */
   note(text: string): void;
 }
 
-/** Something that is measured. */
+/** A benchmark scenario. */
 export interface Scenario {
   name: string;
   /** One line. */
   summary: string;
-  /** Sizes that can be changed, with their defaults, each with what it means. */
+  /** The configurable sizes, each with its default and description. */
   sizes: Record<string, { value: number; meaning: string }>;
-  /** Whether other controllers can be measured by it too. */
+  /** Whether the scenario can also measure other controllers. */
   peers?: boolean;
-  /** Needs processes of the embedded default, or commands that stand in for that. */
+  /**
+   * What the scenario requires: the local environment, control of the processes (or commands that provide it), or
+   * Temporal.
+   */
   needs?: 'embedded' | 'processes' | 'temporal';
-  /** Each repetition leaves so much behind that the next one gets a system of its own. */
+  /** Each repetition leaves so much data behind that the next one needs a new system. */
   fresh?: boolean;
-  /** Takes so long that once is enough unless more is asked for. */
+  /** The scenario is slow, so it runs once unless more repetitions are requested. */
   once?: boolean;
   run(bench: Bench): Promise<Figure[]>;
 }

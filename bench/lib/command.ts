@@ -1,4 +1,4 @@
-/** The command line as somebody has it who installed it, started again and again. */
+/** Runs the CLI repeatedly, laid out as an installed package. */
 import { spawn } from 'node:child_process';
 import { copyFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,27 +9,27 @@ import { packageRoot } from '../../runtime/package-root.js';
 import type { Figure } from './figures.js';
 import { median, percentile } from './statistics.js';
 
-/** What a command took from its start to its end. */
+/** The resources that one command used. */
 export interface CommandUsage {
   ms: number;
   /** User and system time. */
   cpuSeconds: number;
-  /** The most memory that it held. */
+  /** Peak resident memory. */
   peakMiB: number;
 }
 
-/** The command line without its sources: in a source tree each start looks first whether to build again. */
+/** The CLI without its sources. In a source tree, every start first checks whether a rebuild is needed. */
 export interface InstalledCommands {
   /**
    * Runs one command.
    *
-   * @throws Error with what it said when it failed
+   * @throws Error with its stderr if it fails
    */
   run(args: readonly string[]): Promise<CommandUsage>;
   close(): Promise<void>;
 }
 
-/** Lays the built command line out as a package. */
+/** Lays out the built CLI as an installed package. */
 export async function installCommands(): Promise<InstalledCommands> {
   const root = packageRoot();
   const folder = await mkdtemp(join(tmpdir(), 'drover-bench-commands-'));
@@ -44,12 +44,15 @@ export async function installCommands(): Promise<InstalledCommands> {
   };
 }
 
-/** Tells on a stream of its own, when the command ends, what it has used. */
+/** A preload module that writes the process's resource usage to file descriptor 3 on exit. */
 const TELL_USAGE = `data:text/javascript,${encodeURIComponent(
   "import { writeSync } from 'node:fs'; process.on('exit', () => writeSync(3, JSON.stringify(process.resourceUsage())));",
 )}`;
 
-/** Runs Node.js to its end. @throws Error with what it said when it failed */
+/**
+ * Runs Node.js until it exits.
+ * @throws Error with its stderr if it fails
+ */
 export async function runNode(cwd: string, args: readonly string[]): Promise<CommandUsage> {
   const begun = performance.now();
   const child = spawn(process.execPath, ['--import', TELL_USAGE, ...args], {
@@ -63,7 +66,7 @@ export async function runNode(cwd: string, args: readonly string[]): Promise<Com
     child.once('exit', resolve);
   });
   const ms = performance.now() - begun;
-  if (code !== 0) throw new Error(`"${args.slice(1).join(' ')}" ended with ${code}: ${await said}`);
+  if (code !== 0) throw new Error(`"${args.slice(1).join(' ')}" exited with ${code}: ${await said}`);
   const usage = JSON.parse(await told) as NodeJS.ResourceUsage;
   return {
     ms,
@@ -72,7 +75,10 @@ export async function runNode(cwd: string, args: readonly string[]): Promise<Com
   };
 }
 
-/** Runs commands in turn, so that a busy moment of the machine strikes all of them. @param shown arguments, by name */
+/**
+ * Runs the commands round-robin, so that a load spike on the machine affects all of them equally.
+ * @param commands the arguments of each command, by name
+ */
 export async function timeInTurn(
   run: InstalledCommands['run'],
   shown: Record<string, readonly string[]>,
@@ -82,7 +88,7 @@ export async function timeInTurn(
   for (let time = 0; time <= times; time += 1) {
     for (const [name, args] of Object.entries(shown)) {
       const usage = await run(args);
-      // The first time reads files from the disk.
+      // Discard the first round, which reads files from disk.
       if (time > 0) used.get(name)?.push(usage);
     }
   }

@@ -1,4 +1,4 @@
-/** An embedded default that is brought up to be measured, or is up already. */
+/** Starts a local environment for a benchmark, or uses one that is already running. */
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -23,22 +23,21 @@ import { createReplicas } from './replicas.js';
 import { connectTemporal } from './system.js';
 import type { Embedded, System } from './system.js';
 
-/** How to bring up an embedded default. */
 export interface EmbeddedOptions {
-  /** Absent: a folder of its own, thrown away at the end. */
+  /** If absent, a temporary directory is used and deleted afterwards. */
   dataDir?: string;
-  /** On disk, with fsync. */
+  /** Stores data on disk, with fsync. */
   durable: boolean;
-  /** False: only the control plane, without Drover's definitions, for another controller. */
+  /** If false, only the control plane is started, without Drover's CRDs, for measuring another controller. */
   controller: boolean;
-  /** Environment of bridge and worker. */
+  /** Environment variables for the bridge and the worker. */
   env: Record<string, string>;
-  /** Folder for CPU profiles of bridge and worker. */
+  /** The directory for CPU profiles of the bridge and the worker. */
   profile?: string;
   progress: Progress;
 }
 
-/** What runs beside the control plane for Drover alone: no other controller is to be charged with it. */
+/** Processes that only Drover needs. Their cost must not be attributed to another controller. */
 const DROVERS_OWN: ReadonlySet<string> = new Set<ProcessName>([
   'temporal',
   'clusternet',
@@ -47,7 +46,7 @@ const DROVERS_OWN: ReadonlySet<string> = new Set<ProcessName>([
   'server',
 ]);
 
-/** Brings an embedded default up, or uses the one that is up in the data dir. */
+/** Starts a local environment, or uses the one that is running in the data directory. */
 export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
   const { controller, progress } = options;
   const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'drover-bench-')));
@@ -56,7 +55,7 @@ export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
   const running = await Promise.all(Object.values(state?.processes ?? {}).map((record) => isAlive(record)));
   const wasUp = running.some(Boolean);
   const upOptions = upOptionsOf(options, dataDir, wasUp ? state : undefined);
-  const step = progress.begin(wasUp ? `using what is up in ${dataDir}` : 'bringing everything up');
+  const step = progress.begin(wasUp ? `using the running environment in ${dataDir}` : 'starting the local environment');
   const { endpoints, kubeconfig } = await up(upOptions).finally(() => {
     step.end();
   });
@@ -80,7 +79,7 @@ export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
   };
 }
 
-/** @param running the state of what is up already; absent = nothing is */
+/** @param running the state of the running environment, if there is one */
 function upOptionsOf(options: EmbeddedOptions, dataDir: string, running: State | undefined): UpOptions {
   const { controller, progress } = options;
   return {
@@ -91,7 +90,7 @@ function upOptionsOf(options: EmbeddedOptions, dataDir: string, running: State |
       worker: programOf('worker', options),
       server: programOf('drover-server', { ...options, env: {} }),
     }),
-    // What runs already cannot change how it keeps its data.
+    // A running environment cannot change how it stores its data.
     ephemeral: running === undefined ? !options.durable : running.mode.ephemeral,
     progress: (event) => {
       if (event.kind === 'notice') progress.say(`  ${event.subject}: ${event.message}`);
@@ -105,13 +104,13 @@ function programOf(
   { profile, env }: EmbeddedOptions,
 ): ChildCommand {
   const main = join(packageRoot(), 'dist', 'programs', `${room}.js`);
-  if (!existsSync(main)) throw new Error(`${main} is not there; run "npm run build"`);
+  if (!existsSync(main)) throw new Error(`${main} does not exist; run "npm run build"`);
   const profiling =
     profile === undefined
       ? []
       : ['--cpu-prof', '--cpu-prof-dir', profile, '--cpu-prof-name', `${room}-${Date.now()}.cpuprofile`];
   const started = nodeProgram(room, main, profiling);
-  // Beside 100,000 executions the bridge takes minutes.
+  // With 100,000 executions, the bridge takes minutes to start.
   return { ...started, env: { ...started.env, ...env }, readyTimeoutMs: 600_000 };
 }
 
@@ -123,7 +122,7 @@ function pidsOf({ pids }: Endpoints, { withDrovers }: { withDrovers: boolean }):
   );
 }
 
-/** Ends bridge and worker one by one, and starts them again. */
+/** Returns functions that stop and restart the bridge and the worker individually. */
 function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addReplicas'> {
   async function end(name: 'bridge' | 'worker', signal: NodeJS.Signals): Promise<void> {
     const record = (await readState(paths.state))?.processes[name];
@@ -146,7 +145,8 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
     },
     plant: (objects) => plant(paths, objects),
     async addSites() {
-      // Nothing changes for an application without volumes, and looking at 200 every five seconds takes most of a core.
+      // Nothing changes for an application without volumes, and reconciling 200 of them every five seconds takes most
+      // of a core.
       await up({ ...upOptions, placement: { knobs: { vrgAgain: 3_600_000 } } });
     },
     killSite: async (name) => (await openSite(paths.root, name)).kill(),
@@ -158,14 +158,14 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
   };
 }
 
-/** A data dir that was named stays up; one that was made for the measurement goes. */
+/** Stops and deletes a temporary environment. One in a data directory that the user specified keeps running. */
 async function leave(options: EmbeddedOptions, dataDir: string): Promise<void> {
   const { progress } = options;
   if (options.dataDir !== undefined) {
-    progress.say(`left up: ${dataDir} ("drover down --data-dir ${dataDir}" takes it down)`);
+    progress.say(`left running: ${dataDir} (stop it with "drover down --data-dir ${dataDir}")`);
     return;
   }
-  const step = progress.begin('taking everything down');
+  const step = progress.begin('stopping the local environment');
   try {
     await down({ dataDir, progress: () => undefined });
     await rm(dataDir, { recursive: true, force: true });

@@ -1,4 +1,7 @@
-/** Fills the etcd of an embedded default. Through the API server, a year of executions would take hours. */
+/**
+ * Writes directly to the local environment's etcd. Creating a year of executions through the API server would take
+ * hours.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
@@ -6,7 +9,7 @@ import type { TypedObject } from '../../kube/object.js';
 import type { DataPaths } from '../../local/paths.js';
 import { readState } from '../../local/state.js';
 
-/** etcd takes 128 operations and 1.5 MiB in one transaction. */
+/** etcd accepts at most 128 operations and 1.5 MiB per transaction. */
 const AT_ONCE = 100;
 
 /** Stores custom resources of a namespaced kind whose plural ends in a plain `s`, as the API server would. */
@@ -24,7 +27,7 @@ export async function plant(paths: DataPaths, objects: Iterable<TypedObject>): P
       body: JSON.stringify({ success: puts.splice(0) }),
     });
     const text = await answer.body.text();
-    if (answer.statusCode !== 200) throw new Error(`etcd answers ${answer.statusCode}: ${text}`);
+    if (answer.statusCode !== 200) throw new Error(`etcd returned ${answer.statusCode}: ${text}`);
   }
   try {
     for (const object of objects) if (puts.push(putOf(object)) === AT_ONCE) await commit();

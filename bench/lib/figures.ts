@@ -1,6 +1,6 @@
 import { median, percentile } from './statistics.js';
 
-/** What a figure is counted in. */
+/** The unit of a figure. */
 export type Unit =
   | 'ms'
   | 's'
@@ -18,13 +18,13 @@ export type Unit =
 
 /** One measured value of one repetition. */
 export interface Figure {
-  /** Unique in its scenario; begins with the case it belongs to, such as `3x3 p50`. */
+  /** Unique within its scenario. It starts with the case that it belongs to, such as `3x3 p50`. */
   name: string;
   value: number;
   unit: Unit;
-  /** Which way is an improvement; absent: neither, it only describes. */
+  /** The direction of an improvement. Absent for purely descriptive figures. */
   better?: 'lower' | 'higher';
-  /** Kept in the JSON, and shown in the table only when all is asked for. */
+  /** Always in the JSON, but shown in the table only with `--all`. */
   detail?: true;
 }
 

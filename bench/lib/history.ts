@@ -6,21 +6,24 @@ import type { Bench } from './bench.js';
 import type { Figure } from './figures.js';
 import { median } from './statistics.js';
 
-/** What one run has left in Temporal. */
+/** The size of one run's histories in Temporal. */
 export interface RunHistory {
   workflows: number;
   events: number;
   bytes: number;
-  /** Events of its largest workflow. */
+  /** The event count of its largest workflow. */
   largest: number;
 }
 
-/** gRPC's own number. */
+/** The gRPC status code. */
 const NOT_FOUND = 5;
-/** Runs that are looked at: all of one shape leave the same. */
+/** The number of runs to sample. All runs of one shape have the same history. */
 const SAMPLE = 3;
 
-/** Asks Temporal how long the histories of a run and of its stages are; undefined where it is not known. */
+/**
+ * Reads the history sizes of a run and its stages from Temporal. Returns undefined if the workflow ID or Temporal is
+ * not available.
+ */
 export async function historyOf(bench: Bench, object: KubeObject): Promise<RunHistory | undefined> {
   const status = (object as { status?: { temporal?: { workflowId?: string }; stageStatuses?: unknown[] } })
     .status;
@@ -40,7 +43,10 @@ export async function historyOf(bench: Bench, object: KubeObject): Promise<RunHi
   return history;
 }
 
-/** Asked of the service itself: a handle would decode the memo, for which keys are needed where payloads are encrypted. */
+/**
+ * Calls the service directly, because a workflow handle would decode the memo, which needs keys if payloads are
+ * encrypted.
+ */
 async function sizeOf(
   client: Client,
   workflowId: string,
@@ -58,7 +64,7 @@ async function sizeOf(
   }
 }
 
-/** Histories of some of the runs, as figures. */
+/** Returns the history sizes of a sample of the runs as figures. */
 export async function historyFigures(
   bench: Bench,
   prefix: string,

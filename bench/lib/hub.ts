@@ -1,4 +1,4 @@
-/** A hub with protected applications that have no volumes: their clusters answer at once. */
+/** A hub with protected applications that have no volumes, so that their clusters respond immediately. */
 import type { History } from '@temporalio/common/proto-utils';
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { homeOf, isAtRest } from '../../api/placement/control.js';
@@ -20,30 +20,30 @@ export interface Hub {
   controls: ObjectWatch<DRPlacementControl>;
   /** Deploys applications to east. @returns their names */
   deploy(count: number): Promise<string[]>;
-  /** @returns milliseconds from the request until it was placed */
+  /** @returns the milliseconds from the request until the application was placed */
   place(name: string, action: 'Failover' | 'Relocate', cluster: string): Promise<number>;
-  /** @returns milliseconds from the request until it was placed, and until it was completed */
+  /** @returns the milliseconds from the request until the application was placed, and until the action completed */
   move(
     name: string,
     action: 'Failover' | 'Relocate',
     cluster: string,
   ): Promise<{ placed: number; completed: number }>;
-  /** Its workflow's newest run. A plan ends one. */
+  /** Returns the latest run of the application's workflow. A plan ends a workflow run. */
   run(name: string): Promise<{ events: number; history: () => Promise<History> }>;
-  /** Watches for how long views wait for their first answer. */
+  /** Measures how long views wait for their first result. */
   watchQuestions(): Promise<Questions>;
-  /** Writes of bridge and worker so far. */
+  /** Returns the number of writes by the bridge and the worker so far. */
   writes(): Promise<number>;
 }
 
 const namespace = 'protected';
 const AT_ONCE = 10;
 
-/** Turns a fresh embedded system into a hub. Nothing is cleaned up: it goes with the system. */
+/** Turns a fresh local environment into a hub. No cleanup is needed, because the environment is deleted afterwards. */
 export async function openHub({ system, progress }: Bench): Promise<Hub> {
   const { kube, embedded, temporal } = system;
-  if (embedded === undefined || temporal === undefined) throw new Error('a hub needs the embedded default');
-  await during(progress, 'bringing up two clusters', () => embedded.addSites());
+  if (embedded === undefined || temporal === undefined) throw new Error('a hub needs the local environment');
+  await during(progress, 'starting two clusters', () => embedded.addSites());
   for (const object of [{ ...KINDS.namespace, metadata: { name: namespace } }, ...samplePolicies()])
     await applyObject(kube, object);
   const controls = await watchObjects<DRPlacementControl>(kube, DRPC, namespace);

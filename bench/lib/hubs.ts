@@ -14,16 +14,19 @@ import { writesOf } from './own-writes.js';
 import { sum } from './statistics.js';
 import { connectTemporal } from './system.js';
 
-/** CPU seconds so far, the agents' successful writes, and the larger peak of their memory. */
+/** Cumulative CPU seconds, the agents' successful writes, and the highest peak memory of any agent. */
 type HubUsage = Record<'temporal' | 'bridge and worker' | 'agents' | 'writes' | 'agentPeakMiB', number>;
 
-/** Hubs that are measured. */
+/** The hubs under measurement. */
 export interface BenchHubs extends HubControl {
   temporal: Client;
   usage(): Promise<HubUsage>;
 }
 
-/** Brings up a global hub with hubs for one piece of work. @param env of bridge and worker */
+/**
+ * Starts a global hub with its hubs, runs `work`, and removes them.
+ * @param env environment variables for the bridge and the worker
+ */
 export async function withHubs<T>(
   hubs: HubsOptions,
   env: Record<string, string>,

@@ -1,4 +1,4 @@
-/** Generates load: plans in advance, then runs, and one watch that sees them end. */
+/** Generates load. It creates the plans in advance, then the runs, and observes their completion with one watch. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -8,13 +8,16 @@ import { watchObjects } from './object-watch.js';
 import type { ObjectWatch, Seen } from './object-watch.js';
 import { during } from './progress.js';
 
-/** Requests that the load generator has open at once. */
+/** The load generator's maximum number of concurrent requests. */
 const PARALLEL = 24;
-/** A controller that has just read the last plan is given this long to become quiet. */
+/** How long a controller gets to become idle after it has read the last plan. */
 const QUIET_MS = 1000;
 const MINUTE = 60_000;
 
-/** Runs `work` for every item, up to `parallel` at once, in order. @throws the first failure, once the others are done */
+/**
+ * Runs `work` for every item in order, up to `parallel` at a time.
+ * @throws the first failure, after the calls in progress have finished
+ */
 export async function forAll<T>(
   items: readonly T[],
   work: (item: T) => Promise<unknown>,
@@ -32,7 +35,7 @@ export async function forAll<T>(
   if (failures.length > 0) throw failures[0];
 }
 
-/** Fails with `message` when the work takes longer. */
+/** Fails with `message` if the work takes longer than `ms`. */
 export async function within<T>(ms: number, message: () => string, work: Promise<T>): Promise<T> {
   const over = new AbortController();
   const late = sleep(ms, undefined, { signal: over.signal }).then(() => {
@@ -46,7 +49,7 @@ export async function within<T>(ms: number, message: () => string, work: Promise
   }
 }
 
-/** Creates objects, and waits until the controller has accepted those that it says so of. */
+/** Creates objects and waits until the controller has accepted those for which it reports acceptance. */
 async function createAccepted(
   { peer, system, progress }: Bench,
   options: { objects: KubeObject[]; acceptance: Acceptance | undefined; namespace: string; text: string },
@@ -86,7 +89,7 @@ async function createAccepted(
   }
 }
 
-/** Makes the plans of runs, and waits until the controller has accepted them. Not part of what is measured. */
+/** Creates the plans for the runs and waits until the controller has accepted them. This is not measured. */
 export async function prepareRuns(
   bench: Bench,
   options: { shape: RunShape; count: number; prefix?: string; namespace?: string; variants?: number },
@@ -101,12 +104,12 @@ export async function prepareRuns(
     variant: index % variants,
     url: recorder.url,
   }));
-  // Some controllers judge a plan once only: what it refers to has to be accepted before it.
+  // Some controllers validate a plan only once, so the objects that it references must be accepted first.
   await createAccepted(bench, {
     objects: runs.slice(0, variants).flatMap((run) => peer.shared(run)),
     acceptance: peer.sharedAccepted,
     namespace,
-    text: 'preparing what the runs share',
+    text: 'preparing shared objects',
   });
   await createAccepted(bench, {
     objects: runs.flatMap((run) => peer.plan(run)),
@@ -118,7 +121,7 @@ export async function prepareRuns(
   return runs;
 }
 
-/** A run that has ended. Times are of `performance.now()`. */
+/** A finished run. Times are `performance.now()` values. */
 export interface EndedRun {
   run: PlannedRun;
   phase: RunPhase;
@@ -127,11 +130,11 @@ export interface EndedRun {
   endedAt: number;
 }
 
-/** The watch that runs are seen by. */
+/** Starts the watch that observes the runs. */
 export const watchRuns = (bench: Bench, namespace: string): Promise<ObjectWatch<KubeObject>> =>
   watchObjects<KubeObject>(bench.system.kube, bench.peer.runType, namespace);
 
-/** Creates a run; the moment is that of the API server's answer. */
+/** Creates a run and returns the time of the API server's response. */
 export async function createRun(bench: Bench, run: PlannedRun): Promise<number> {
   await bench.system.kube.create(bench.peer.run(run));
   return performance.now();
@@ -147,10 +150,10 @@ export const whenEnded = (
 export const isTerminal = (phase: RunPhase): boolean => phase !== 'running';
 
 /**
- * Creates runs and waits until all have ended, one at a time or all at once.
+ * Creates runs, one at a time or concurrently, and waits until all have finished.
  *
- * @param options.tolerant gives those that have ended in time, instead of an error when some have not
- * @throws Error that tells how many have not ended in time
+ * @param options.tolerant returns the runs that finished in time instead of throwing if some did not
+ * @throws Error with the number of runs that did not finish in time
  */
 export async function execute(
   bench: Bench,
@@ -178,7 +181,7 @@ export async function execute(
       () =>
         within(
           options.limitMs,
-          () => `${runs.length - ended.length} of ${runs.length} runs have not ended`,
+          () => `${runs.length - ended.length} of ${runs.length} runs did not finish`,
           (async () => {
             await forAll(runs, one, options.parallel);
             await Promise.all(all);
@@ -192,11 +195,11 @@ export async function execute(
   } finally {
     await watch.close();
   }
-  if (watch.gaps > 0) bench.note(`the watch had ${watch.gaps} gaps: some ends were seen late`);
+  if (watch.gaps > 0) bench.note(`the watch had ${watch.gaps} gaps: some completions were observed late`);
   return ended;
 }
 
-/** @throws Error when a run did not succeed: what it took then says nothing */
+/** @throws Error if a run did not succeed, because its timing would be meaningless */
 export function expectSuccess(bench: Bench, ended: readonly EndedRun[]): void {
   const bad = ended.filter(({ phase }) => phase !== 'succeeded');
   const [first] = bad;
@@ -207,10 +210,10 @@ export function expectSuccess(bench: Bench, ended: readonly EndedRun[]): void {
   );
 }
 
-/** Milliseconds from the answer to `create` to the terminal phase. */
+/** Returns the milliseconds from the response to `create` until the terminal phase. */
 export const latencies = (ended: readonly EndedRun[]): number[] =>
   ended.map(({ createdAt, endedAt }) => endedAt - createdAt);
 
-/** Seconds from the first creation to the last end. */
+/** Returns the seconds from the first creation until the last run finished. */
 export const wallSeconds = (ended: readonly EndedRun[], begun: number): number =>
   (Math.max(...ended.map(({ endedAt }) => endedAt)) - begun) / 1000;

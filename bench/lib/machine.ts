@@ -6,19 +6,19 @@ import { promisify } from 'node:util';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { System } from './system.js';
 
-/** What was measured, and with what beneath it. */
+/** The versions of the measured software and its dependencies. */
 export interface Versions {
   drover: string;
-  /** Commit of the sources, with `+changes` where the tree was not clean; absent outside of a repository. */
+  /** The source commit, with `+changes` if the tree was dirty. Absent outside a repository. */
   commit?: string;
   node: string;
   kubernetes: string;
   temporal?: string;
-  /** Version of another controller, as it was told; absent for Drover. */
+  /** The version of another controller, as specified by the user. Absent for Drover. */
   peer?: string;
 }
 
-/** The machine that it was measured on. */
+/** The machine that the benchmark ran on. */
 export interface Machine {
   cpu: string;
   cores: number;
@@ -32,7 +32,6 @@ const git = async (...args: string[]): Promise<string | undefined> =>
     () => undefined,
   );
 
-/** Asks everything for its version. */
 export async function readVersions(system: System): Promise<Versions> {
   const { version } = JSON.parse(readFileSync(join(packageRoot(), 'package.json'), 'utf8')) as {
     version: string;
@@ -52,7 +51,6 @@ export async function readVersions(system: System): Promise<Versions> {
   };
 }
 
-/** This machine. */
 export function readMachine(): Machine {
   return {
     cpu: cpus()[0]?.model.trim() ?? 'unknown',
@@ -62,14 +60,14 @@ export function readMachine(): Machine {
   };
 }
 
-/** How busy the machine was: load averages over a minute. */
+/** The machine's one-minute load averages during the benchmark. */
 export interface Load {
   before: number;
   mean: number;
   max: number;
 }
 
-/** Watches the load average until it is asked for it. */
+/** Samples the load average until `end` is called. */
 export function watchLoad(): { end(): Load } {
   const now = (): number => loadavg()[0] ?? 0;
   const before = now();

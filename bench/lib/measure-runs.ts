@@ -5,39 +5,38 @@ import { execute, expectSuccess, prepareRuns } from './load.js';
 import type { EndedRun } from './load.js';
 import { measured } from './measure.js';
 
-/** Runs of one shape, and how they are made. */
+/** Describes a set of runs of one shape. */
 export interface RunsOptions {
   /** Stages, workflows and actions of a run. */
   shape: Parameters<typeof prepareRuns>[1]['shape'];
-  /** Case that the names of the figures begin with, such as `3x3`; empty for none. */
+  /** The prefix of the figure names, such as `3x3`. May be empty. */
   prefix: string;
-  /** Runs that are measured. */
+  /** The number of measured runs. */
   count: number;
-  /** Runs before them, which warm caches and compilers. Default none. */
+  /** The number of unmeasured runs that warm up caches and compilers first. Defaults to 0. */
   warmUp?: number;
-  /** Creations at once; 1: each run when the one before has ended. */
+  /** The number of concurrent creations. With 1, each run starts after the previous one has finished. */
   parallel: number;
-  /** For the measured runs together, in milliseconds, and for the first ones too. */
+  /** The timeout in milliseconds. It applies separately to the warm-up runs and to the measured runs. */
   limitMs: number;
-  /** What is shown while they run. */
+  /** The progress message. */
   text: string;
-  /** Whether memory is worth a row in the table. Default false. */
+  /** Whether to show memory in the table. Defaults to false. */
   memory?: boolean;
 }
 
-/** What came of measured runs. */
 export interface MeasuredRuns {
   ended: EndedRun[];
-  /** When the first one was created, of `performance.now()`. */
+  /** When the first run was created, as a `performance.now()` value. */
   begun: number;
-  /** CPU, memory and API requests, and what the runs have left in Temporal. */
+  /** CPU, memory, API requests and Temporal history sizes. */
   costs: Figure[];
 }
 
 /**
- * Makes runs of one shape, and measures what they cost.
+ * Executes runs of one shape and measures their cost.
  *
- * @throws Error when one does not succeed, or not in time
+ * @throws Error if a run fails or times out
  */
 export async function measureRuns(bench: Bench, options: RunsOptions): Promise<MeasuredRuns> {
   const { shape, prefix, count, warmUp = 0, parallel, limitMs, memory = false } = options;

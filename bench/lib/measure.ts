@@ -8,27 +8,26 @@ import { canMeasure, machineBusySeconds, resetPeak, usageOf } from './processes.
 import type { Usage } from './processes.js';
 import { sum } from './statistics.js';
 
-/** Work that comes just after the last run has ended still belongs to it. */
+/** Work done just after the last run has finished still counts toward it. */
 const TAIL_MS = 1500;
 
-/** How the names of figures begin that tell the bytes of request bodies, where there is no prefix. */
+/** The start of the names of request body figures, if the case has no prefix. */
 export const BODY_BYTES = 'API body bytes';
 
-/** What is measured around a piece of work. */
 export interface MeasureOptions {
-  /** Case that the names of the figures begin with, such as `3x3`; empty for none. */
+  /** The prefix of the figure names, such as `3x3`. May be empty. */
   prefix: string;
-  /** What the costs are divided by. */
+  /** The number that the costs are divided by. */
   runs: number;
-  /** What `runs` counts, as the names of the figures say it; empty for a total. Default `per run`. */
+  /** The unit of `runs` in the figure names. Empty for a total. Defaults to `per run`. */
   per?: string;
   /** Writes that the load generator makes itself. */
   ownWrites: number;
-  /** Whether memory is worth a row in the table. */
+  /** Whether to show memory in the table. */
   memory?: boolean;
 }
 
-/** Measures what everything but the load generator spends while `work` goes on: CPU, memory, API requests. */
+/** Measures the CPU, memory and API requests of everything except the load generator while `work` runs. */
 export async function measured<T>(
   bench: Bench,
   options: MeasureOptions,
@@ -87,13 +86,13 @@ async function apiCounters(bench: Bench): Promise<ApiCounters | undefined> {
   }
 }
 
-/** A process that was started anew meanwhile counts from its beginning. */
+/** A process that was restarted in between counts from its start. */
 const cpuBetween = (before: Usage | undefined, after: Usage): number =>
   after.cpuSeconds - (before?.pid === after.pid ? before.cpuSeconds : 0);
 
-/** Processes whose share is worth a row of its own. */
+/** The processes whose CPU time is shown in the table. */
 const SHOWN = new Set(['bridge', 'worker', 'controller', 'temporal', 'apiserver', 'etcd']);
-/** Those whose memory is. */
+/** The processes whose memory is shown in the table. */
 const MEMORY_SHOWN = new Set(['bridge', 'worker', 'controller']);
 
 function cpuFigures(

@@ -4,7 +4,7 @@ import type { Cacheable } from '../../kube/informer.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { WatchEvent } from '../../kube/watch.js';
 
-/** An object as it was seen, and when by `performance.now()`. */
+/** An observed object and the `performance.now()` time of the observation. */
 export interface Seen<T> {
   object: T;
   at: number;
@@ -14,13 +14,16 @@ export interface Seen<T> {
 export interface ObjectWatch<T> {
   /** The newest state of each object, by name. */
   readonly objects: ReadonlyMap<string, Seen<T>>;
-  /** Resolves with the first state of an object, from now on or already seen, that is as asked for. */
+  /** Resolves with the current or next state of an object that satisfies the predicate. */
   until(name: string, what: (object: T) => boolean): Promise<Seen<T>>;
-  /** Hears of every change; returns how to stop. */
+  /** Calls the listener on every change. Returns a function that unsubscribes. */
   onChange(listener: (seen: Seen<T>) => void): () => void;
-  /** Times the watch had to list anew: what happened meanwhile was seen late. */
+  /** How many times the watch had to relist. Changes during a gap were observed late. */
   readonly gaps: number;
-  /** Ends the watch. @throws what broke it */
+  /**
+   * Ends the watch.
+   * @throws Error if the watch had failed
+   */
   close(): Promise<void>;
 }
 

@@ -1,23 +1,22 @@
 /** CPU time and memory of processes on this machine, from Linux's /proc. */
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 
-/** Linux counts CPU time for its users in hundredths of a second, whatever the kernel's own clock is. */
+/** Linux reports CPU time to user space in hundredths of a second, regardless of the kernel's tick rate. */
 const TICKS_PER_SECOND = 100;
 
-/** What a process has used. */
 export interface Usage {
   pid: number;
-  /** Seconds of CPU since it began, of user and system; with those of the processes that it has started. */
+  /** User and system CPU seconds since the process started, including its child processes. */
   cpuSeconds: number;
   rssMiB: number;
-  /** Since it began, or since {@link resetPeak}. */
+  /** The peak since the process started, or since {@link resetPeak}. */
   peakMiB: number;
 }
 
-/** Whether usage can be read here at all. */
+/** Whether usage can be read on this platform. */
 export const canMeasure = process.platform === 'linux';
 
-/** Reads the usage of a process; undefined when it is gone or this is no Linux. */
+/** Reads the usage of a process. Returns undefined if it has exited or this is not Linux. */
 export async function usageOf(pid: number): Promise<Usage | undefined> {
   try {
     const [stat, status] = await Promise.all([
@@ -46,27 +45,27 @@ async function cpuSecondsOfChildren(pid: number): Promise<number> {
   return sum;
 }
 
-/** CPU seconds of a `/proc/PID/stat` line, with those of children that have ended. */
+/** Returns the CPU seconds in a `/proc/PID/stat` line, including children that have exited. */
 export const cpuSecondsOf = (stat: string): number => secondsIn(stat, 4);
 
-/** The same without children. */
+/** Returns the CPU seconds in a `/proc/PID/stat` line, excluding children. */
 export const ownCpuSecondsOf = (stat: string): number => secondsIn(stat, 2);
 
-/** Sum of the first so many of utime, stime, cutime and cstime. */
+/** Sums the first `count` of utime, stime, cutime and cstime. */
 function secondsIn(stat: string, count: number): number {
-  // The second field is the program's name in parentheses and may itself hold spaces and parentheses.
+  // The second field is the process name in parentheses, and may itself contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return fields.slice(11, 11 + count).reduce((total, ticks) => total + Number(ticks), 0) / TICKS_PER_SECOND;
 }
 
-/** Resident memory and its peak of a `/proc/PID/status` file. */
+/** Parses the resident memory and its peak from a `/proc/PID/status` file. */
 export function memoryOf(status: string): { rssMiB: number; peakMiB: number } {
   const kib = (name: string): number =>
     Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0);
   return { rssMiB: kib('VmRSS') / 1024, peakMiB: kib('VmHWM') / 1024 };
 }
 
-/** Seconds since a process began; undefined when it is gone or this is no Linux. */
+/** Returns the seconds since a process started, or undefined if it has exited or this is not Linux. */
 export async function processAgeSeconds(pid: number): Promise<number | undefined> {
   try {
     const [stat, uptime] = await Promise.all([
@@ -80,12 +79,12 @@ export async function processAgeSeconds(pid: number): Promise<number | undefined
   }
 }
 
-/** Lets a process's peak of memory begin anew; where that is not allowed the peak stays that of its whole life. */
+/** Resets a process's peak memory. If that is not permitted, the peak covers the process's whole lifetime. */
 export async function resetPeak(pid: number): Promise<void> {
   await writeFile(`/proc/${pid}/clear_refs`, '5').catch(() => undefined);
 }
 
-/** CPU seconds that all processors have been busy since the machine began; undefined when this is no Linux. */
+/** Returns the busy CPU seconds of all processors since boot, or undefined if this is not Linux. */
 export async function machineBusySeconds(): Promise<number | undefined> {
   try {
     const [, ...fields] = (await readFile('/proc/stat', 'utf8')).split('\n', 1)[0]?.split(/\s+/) ?? [];

@@ -1,16 +1,16 @@
-/** Tells a person what goes on. */
+/** Reports progress to the user. */
 export interface Progress {
-  /** A line that stays. */
+  /** Prints a permanent line. */
   say(text: string): void;
-  /** Something that takes a while: shown again and again until `end`. `done` gives how much of it is over. */
+  /** Starts a long step, which is shown repeatedly until `end` is called. `done` returns its progress. */
   begin(text: string, done?: () => string): { end(): void };
 }
 
-/** Without a terminal a long step is told of only this often, in milliseconds. */
+/** Without a terminal, a long step is reported only this often, in milliseconds. */
 const QUIET_MS = 10_000;
 const REDRAW_MS = 500;
 
-/** Progress on standard error: one line that is redrawn on a terminal, else a line now and then. */
+/** Writes progress to a stream: one redrawn line on a terminal, and otherwise a periodic line. */
 export function createProgress(stream: NodeJS.WriteStream): Progress {
   const drawn = { width: 0 };
   const clear = (): void => {
@@ -49,7 +49,7 @@ export function createProgress(stream: NodeJS.WriteStream): Progress {
   };
 }
 
-/** Runs `work` while it is told of. */
+/** Runs `work` and shows it as a progress step. */
 export async function during<T>(
   progress: Progress,
   text: string,

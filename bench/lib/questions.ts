@@ -1,4 +1,4 @@
-/** The time that agents take to answer new views. */
+/** Measures how long agents take to process new views. */
 import { viewState } from '../../api/placement/managed-objects.js';
 import { OCM_APIS } from '../../api/placement/names.js';
 import type { ManagedClusterView } from '../../api/placement/types.js';
@@ -6,12 +6,12 @@ import type { KubeClient } from '../../kube/client.js';
 import { watchObjects } from './object-watch.js';
 
 export interface Questions {
-  /** Milliseconds so far in which at least one view had no answer yet. */
+  /** Returns the total milliseconds during which at least one view had no result. */
   waited(): number;
   close(): Promise<void>;
 }
 
-/** Watches the views of some clusters. */
+/** Watches the views of the given clusters. */
 export async function watchQuestions(kube: KubeClient, clusters: readonly string[]): Promise<Questions> {
   const type = { apiVersion: OCM_APIS.view, kind: 'ManagedClusterView' };
   const watches = await Promise.all(

@@ -1,39 +1,37 @@
 /**
- * The HTTP endpoint that actions call. It notes when each call came, when it was answered, and whether the caller went
- * away first. The query steers an answer: `?delay=2000` or `?delay=3000-7000` (milliseconds before it).
+ * The HTTP endpoint that actions call. It records when each call arrived, when it was answered, and whether the caller
+ * disconnected first. `?delay=2000` or `?delay=3000-7000` delays the response by that many milliseconds.
  */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** A call that came. Times are of `performance.now()`. */
+/** A received call. Times are `performance.now()` values. */
 export interface Call {
   path: string;
-  /** Idempotency key that came with it. */
+  /** The call's idempotency key. */
   key: string | undefined;
   at: number;
   answeredAt?: number;
-  /** When the caller went away before the answer. */
+  /** When the caller disconnected, if it did so before the response. */
   abortedAt?: number;
 }
 
-/** See the head of the file. */
 export interface Recorder {
-  /** Without a slash at the end. */
+  /** Has no trailing slash. */
   url: string;
   readonly calls: readonly Call[];
-  /** Calls whose path begins so. */
+  /** Returns the calls whose path starts with the prefix. */
   under(prefix: string): Call[];
-  /** Hears of each call when it comes and again when it is answered; returns how to stop. */
+  /** Calls the listener when a call arrives and again when it is answered. Returns a function that unsubscribes. */
   onCall(listener: (call: Call) => void): () => void;
-  /** Forgets all calls. */
   clear(): void;
   close(): Promise<void>;
 }
 
 /**
- * Starts one.
+ * Starts a recorder.
  *
- * @param options.host address to listen on, and by which callers reach it. Default 127.0.0.1
+ * @param options.host the address to listen on, which callers also use. Defaults to 127.0.0.1
  */
 export async function startRecorder(options: { host?: string; port?: number } = {}): Promise<Recorder> {
   const host = options.host ?? '127.0.0.1';
@@ -97,7 +95,7 @@ export async function startRecorder(options: { host?: string; port?: number } = 
   };
 }
 
-/** Milliseconds of `2000`, or any of `3000-7000`. */
+/** Parses a delay in milliseconds. A range such as `3000-7000` yields a random value within it. */
 function delayOf(text: string | null): number {
   const [least = 0, most = least] = (text ?? '0').split('-').map(Number);
   return least + Math.random() * (most - least);

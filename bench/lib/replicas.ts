@@ -1,4 +1,4 @@
-/** More bridges and workers beside those of an embedded default. */
+/** Starts additional bridges and workers in a local environment. */
 import { join } from 'node:path';
 import { childSpec } from '../../local/children.js';
 import { readEndpoints } from '../../local/endpoints.js';
@@ -9,20 +9,19 @@ import { startDetached, stopProcess, waitReady } from '../../local/processes.js'
 import { readState } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
 
-/** What an ended process may still take, in milliseconds. */
+/** How long a process may take to stop, in milliseconds. */
 const STOP_MS = 15_000;
 const ROLES = ['bridge', 'worker'] as const;
 type Role = (typeof ROLES)[number];
 
-/** Replicas of one embedded default. */
 export interface Replicas {
-  /** Starts as many more of each; resolves to what ends these. */
+  /** Starts `count` more bridges and workers. Resolves to a function that stops them. */
   add(count: number): Promise<() => Promise<void>>;
-  /** Those that run, by name, such as `worker-2`. */
+  /** The PIDs of the running replicas by name, such as `worker-2`. */
   pids(): Record<string, number>;
 }
 
-/** @param commands how bridge and worker are started; absent: there are none to add */
+/** @param commands the commands that start the bridge and the worker; without them, no replicas can be added */
 export function createReplicas(
   paths: DataPaths,
   commands: Partial<Record<Role, ChildCommand | undefined>>,
@@ -33,7 +32,7 @@ export function createReplicas(
     const [state, endpoints] = [await readState(paths.state), await readEndpoints(paths.endpoints)];
     const command = commands[role];
     if (state === undefined || endpoints === undefined || command === undefined)
-      throw new Error(`there is no ${role} to add one to`);
+      throw new Error(`there is no ${role} to add a replica of`);
     const own = await choosePorts({
       names: [`${role}Metrics`, `${role}Health`],
       remembered: {},

@@ -1,4 +1,4 @@
-/** The middle of the values, or the mean of the two in the middle. NaN for none. */
+/** Returns NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = Math.floor(sorted.length / 2);
@@ -7,8 +7,8 @@ export function median(values: readonly number[]): number {
 }
 
 /**
- * Nearest rank: the smallest of the values that at least `percent` of a hundred of them do not exceed, so always one
- * that was measured. NaN for none.
+ * Returns the nearest-rank percentile: the smallest value that at least `percent`% of the values do not exceed. It is
+ * always a measured value, or NaN for an empty list.
  */
 export function percentile(values: readonly number[], percent: number): number {
   const sorted = [...values].sort((a, b) => a - b);
@@ -16,11 +16,10 @@ export function percentile(values: readonly number[], percent: number): number {
   return sorted[Math.max(rank, 1) - 1] ?? Number.NaN;
 }
 
-/** The sum of the values. */
 export const sum = (values: Iterable<number>): number =>
   [...values].reduce((total, value) => total + value, 0);
 
-/** How many times as large the first is; undefined where that says nothing. */
+/** Returns `value / earlier`, or undefined if the ratio is not meaningful. */
 export function ratio(value: number, earlier: number): number | undefined {
   return Number.isFinite(value) && Number.isFinite(earlier) && earlier !== 0 ? value / earlier : undefined;
 }

@@ -1,4 +1,4 @@
-/** What is measured: a cluster, the controller on it, and where it runs on this machine, the processes. */
+/** The system under test: a cluster, its controller and, if it runs on this machine, its processes. */
 import { Client, Connection } from '@temporalio/client';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -6,45 +6,44 @@ import { loadKubeConfig } from '../../kube/config.js';
 import type { TypedObject } from '../../kube/object.js';
 import { compressingConverter } from '../../runtime/compression.js';
 
-/** A connected system. */
 export interface System {
   kube: KubeClient;
-  /** File that leads to the cluster. */
+  /** The cluster's kubeconfig file. */
   kubeconfig: string;
-  /** Absent where no Temporal was named. */
+  /** Absent if no Temporal address was given. */
   temporal?: { client: Client; connection: Connection; address: string; namespace: string };
-  /** Processes of this machine that belong to it, by name. */
+  /** The PIDs of the system's local processes, by name. */
   pids(): Promise<Record<string, number>>;
-  /** Absent: somebody else looks after the processes. */
+  /** Absent if the processes are managed externally. */
   embedded?: Embedded;
-  /** Takes down what was brought up for this system, and disconnects. */
+  /** Stops whatever was started for this system, and disconnects. */
   close(): Promise<void>;
 }
 
-/** A system of the embedded default. */
+/** Controls the processes of a local environment. */
 export interface Embedded {
-  /** Ends a process at once, as a crash would; resolves when it is gone. */
+  /** Kills a process to simulate a crash. Resolves when it has exited. */
   kill(name: 'bridge' | 'worker'): Promise<void>;
-  /** Lets a process end by itself. */
+  /** Stops a process gracefully. */
   stop(name: 'bridge' | 'worker'): Promise<void>;
   /**
-   * Starts again whatever of it does not run; resolves when all of it serves.
+   * Restarts the processes that are not running. Resolves when all of them are ready.
    *
-   * @param bridge another heap, and further settings, for a bridge that is started
+   * @param bridge a different heap size and additional settings, if the bridge is restarted
    */
   restore(bridge?: { heapMiB: number; env?: Record<string, string> }): Promise<void>;
-  /** Writes objects straight into etcd. */
+  /** Writes objects directly to etcd. */
   plant(objects: Iterable<TypedObject>): Promise<void>;
   /**
-   * Starts as many more bridges and workers, which share the work with the first ones; resolves when all of them serve.
-   * Admission stays with the first bridge.
+   * Starts `count` more bridges and workers, which share the work with the first ones. Resolves when all of them are
+   * ready. Only the first bridge serves admission.
    *
-   * @returns ends those that were started
+   * @returns a function that stops the added replicas
    */
   addReplicas(count: number): Promise<() => Promise<void>>;
-  /** Makes it a hub, with the simulated clusters east and west. */
+  /** Turns the environment into a hub with the simulated clusters east and west. */
   addSites(): Promise<void>;
-  /** Kills all of one of them. */
+  /** Kills all processes of one simulated cluster. */
   killSite(name: 'east' | 'west'): Promise<void>;
   /** URL of drover-server. */
   serverUrl(): Promise<string>;
@@ -52,7 +51,6 @@ export interface Embedded {
   readyUrl(name: 'bridge' | 'worker'): Promise<string>;
 }
 
-/** Connects to a Temporal. */
 export async function connectTemporal(endpoints: {
   temporal: string;
   temporalNamespace: string;
@@ -63,7 +61,7 @@ export async function connectTemporal(endpoints: {
   return { client: new Client({ connection, namespace, dataConverter }), connection, address, namespace };
 }
 
-/** Connects to a cluster that somebody else looks after. */
+/** Connects to an externally managed cluster. */
 export async function openCluster(options: {
   kubeconfig: string;
   temporal?: string;

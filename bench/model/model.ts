@@ -1,23 +1,23 @@
 /**
- * What a fleet of clusters needs when all of it fails over at once, from what a run was measured to cost. A bound by
- * CPU time: it leaves out disks, networks and the time that actions themselves take.
+ * Predicts what a fleet of clusters needs when all of them fail over at once, from the measured cost of a run. The
+ * bound is based only on CPU time. It ignores disks, networks and the duration of the actions themselves.
  */
 
-/** CPU seconds of one run, by process. Temporal's include its store where that is in the same process. */
+/** The CPU seconds of one run, by process. Temporal's include its store if that runs in the same process. */
 export interface RunCosts {
   temporal: number;
   worker: number;
   bridge: number;
   apiserver: number;
   etcd: number;
-  /** Of Temporal's PostgreSQL (0). */
+  /** Temporal's PostgreSQL. Defaults to 0. */
   postgres?: number;
 }
 
-/** Who fails over, and on what. */
+/** The size and resources of the fleet that fails over. */
 export interface Fleet {
   clusters: number;
-  /** Plans of each cluster that start at the same moment, one run each. */
+  /** The number of plans per cluster that start at the same time, with one run each. */
   plans: number;
   /** Cores that API server, etcd, bridge and worker of one cluster share. */
   clusterCores: number;
@@ -29,31 +29,33 @@ export interface Fleet {
   databaseCores: number;
 }
 
-/** Share of a machine's CPU time that a burst was seen to put to use; the rest is waiting on each other. */
+/**
+ * The share of a machine's CPU time that a burst was measured to use. For the rest, the processes wait for each other.
+ */
 export const USABLE = 0.85;
 /**
- * Share of a worker's CPU time that is spent on its one thread for workflow code, which more cores do not speed up; more
- * workers do. Read from a profile of 100 runs of 3x3 at once.
+ * The share of a worker's CPU time that is spent on its single workflow thread. More workers speed this up, but more
+ * cores do not. Taken from a profile of 100 concurrent 3x3 runs (three stages of three actions).
  */
 export const WORKFLOW_THREAD = 0.5;
 
-/** A thing that all runs, or all of one cluster, have to pass. */
+/** A resource that all runs, or all runs of one cluster, compete for. */
 export interface Passage {
   name: string;
-  /** Seconds until the last run has passed, were there nothing else. */
+  /** The seconds until the last run finishes, if this were the only bottleneck. */
   seconds: number;
 }
 
-/** When the last run ends, and what it waits for most. */
+/** When the last run finishes, and which resources limit it. */
 export interface Prediction {
   runs: number;
-  /** The slowest first. */
+  /** The bottlenecks, slowest first. */
   passages: Passage[];
   seconds: number;
   runsPerMinute: number;
 }
 
-/** The prediction for a fleet whose runs cost so much. */
+/** Predicts the failover time of a fleet from the cost of one run. */
 export function predict(costs: RunCosts, fleet: Fleet): Prediction {
   const { clusters, plans, clusterCores, workers, temporalCores, databaseCores } = fleet;
   const { postgres = 0 } = costs;
@@ -83,7 +85,7 @@ export function predict(costs: RunCosts, fleet: Fleet): Prediction {
   return { runs, passages, seconds, runsPerMinute: (runs / seconds) * 60 };
 }
 
-/** The same where everything runs on one machine, as the benchmark does: what the model is checked by. */
+/** Predicts the time when everything runs on one machine, as in the benchmark. It is used to validate the model. */
 export function predictTogether(costs: RunCosts, machine: { cores: number; runs: number }): number {
   const { temporal, worker, bridge, apiserver, etcd, postgres = 0 } = costs;
   return (machine.runs * (temporal + worker + bridge + apiserver + etcd + postgres)) / machine.cores / USABLE;
