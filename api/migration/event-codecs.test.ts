@@ -62,14 +62,14 @@ function messages(clusters: string[], time: number, tellsPeer: boolean): Message
 }
 
 describe.each(EVENT_PROTOCOLS)('protocol %s', (protocol) => {
-  it('writes its golden events [M9.3]', async () => {
+  it('encodes events that match the golden file [M9.3]', async () => {
     const lines = messages(['cluster1'], Date.parse('2030-01-01T00:00:00Z'), true).map(
       (message) => `${JSON.stringify(encodeMessage(message, protocol))}\n`,
     );
     await expect(lines.join('')).toMatchFileSnapshot(`golden/${protocol}.jsonl`);
   });
 
-  it('reads what it writes [M9.3]', () => {
+  it('decodes the messages that it encodes [M9.3]', () => {
     fc.assert(
       fc.property(fc.array(fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/)), fc.nat(), (clusters, time) => {
         const all = messages(clusters, time, protocol === 'current');
@@ -87,7 +87,7 @@ const EARLY = {
   time: '2030-01-01T01:00:00.123456789+01:00',
 };
 
-it("reads the earliest agents' spelling, and Go's nulls and times [M9.3]", () => {
+it('decodes the field names of the earliest agents, and Go\'s nulls and timestamps [M9.3]', () => {
   const data = {
     migrationId: 'id',
     stage: '',
@@ -107,6 +107,6 @@ it.each([
   {},
   { migrationId: 'id', stage: 'Resting' },
   { migrationId: 'id', stage: 'Cleaning', failedClusters: ['../a'] },
-])('finds no message in %j [M9.1]', (data) => {
+])('returns no message for %j [M9.1]', (data) => {
   expect(decodeEvent({ ...EARLY, data })).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { deriveHubIdentity, encryptForHub, isHubKey } from './hub-key.js';
 
-it('only the receiver reads a text, and only for the same migration [M4.8]', async () => {
+it('only the receiver can decrypt a text, and only for the same migration [M4.8]', async () => {
   const [receiver, other] = [
     await deriveHubIdentity(Buffer.alloc(32, 1)),
     await deriveHubIdentity(Buffer.alloc(32, 2)),

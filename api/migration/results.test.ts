@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { readResults, withResults } from './results.js';
 
-it('no later write drops a cluster or a result (restart fault 2) [M1.7]', () => {
+it('a later write never drops a cluster or a result (restart fault 2) [M1.7]', () => {
   const begun = { a: { result: 'Pending' }, b: { result: 'Pending' }, c: { result: 'Pending' } } as const;
   const data = withResults(withResults(undefined, begun), {
     a: { result: 'CleanupPending' },
@@ -14,6 +14,6 @@ it('no later write drops a cluster or a result (restart fault 2) [M1.7]', () => 
   });
 });
 
-it.each(['', '[]', '{"a":null}', '{"a":{"result":"Gone"}}'])('%j holds no results', (clusters) => {
+it.each(['', '[]', '{"a":null}', '{"a":{"result":"Gone"}}'])('reads no results from %j', (clusters) => {
   expect(readResults({ clusters })).toEqual({});
 });

@@ -7,22 +7,22 @@ const names = (count: number): string[] => Array.from({ length: count }, (_, ind
 
 it.each<[string, object]>([
   ['spec: selects clusters twice', { includedManagedClustersPlacementRef: 'east' }],
-  ['spec: selects clusters in no way', { includedManagedClusters: undefined }],
-  ['spec: selects clusters in no way', { includedManagedClusters: [] }],
+  ['spec: selects no clusters', { includedManagedClusters: undefined }],
+  ['spec: selects no clusters', { includedManagedClusters: [] }],
   ['has 2001 clusters', { includedManagedClusters: names(2001) }],
   ['includedManagedClusters[1]: "A.b" is not', { includedManagedClusters: ['a', 'A.b'] }],
   ['PlacementRef: "a/b" is not', { includedManagedClusters: [], includedManagedClustersPlacementRef: 'a/b' }],
   ['spec.from: "" is not', { from: '' }],
-  ['is also spec.from', { to: 'hub-a' }],
+  ['is the same as spec.from', { to: 'hub-a' }],
   ...['0', '-5m', '5 minutes', '25h', '999ms'].map((stageTimeout): [string, object] => [
     `"${stageTimeout}" is not a duration from 1s to 24h`,
     { supportedConfigs: { stageTimeout } },
   ]),
-])('refuses with: %s [M1.3]', (text, change) => {
+])('rejects a spec with: %s [M1.3]', (text, change) => {
   expect(describeProblems(errorsOf(validateMigration({ ...GOOD, ...change })))).toContain(text);
 });
 
-it('only warns of a duplicate, which counts once, and of a short timeout [M1.3]', () => {
+it('only warns about a duplicate cluster, which counts once, and about a short timeout [M1.3]', () => {
   const problems = validateMigration({
     ...GOOD,
     includedManagedClusters: [...names(2000), 'c1'],

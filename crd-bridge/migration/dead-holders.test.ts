@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createDeathCheck } from './dead-holders.js';
 
-it('a holder is dead once its object has been gone for a while, and neither its run nor a batch is open [M2.2]', async () => {
+it('a lock holder is dead once its object has been missing for a while and neither its run nor a batch is open [M2.2]', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const temporal = { state: 'Terminated', batches: [] as object[] };

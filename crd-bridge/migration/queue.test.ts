@@ -8,7 +8,7 @@ const CONFLICTS: Record<Scope, (a: Contender, b: Contender) => boolean> = {
   global: () => true,
 };
 
-it('whatever the order of looks and ends, none overtakes, none starves and no place stays empty [M2.1] [M2.4]', () => {
+it('in any order of reconciles and completions, no migration overtakes another or starves, and no slot stays empty [M2.1] [M2.4]', () => {
   const hub = fc.constantFrom('a', 'b', 'c');
   const rules = fc.record({
     scope: fc.constantFrom<Scope>('pair', 'roles', 'global'),

@@ -23,23 +23,23 @@ const migration = (phase: string, to = 'b', annotations = {}) => ({
 it.each([
   ['Pending', true],
   ['Validating', false],
-])('a new spec in %s is allowed: %s [M1.3]', async (phase, allowed) => {
+])('in phase %s, allows a spec change: %s [M1.3]', async (phase, allowed) => {
   expect(
     await review.validate({ ...request, oldObject: migration(phase), object: migration(phase, 'c') }),
   ).toMatchObject({ allowed });
 });
 
-it('the creator is recorded, and nobody changes that [M1.2] [M1.8]', () => {
-  const object = migration('Pending', 'b', { [ANNOTATIONS.requestedBy]: 'somebody else' });
+it('records the creator and rejects changes to that annotation [M1.2] [M1.8]', () => {
+  const object = migration('Pending', 'b', { [ANNOTATIONS.requestedBy]: 'another user' });
   expect(review.stamp?.({ ...request, object })).toMatchObject({ patch: [{ value: 'ada' }] });
   expect(review.stamp?.({ ...request, object, oldObject: migration('Pending') })).toMatchObject({
     allowed: false,
   });
 });
 
-it('deleting an ended migration warns of its pending clusters [M6.3]', async () => {
+it('warns about pending clusters when an ended migration is deleted [M6.3]', async () => {
   expect(await review.validate({ ...request, oldObject: migration('Failed') })).toEqual({
     allowed: true,
-    warnings: [expect.stringContaining('work is left for a')],
+    warnings: [expect.stringContaining('work is still pending for a')],
   });
 });

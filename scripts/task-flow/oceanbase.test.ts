@@ -22,8 +22,8 @@ function review(path: string, kind: string, change: object) {
 
 test.each([
   ['OBCluster', 'spec.topology[0].replica: is 0', { topology: topologyOf(0) }],
-  ['OBCluster', 'spec.topology[0].zone: gives the name', { clusterName: 'x'.repeat(40) }],
-  ['OBCluster', 'spec.clusterId: is "2"; it cannot change', { clusterId: 2 }],
+  ['OBCluster', 'spec.topology[0].zone: results in the name', { clusterName: 'x'.repeat(40) }],
+  ['OBCluster', 'spec.clusterId: is "2"; it cannot be changed', { clusterId: 2 }],
   [
     'OBCluster',
     'resource.memory: is 1Gi; at least 8Gi',
@@ -35,11 +35,11 @@ test.each([
   ['OBTenant', 'cannot be its own standby', { tenantRole: 'STANDBY', source: { tenant: 'it' } }],
   [
     'OBTenant',
-    'only tenants of the same namespace',
+    'only tenants in the same namespace',
     { tenantRole: 'STANDBY', source: { tenant: 'there/other' } },
   ],
   ['OBTenant', 'spec.source.tenant: is missing', { tenantRole: 'STANDBY' }],
-])('[F7.2] admission refuses an %s: %s', (kind, message, change) => {
+])('[F7.2] admission rejects an %s: %s', (kind, message, change) => {
   expect(review('/validate', kind, change)).toMatchObject({
     allowed: false,
     message: expect.stringContaining(message),
@@ -47,7 +47,7 @@ test.each([
 });
 
 test.each(['update', 'delete'])(
-  '[F6.8] the right to %s alone is not enough to abandon an object',
+  '[F6.8] permission to %s alone is not enough to abandon an object',
   async (right) => {
     const object = { metadata, spec: { type: 'delete', targetKind: 'OBCluster', targetResName: 'db' } };
     const rules = flowRules(oceanbase, (_who, { verb }) => Promise.resolve(verb === right));
@@ -60,11 +60,11 @@ test.each(['update', 'delete'])(
         namespace: 'here',
         object,
       }),
-    ).toMatchObject({ allowed: false, message: expect.stringContaining('needs the right') });
+    ).toMatchObject({ allowed: false, message: expect.stringContaining('requires permission to') });
   },
 );
 
-test('[F7.2] admission fills in parameters and the names of Secrets, and keeps fields that it does not know', () => {
+test('[F7.2] admission defaults parameters and Secret names, and keeps unknown fields', () => {
   const value = {
     later: true,
     userSecrets: { monitor: 'db-1-monitor-user' },

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { STAGES, VALIDATION_REASONS } from '../../../api/migration/stages.js';
 import { explain } from './explain.js';
 
-it('every stage and every reason has advice of its own [M7.2]', () => {
+it('gives distinct advice for every stage and every reason [M7.2]', () => {
   const pairs = [
     ...Object.values(STAGES).map(({ type }) => ({
       type,

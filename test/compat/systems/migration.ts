@@ -7,8 +7,8 @@ const MIGRATION = ['managedclustermigration/move', '-n', 'multicluster-global-hu
 const ACCOUNTS = ['managedserviceaccounts', '-n', 'hub-b'];
 
 /**
- * A migration that waits for its token on the target hub. It cannot wait any later: an upgrade restarts the simulator,
- * which keeps its klusterlets in memory and loses one that has begun to move.
+ * A migration that waits for its token on the target hub. It cannot wait at a later stage: an upgrade restarts the
+ * simulator, which keeps its klusterlets in memory and would lose one that has started to move.
  */
 export const migration: SystemScenario = {
   name: 'migration',

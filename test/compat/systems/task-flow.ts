@@ -25,7 +25,7 @@ const PASSWORD = {
   stringData: { password: 'sample' },
 };
 
-/** An OceanBase cluster whose bootstrap flow waits for a database that does not answer. */
+/** An OceanBase cluster whose bootstrap flow waits for an unresponsive database. */
 export const taskFlow: SystemScenario = {
   name: 'task flow',
   upFlags: ['--with', 'oceanbase'],

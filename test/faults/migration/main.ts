@@ -1,4 +1,4 @@
-/** Kills each program before and after each step of a migration, and audits the hubs afterwards. */
+/** Kills each component before and after each step of a migration, then audits the hubs. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -25,20 +25,20 @@ const NATIVE: Victim[] = [
 const WITH_KAFKA: Victim[] = [['gateway'], ['kafka']];
 const MAX_STARTS = 5;
 const JOURNEY_MS = 30 * 60_000;
-const HELP = `Each round is one migration, in which another program is killed at each of ${Object.keys(STEPS).length} steps.
-All rounds together kill every program at every step.
+const HELP = `Each round is one migration, in which a different component is killed at each of ${Object.keys(STEPS).length} steps.
+Together, the rounds kill every component at every step.
 
-  --sides before,after   of the step's write (default both)
-  --rounds 0,1           which rounds (default all: one for each program)
-  --kafka                with CloudEvents: kills gateway and broker
+  --sides before,after   kill before or after the step's write (default both)
+  --rounds 0,1           rounds to run (default all: one for each component)
+  --kafka                use CloudEvents, and kill the gateway and the broker
 `;
 
-/** One migration and what is still to happen to it. */
+/** One migration and the faults that remain to be injected into it. */
 interface Round {
   journey: Journey;
   side: string;
   victims: Map<string, Victim>;
-  /** From a kill until all runs again. */
+  /** Set from a kill until all components are running again. */
   striking?: Promise<unknown>;
 }
 
@@ -95,13 +95,13 @@ export async function strikeMigrations(args: string[]): Promise<number> {
           ]),
         );
         round = { journey: { name: fresh('m'), good, bad }, side, victims };
-        // With CloudEvents the target lets go of a cluster before the source takes it back.
+        // With CloudEvents, the target releases a cluster before the source accepts it again.
         const found = (await play(stand, round)).filter(
           (finding) => !(values.kafka && finding.startsWith(`${bad} (RolledBack): stranded`)),
         );
         struck += Object.keys(STEPS).length - victims.size;
         findings.push(...found);
-        say(`round ${shift}, ${side}: ${found.join('; ') || 'all is as it should be'}`);
+        say(`round ${shift}, ${side}: ${found.join('; ') || 'no violations'}`);
       }
     }
   } finally {
@@ -115,7 +115,8 @@ async function admit(stand: Stand, round: Round, write: Write, kube: KubeClient)
   const due = (): [string, Victim] | undefined =>
     [...round.victims].find(([step]) => STEPS[step]?.(write, round.journey));
   if (due() === undefined) return true;
-  // The next step waits for the last victim, or the migration would pass steps while there is nobody to kill.
+  // The next step waits for the previous victim to restart. Otherwise the migration would pass steps while there is no
+  // process to kill.
   await Promise.race([round.striking, sleep(20_000)]);
   const [step, victim] = due() ?? [];
   if (step === undefined || victim === undefined || round.striking !== undefined) return false;
@@ -128,14 +129,16 @@ async function admit(stand: Stand, round: Round, write: Write, kube: KubeClient)
   return isAfter;
 }
 
-/** A start that fails on a busy machine is told and tried again: the webhook that waits for it would hide the error. */
+/**
+ * Logs and retries a start that fails on a busy machine, because the webhook that waits for it would hide the error.
+ */
 async function revive(stand: Stand): Promise<void> {
   for (let tries = 0; tries < MAX_STARTS; tries += 1) {
     try {
       await stand.revive();
       return;
     } catch (error) {
-      say(`not started again: ${String(error)}`);
+      say(`restart failed: ${String(error)}`);
       await sleep(2000);
     }
   }

@@ -1,7 +1,10 @@
-/** The steps of a migration, each by a write that an API server sees. A step that only reads is known by the write that it waits for. */
+/**
+ * The steps of a migration, each identified by a write that an API server receives. A read-only step is identified by
+ * the write that it waits for.
+ */
 import type { Write } from '../tripwire.js';
 
-/** Where the steps write. */
+/** The resources that the steps write. */
 export const RESOURCES = [
   'managedclusters',
   'manifestworks/status',
@@ -10,7 +13,7 @@ export const RESOURCES = [
   'managedclustermigrations/status',
 ];
 
-/** The migration that is struck: one cluster arrives, the other is brought back. */
+/** The migration under test: one cluster reaches the target, and the other is rolled back. */
 export interface Journey {
   name: string;
   good: string;
@@ -37,7 +40,7 @@ const shows =
   (write, journey) =>
     is('global', 'UPDATE', 'ManagedClusterMigration', 'name')(write, journey) &&
     write.object.status?.phase === phase;
-/** The klusterlet reports on a work that names no other hub. */
+/** Matches the klusterlet's status report on a ManifestWork that references no other hub. */
 const applies =
   (server: string, of: keyof Journey): Test =>
   (write, journey) =>

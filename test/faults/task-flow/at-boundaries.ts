@@ -1,4 +1,4 @@
-/** A session that cuts a flow at each boundary. One that no flow has come to is a violation. */
+/** A session that interrupts a flow at each boundary. A boundary that no flow reaches is a violation. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -17,15 +17,15 @@ import { SIDE_TRIPS } from './side-trips.js';
 import { onStand, print, travel } from './session.js';
 import type { Outcome } from './session.js';
 
-/** How long further flows may come to their boundaries. A wait looks for 15 s at most. */
+/** How long to let more flows reach their boundaries. A wait task polls for at most 15 s. */
 const GATHER_MS = 6000;
 /** The API server waits 30 s for the tripwire. */
 const WRITE_HOLD_MS = 25_000;
 const MAX_ROUNDS = 3;
 
-/** Strikes until no boundary is left whose name matches. */
+/** Injects faults until every boundary whose name matches has been covered. */
 export async function strikeAtBoundaries(only: RegExp): Promise<Outcome> {
-  // One bootstrap comes to fifty boundaries, and waits for a strike at many of them.
+  // One bootstrap reaches fifty boundaries, and waits for a fault at many of them.
   process.env.DROVER_TEST_PATIENCE ??= '1800';
   const holds = createHolds(BOUNDARIES.filter((boundary) => only.test(boundary)));
   const program = {
@@ -35,7 +35,7 @@ export async function strikeAtBoundaries(only: RegExp): Promise<Outcome> {
   return onStand(program, async (stand) => {
     await holdWrites(stand, holds);
     const outcome: Outcome = { strikes: 0, struck: [], violations: [] };
-    // A flow slips past a boundary at which another one waits, and that one may give up before its strike.
+    // A flow skips a boundary at which another flow is waiting, and that flow may give up before its fault is injected.
     for (
       let round = 0;
       round < MAX_ROUNDS && holds.open.size > 0 && outcome.violations.length === 0;
@@ -52,12 +52,15 @@ export async function strikeAtBoundaries(only: RegExp): Promise<Outcome> {
       }
       outcome.violations.push(...(await travelling).flat());
     }
-    outcome.violations.push(...[...holds.open].map((boundary) => `no flow was cut ${boundary}`));
+    outcome.violations.push(...[...holds.open].map((boundary) => `no flow was interrupted ${boundary}`));
     return outcome;
   });
 }
 
-/** Deals the blow that the flow which has waited longest asks for. @returns the boundaries that it has met */
+/**
+ * Injects the fault for the boundary of the flow that has waited longest.
+ * @returns the boundaries that the fault covered
+ */
 async function strike(stand: Stand, holds: Holds): Promise<string[]> {
   await sleep(GATHER_MS);
   const [first] = holds.waiting();
@@ -81,7 +84,7 @@ async function terminate({ endpoints }: Stand, workflowId: string): Promise<void
   await connection.close();
 }
 
-/** @returns where `held-operator.ts` asks */
+/** @returns the URL that `held-operator.ts` calls */
 async function holdTasks(holds: Holds): Promise<string> {
   const server = createServer(({ url = '' }, response) => {
     const { boundary = '', workflowId = '' } = Object.fromEntries(new URL(url, 'http://holds').searchParams);

@@ -1,4 +1,7 @@
-/** A session in which the simulator holds statements before or after their effect, and then each program in turn is struck. */
+/**
+ * A session in which the simulator holds statements before or after they take effect, while each component in turn is
+ * killed or frozen.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stand } from '../../../scripts/task-flow/stand.js';
 import { blowNumber, deal, VICTIMS } from './blows.js';
@@ -6,10 +9,10 @@ import { journey } from './journey.js';
 import { onStand, print, travel } from './session.js';
 import type { Outcome } from './session.js';
 
-/** How long flows may run into the hold. */
+/** How long to let flows reach the hold. */
 const GATHER_MS = 4000;
 
-/** Strikes until both `faults` and `strikes` are reached, or something is wrong. */
+/** Injects faults until both the `faults` and `strikes` counts are reached, or a violation is found. */
 export const strikeAtStatements = (
   wanted: Record<'faults' | 'strikes' | 'journeys' | 'from', number>,
 ): Promise<Outcome> =>
@@ -19,7 +22,7 @@ export const strikeAtStatements = (
     let isStriking = true;
     let strikes = 0;
     const travelling = Array.from({ length: wanted.journeys }, async (_, index) => {
-      // Staggered, so that one strike meets different tasks.
+      // Staggered, so that one fault hits different tasks.
       await sleep(index * GATHER_MS);
       while (isStriking) violations.push(...(await travel(stand, journey)));
     });
@@ -31,7 +34,7 @@ export const strikeAtStatements = (
     return { strikes, struck, violations };
   });
 
-/** @returns the tasks that flows were at */
+/** @returns the tasks that the flows were running */
 async function strike(stand: Stand, number: number): Promise<string[]> {
   const { simulator } = stand;
   const { signal, victim } = blowNumber(number);
@@ -54,13 +57,13 @@ async function strike(stand: Stand, number: number): Promise<string[]> {
           : [],
       ),
   );
-  print(`${signal} ${victim}: ${tasks.length} flows under way, ${await held()} statements in ${mode}`);
+  print(`${signal} ${victim}: ${tasks.length} flows in progress, ${await held()} statements in ${mode}`);
   await deal(stand, { signal, victim }, () => victim !== 'oceanbase' && simulator.clear());
   await simulator.clear();
   return tasks;
 }
 
-/** Labels the objects whose flows run, over and over: the operator's writes meet answers 409. */
+/** Repeatedly labels the objects that have a running flow, so that the operator's writes get 409 conflicts. */
 async function causeConflicts({ caches, kube }: Stand): Promise<void> {
   for (const end = Date.now() + GATHER_MS; Date.now() < end; await sleep(100))
     for (const cache of caches.values())

@@ -1,21 +1,21 @@
-/** What has to be true at the end of a journey, whatever was done to the programs meanwhile. */
+/** The invariants that must hold at the end of a scenario, whatever faults were injected. */
 import { eventually } from '../../../scripts/task-flow/eventually.js';
 import { repeatsIn } from '../../../scripts/task-flow/oceanbase.js';
 import type { Space } from '../../../scripts/task-flow/space.js';
 
-/** The simulator is struck too. */
+/** Retries a call to the simulator, which is also a target of faults. */
 export const insisting = <T>(ask: () => Promise<T>): Promise<T> =>
   eventually('the simulator', () => ask().catch(() => undefined));
 
-/** @returns a violation, unless the two are the same */
+/** @returns a violation if the two values differ */
 export const compare = (what: string, found: unknown, wanted: unknown): string[] =>
   JSON.stringify(found) === JSON.stringify(wanted)
     ? []
     : [`${what}: ${JSON.stringify(found)}, not ${JSON.stringify(wanted)}`];
 
 /**
- * @param wanted.effects how often each statement has taken effect
- * @param wanted.servers how many OBServers were ever made
+ * @param expected.effects how many times each statement must have taken effect
+ * @param expected.servers how many OBServers must have been created in total
  * @returns the violations
  */
 export async function audit(
@@ -33,10 +33,10 @@ export async function audit(
     ),
     ...compare('repeated statements', await insisting(() => repeatsIn(space)), []),
     ...compare(
-      'what the simulator has seen',
+      'violations reported by the simulator',
       await insisting(() => stand.simulator.violations(namespace)),
       [],
     ),
-    ...compare('OBServers ever made', servers.length, wanted.servers),
+    ...compare('OBServers created in total', servers.length, wanted.servers),
   ];
 }

@@ -1,4 +1,4 @@
-/** What is done to a program. */
+/** The faults that are injected into a process. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stand } from '../../../scripts/task-flow/stand.js';
 
@@ -16,19 +16,19 @@ export interface Blow {
   victim: (typeof VICTIMS)[number];
 }
 
-/** Longer than Temporal waits for a heartbeat. */
+/** Longer than Temporal's heartbeat timeout. */
 const FREEZE_MS = 10_000;
 
-/** Each program killed, then each frozen, and so on. */
+/** The sequence kills each component, then freezes each component, and repeats. */
 export const blowNumber = (number: number): Blow => ({
   signal: Math.floor(number / VICTIMS.length) % 2 === 0 ? 'SIGKILL' : 'SIGSTOP',
   victim: VICTIMS[number % VICTIMS.length] ?? 'operatorWorker',
 });
 
 /**
- * Kills or freezes a program, and brings it back.
+ * Kills or freezes a process, then brings it back.
  *
- * @param meanwhile called as soon as it is out
+ * @param meanwhile called as soon as the process is down
  */
 export async function deal(stand: Stand, { signal, victim }: Blow, meanwhile: () => unknown): Promise<void> {
   const pid = await stand.pidOf(victim);

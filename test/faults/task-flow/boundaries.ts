@@ -1,4 +1,4 @@
-/** The places at which a flow can be cut: both sides of each task, and the gaps of F10.1. */
+/** The points at which a flow can be interrupted: before and after each task, and the gaps listed in F10.1. */
 import { isAbandoned, markOf } from '../../../api/task-flow/marks.js';
 import { API } from '../../../components/task-flow/oceanbase/kinds/shared.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
@@ -8,7 +8,7 @@ import type { Blow } from './blows.js';
 
 type Change = Write & { previous: Write['object'] };
 
-/** Gaps that end in a write of the bridge. */
+/** Gaps that end with a write by the bridge. */
 const WRITES: Record<string, (change: Change) => boolean> = {
   'between start and annotation': ({ object, previous }) => workflowIdOf(object) !== workflowIdOf(previous),
   'between status and plan': ({ object, previous }) =>
@@ -32,18 +32,19 @@ const places = oceanbase.definitions.flatMap(({ kind, tasks }) =>
   [...tasks.keys()].map((name) => `${kind.kind}: ${name}`),
 );
 
-/** `held-operator.ts` names them so. */
+/** The names match those that `held-operator.ts` sends. */
 export const BOUNDARIES = [
   ...[...places, 'demote', 'promote'].flatMap((place) => [`before ${place}`, `after ${place}`]),
   ...Object.keys(WRITES),
 ];
 
-/** The entity is terminated here, in the middle of an `each`. */
+/** The object's workflow is terminated here, in the middle of an `each`. */
 export const TERMINATED_AT = 'after OBZone: create new observer';
 
 /**
- * The blow that hurts most at a boundary. A write dies with the bridge, and an answer with the worker, so that the task is made
- * again. A worker that is frozen before a task wakes up beside the attempt that has replaced its own.
+ * Returns the most disruptive fault for a boundary. Killing the bridge loses a write. Killing the worker loses a
+ * result, so the task runs again. A worker that is frozen before a task resumes alongside the attempt that replaced its
+ * own.
  */
 export function blowAt(boundary: string): Blow {
   if (boundary in WRITES) return { signal: 'SIGKILL', victim: 'operatorBridge' };

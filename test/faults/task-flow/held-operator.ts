@@ -1,4 +1,4 @@
-/** OceanBase's operator as a program whose tasks ask the harness for leave, before they begin and before they answer. */
+/** The OceanBase operator, with tasks that wait for the harness before they start and before they return. */
 import type { Step } from '../../../api/task-flow/context.js';
 import type { AnyTask, Awaitable } from '../../../api/task-flow/flow.js';
 import { runOperator } from '../../../components/task-flow/kit/run-operator.js';
@@ -8,7 +8,7 @@ import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
 
 async function pass(boundary: string, { object, signal }: Step): Promise<void> {
   const query = new URLSearchParams({ boundary, workflowId: workflowIdOf(object) });
-  // An attempt that was given up meanwhile goes on too: it is the kit that has to stop it.
+  // An attempt that was abandoned in the meantime also continues, because the kit is responsible for stopping it.
   await fetch(`${process.env.FAULTS_HOLDS_URL}?${String(query)}`, { signal }).catch(() => undefined);
 }
 

@@ -1,27 +1,26 @@
-/** Boundaries at which the first flow that comes is held, until a strike has met it there. */
+/** Holds the first flow that reaches each boundary until a fault has been injected there. */
 
-/** A flow that waits. */
+/** A flow that is waiting at a boundary. */
 export interface Hold {
   boundary: string;
   workflowId: string;
-  /** Lets it go on; nobody is held at this boundary again. */
+  /** Lets the flow continue. No flow is held at this boundary again. */
   release(): void;
 }
 
 export interface Holds {
-  /** Those that no strike has met yet. */
+  /** The boundaries at which no fault has been injected yet. */
   open: ReadonlySet<string>;
   waiting(): Hold[];
   /**
-   * Resolves when a flow may go on.
+   * Resolves when the flow may continue.
    *
-   * @param signal aborts when the flow no longer waits
-   * @returns whether it was held
+   * @param signal aborts when the flow stops waiting
+   * @returns whether the flow was held
    */
   pass(at: Omit<Hold, 'release'>, signal: AbortSignal): Promise<boolean>;
 }
 
-/** Holds at each of these boundaries. */
 export function createHolds(boundaries: readonly string[]): Holds {
   const open = new Set(boundaries);
   const waiting = new Map<string, Hold>();

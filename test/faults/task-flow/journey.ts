@@ -1,4 +1,4 @@
-/** The life of two clusters: zones, a lost Pod and a switchover. */
+/** The lifecycle of two clusters: zone changes, a lost Pod and a switchover. */
 import { Pod } from '../../../api/task-flow/built-in.js';
 import { OBCluster, OBServer, OBZone } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
@@ -13,7 +13,7 @@ import {
 import type { Space } from '../../../scripts/task-flow/space.js';
 import { audit, compare, insisting } from './audit.js';
 
-/** How often each statement takes effect in one journey. */
+/** How many times each statement takes effect in one run of the scenario. */
 const EFFECTS = {
   bootstrap: 2,
   'add zone': 1,
@@ -28,7 +28,7 @@ const EFFECTS = {
   'drop tenant': 1,
 };
 
-/** @returns what was wrong */
+/** @returns the violations */
 export async function journey(space: Space): Promise<string[]> {
   const { stand, namespace } = space;
   const violations: string[] = [];
@@ -44,7 +44,7 @@ export async function journey(space: Space): Promise<string[]> {
     for (const topology of [topologyOf(1, 1), topologyOf(1)]) {
       await space.patch(OBCluster, 'east', { spec: { topology } });
       await space.ready(OBCluster, 'east');
-      check('servers of a cluster that says it runs', await serversOf('east'), topology.length);
+      check('servers of a cluster whose status is running', await serversOf('east'), topology.length);
     }
   }
   async function lostPod(): Promise<void> {

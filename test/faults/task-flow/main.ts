@@ -7,24 +7,24 @@ import { BOUNDARIES } from './boundaries.js';
 import { print } from './session.js';
 import type { Outcome } from './session.js';
 
-const HELP = `Clusters and tenants live their lives while programs are killed and frozen. A strike counts as one fault for each flow that it meets.
+const HELP = `Runs cluster and tenant lifecycles while components are killed and frozen.\nEach kill or freeze (a "strike") counts as one fault for each flow that it hits.
 
-  --at statements,boundaries   which sessions (both)
+  --at statements,boundaries   sessions to run (both)
 
 At statements: ${VICTIMS.join(', ')} in turn.
-Each strike comes with a lost answer, errors 500 and conflicts; every third also with late effects.
+Each strike also injects a lost response, 500 errors and conflicts; every third also delays effects.
 
-  --faults N     at least so many faults (300)
-  --strikes N    and at least so many strikes (24: each program, killed and frozen, before and after an effect)
-  --journeys N   pairs of clusters at once (4)
+  --faults N     minimum number of faults (300)
+  --strikes N    minimum number of strikes (24: each component, killed and frozen, before and after an effect)
+  --journeys N   number of concurrent scenarios, each with two clusters (4)
   --from N       number of the first strike (0)
 
-At boundaries: a flow is held at each of ${BOUNDARIES.length} places. The worker is frozen before each task, and killed after it.
-The bridge is killed in its writes.
+At boundaries: a flow is held at each of ${BOUNDARIES.length} points. The worker is frozen before each task, and killed after it.
+The bridge is killed during its writes.
 
-  --only REGEXP  those of these names, such as "after OBZone" (all)`;
+  --only REGEXP  only the boundaries whose names match, such as "after OBZone" (all)`;
 
-/** @returns the exit code: 1 for a violation, 2 for wrong arguments, 3 if nothing was struck */
+/** @returns the exit code: 1 for a violation, 2 for invalid arguments, 3 if no fault hit a flow */
 export async function strikeFlows(args: string[]): Promise<number> {
   const { values } = parseArgs({
     args,
@@ -64,7 +64,7 @@ function report({ strikes, struck, violations }: Outcome): number {
     print(`${String(struck.filter((one) => one === place).length).padStart(5)}  ${place}`);
   for (const violation of violations) print(`VIOLATION ${violation}`);
   print(
-    `${strikes} strikes met ${struck.length} flows at ${places.size} different places: ${violations.length} violations`,
+    `${strikes} strikes hit ${struck.length} flows at ${places.size} different points: ${violations.length} violations`,
   );
   return violations.length > 0 ? 1 : struck.length === 0 ? 3 : 0;
 }

@@ -1,4 +1,4 @@
-/** What both kinds of sessions of the harness share. */
+/** Code shared by both kinds of session. */
 import { join } from 'node:path';
 import { oceanbaseOperator } from '../../../local/operator.js';
 import type { ChildCommand } from '../../../local/options.js';
@@ -8,19 +8,25 @@ import { openStand } from '../../../scripts/task-flow/stand.js';
 import type { Stand } from '../../../scripts/task-flow/stand.js';
 import { makeRoot, removeRoot } from '../../support/leftovers.js';
 
-/** A statement that a killed database has lost is waited for this long; strike upon strike is no reason to revert. */
+/**
+ * A statement lost by a killed database is awaited for 45 s. The switchover timeout is long so that repeated faults do
+ * not cause a revert.
+ */
 const TIMES = { OCEANBASE_STATEMENT_SECONDS: '45', OCEANBASE_SWITCH_SECONDS: '900' };
 
 export interface Outcome {
   strikes: number;
-  /** Where a flow was, for each flow that a strike has met. */
+  /** The position of each flow that a fault hit. */
   struck: string[];
   violations: string[];
 }
 
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** Runs a session on a stand that keeps its data on disk. @param program what differs in the operator's program */
+/**
+ * Runs a session in a test environment that keeps its data on disk.
+ * @param overrides changes to the operator's command
+ */
 export async function onStand(
   program: Partial<ChildCommand>,
   session: (stand: Stand) => Promise<Outcome>,
@@ -46,7 +52,10 @@ export async function onStand(
   }
 }
 
-/** Makes a journey in a new namespace. @returns what was wrong, also if it did not come to its end */
+/**
+ * Runs a scenario in a new namespace.
+ * @returns the violations, or the error if the scenario did not finish
+ */
 export const travel = (stand: Stand, journey: (space: Space) => Promise<string[]>): Promise<string[]> =>
   Space.open(stand)
     .then(async (space) =>

@@ -1,4 +1,4 @@
-/** Short journeys through the tasks that `journey.ts` does not come to. */
+/** Short scenarios for the tasks that `lifecycle-scenario.ts` does not reach. */
 import { Pod, Secret } from '../../../api/task-flow/built-in.js';
 import type { Kind } from '../../../api/task-flow/kind.js';
 import { OBCluster, OBServer } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
@@ -65,7 +65,8 @@ async function operations(space: Space): Promise<string[]> {
   };
   const answers = [
     await operate('failover', { type: 'FAILOVER', force: true, failover: { standbyTenant } }),
-    // The log hides passwords: at the primary this would look like a repeat of its creation.
+    // The log redacts passwords, so on the primary this would be mistaken for a repeat of a statement from its
+    // creation.
     await operate('password', {
       type: 'CHANGE_PASSWORD',
       changePwd: { tenant: standbyTenant, secretRef: 'renewed' },
@@ -74,11 +75,11 @@ async function operations(space: Space): Promise<string[]> {
     await space.rescue('delete', OBTenant, primaryTenant),
   ];
   await space.gone(OBTenant, primaryTenant);
-  // A rescue is answered before it is carried out.
+  // A rescue is acknowledged before it is executed.
   await eventually('the reset', () => space.trace(OBCluster, 'east').includes('modify parameter'));
   await space.ready(OBCluster, 'east');
   return [
-    ...compare('the answers', answers, ['SUCCESSFUL', 'SUCCESSFUL', 'Successful', 'Successful']),
+    ...compare('the results', answers, ['SUCCESSFUL', 'SUCCESSFUL', 'Successful', 'Successful']),
     ...compare(
       'resets',
       space.trace(OBCluster, 'east').filter((status) => status === 'modify parameter').length,

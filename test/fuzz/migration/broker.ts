@@ -1,4 +1,4 @@
-/** The real gateway and the real event agents, joined by a broker in memory that a test can spoil. */
+/** The real gateway and event agents, connected by an in-memory broker into which a test can inject faults. */
 import { decodeEvent, encodeMessage, type EventFields } from '../../../api/migration/event-codecs.js';
 import type { EventProtocol } from '../../../api/migration/hub-link.js';
 import { leaseName, leaseOf, pairResource } from '../../../api/migration/lease.js';
@@ -16,16 +16,16 @@ type Send = (event: EventFields) => Promise<void>;
 
 export interface BrokerOptions {
   protocol?: EventProtocol;
-  /** What arrives in place of a message. */
+  /** Returns the messages to deliver instead of this one. */
   carry?: (message: Message) => Message[];
   isAway?: () => boolean;
-  /** The agents have the habits of Global Hub's. */
+  /** Makes the agents behave like Global Hub's. */
   isOriginal?: boolean;
 }
 
 /**
- * Global Hub's agent remembers one migration and repeats none of its stages. To a repeated order its source answers with a
- * bare success, even while it is still at work; its target says nothing.
+ * Global Hub's agent remembers one migration and never repeats a stage. On a repeated order, its source agent reports
+ * success with no details, even while it is still working, and its target agent does not respond.
  */
 function withOriginalHabits(
   create: (send: Send) => (event: EventFields) => void,

@@ -1,6 +1,7 @@
 /**
- * Runs the real decisions and the real steps in a world in memory. In place of Temporal it retries and times out as activities
- * do. An attempt that was given up begins no new write, but one that it has sent still arrives, however late.
+ * Runs the real workflow logic and the real steps against in-memory hubs. It replaces Temporal, with the same retries
+ * and timeouts as activities. An abandoned attempt starts no new write, but a write that it has already sent still
+ * arrives, however late.
  */
 import { GLOBAL_STEPS } from '../../../activities/migration/activities.js';
 import { linksOf } from '../../../api/migration/hub-link.js';
@@ -33,15 +34,15 @@ export interface Attempt {
   signal?: AbortSignal;
 }
 
-/** What goes wrong. */
+/** Hooks for injecting faults. */
 export interface Faults {
-  /** Stands around each attempt of a step; it fails by throwing. */
+  /** Wraps each attempt of a step. Throw to fail the attempt. */
   attempt?: (attempt: Attempt, perform: () => Promise<unknown>) => Promise<unknown>;
-  /** Stands around each request of an attempt. */
+  /** Wraps each request of an attempt. */
   requests?: (attempt: Attempt) => Around | undefined;
-  /** Before the workflow learns how a step has ended. */
+  /** Called before the workflow receives the result of a step. */
   beforeAnswer?: () => Promise<void>;
-  /** Before a step is ordered. While it is waited for, the workflow stands still. */
+  /** Called before a step is scheduled. The workflow is blocked until it resolves. */
   before?: (step: string, run: { cancel: () => void }) => Promise<unknown> | void;
 }
 
@@ -55,10 +56,10 @@ export interface Outcome extends MigrationUpdate {
 
 export interface Order extends Faults {
   spec?: Partial<MigrationSpec>;
-  /** A further epoch of this one. */
+  /** The previous epoch, if this run follows one. */
   after?: Outcome;
   operation?: Operation;
-  /** Default: with native agents. */
+  /** Defaults to a migration with native agents. */
   decide?: (run: Run) => Promise<EndPhase>;
 }
 
@@ -145,7 +146,7 @@ function retried(
   return Promise.race([attempts(), clock.sleep(bounds.withinMs).then(timeout)]);
 }
 
-/** Runs one epoch to its end. */
+/** Runs one epoch to completion. */
 export async function runEpoch(world: World, order: Order = {}): Promise<Outcome> {
   const { clock } = world;
   const {
@@ -193,7 +194,7 @@ export async function runEpoch(world: World, order: Order = {}): Promise<Outcome
   const phase = await clock.drive(decide(run));
   const end = run.ledger.end(phase);
   mirror(end);
-  // The simulator sees the last writes.
+  // Let the simulator process the last writes.
   await clock.drive(clock.sleep(10_000));
   return {
     ...end,
@@ -206,7 +207,7 @@ export async function runEpoch(world: World, order: Order = {}): Promise<Outcome
   };
 }
 
-/** What is wrong in the world, given that nothing should be pending. */
+/** Returns the violations, assuming that no cluster should be pending. */
 export const auditWorld = (world: World, { clusters }: Outcome): Promise<string[]> =>
   audit({
     name: OBJECT.name,
@@ -219,6 +220,6 @@ export const auditWorld = (world: World, { clusters }: Outcome): Promise<string[
     results: clusters,
   });
 
-/** The result of each cluster, in one word. */
+/** Maps each cluster to the name of its result. */
 export const resultsOf = ({ clusters }: Outcome): Record<string, string> =>
   Object.fromEntries(Object.entries(clusters).map(([name, { result }]) => [name, result]));

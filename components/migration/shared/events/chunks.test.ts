@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createAssembler } from './chunks.js';
 
-it('joins parts, also repeated ones, and refuses gaps and events of 10 MiB [M9.2]', () => {
+it('joins chunks, including duplicates, and rejects gaps and events of 10 MiB [M9.2]', () => {
   const assembler = createAssembler();
   const add = (text: string, end: number, size = 6): string =>
     String(assembler.add('event', { size, end, data: Buffer.from(text) }));

@@ -3,7 +3,7 @@ import { freePort } from '../../../../runtime/free-port.js';
 import { PeerUnavailable, SendRefused, type Delivery } from './channel.js';
 import { httpConfigSchema, openHttpChannel } from './http-channel.js';
 
-it('names the sender by its token, and tells what may be repeated from what may not [M9.2]', async () => {
+it('identifies the sender by its token, and distinguishes retryable from permanent errors [M9.2]', async () => {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}/`;
   const taken: Delivery[] = [];
@@ -11,7 +11,7 @@ it('names the sender by its token, and tells what may be repeated from what may 
     { host: '127.0.0.1', port, peers: { self: { url, token: 'secret' } } },
     (delivery) =>
       delivery.event?.subject === 'busy'
-        ? Promise.reject(new Error('away'))
+        ? Promise.reject(new Error('unavailable'))
         : Promise.resolve(void taken.push(delivery)),
   );
   onTestFinished(() => channel.close());
@@ -25,13 +25,13 @@ it('names the sender by its token, and tells what may be repeated from what may 
   await expect(channel.send('nobody', event)).rejects.toThrow(SendRefused);
   expect([
     await post('wrong', '{}'),
-    await post('secret', 'no JSON'),
+    await post('secret', 'not JSON'),
     await post('secret', 'x'.repeat(10 << 20)),
   ]).toEqual([401, 400, 413]);
 });
 
 it.each(['http://agent.example.com', 'http://localhost:1@agent.example.com'])(
-  'sends no token in the clear to %s',
+  'refuses to send a token unencrypted to %s',
   (url) => {
     expect(
       httpConfigSchema.safeParse({ port: 1, peers: { a: { url, token: 'x'.repeat(32) } } }).success,

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { backward, forward } from './switch-table.js';
 
-// Primary, standby, the side that was sent something; then forward, forward when overdue, and backward.
+// Columns: the primary's role, the standby's role, and the side that was sent a statement; then the expected move
+// forward, forward when overdue, and backward.
 test.each([
   ['PRIMARY', 'STANDBY', 'none', 'demote', 'revert', 'unchanged'],
   ['PRIMARY', 'STANDBY', 'primary', 'demote', 'revert', 'wait'],
@@ -18,7 +19,7 @@ test.each([
   ['silent', 'silent', 'none', 'wait', 'wait', 'wait'],
   ['switching', 'STANDBY', 'none', 'wait', 'revert', 'wait'],
   ['STANDBY', 'switching', 'none', 'wait', 'wait', 'wait'],
-] as const)('[F8.4] %s and %s, sent to %s', (primary, standby, to, ...wanted) => {
+] as const)('[F8.4] picks the next move for primary %s and standby %s, with a statement sent to %s', (primary, standby, to, ...wanted) => {
   const now = {
     primary,
     standby,
