@@ -33,29 +33,29 @@ const view = (conditions?: RamenCondition[], result?: unknown): ManagedClusterVi
 });
 const READ = { isNew: false, isAsync: true };
 
-describe('the answer of a cluster', () => {
-  it('is Found with a result, and fresh only where the view is new or shows the awaited token [P3.3] [P3.4]', () => {
+describe('reading a cluster\'s view', () => {
+  it('returns Found for a result, which is fresh only if the view is new or has the awaited token [P3.3] [P3.4]', () => {
     const shown = view([GOT], VRG);
     expect(answerOf(HEARD, shown, READ)).toMatchObject({ kind: 'Found', fresh: false });
     expect(answerOf(HEARD, shown, { ...READ, isNew: true })).toMatchObject({ fresh: true });
     expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.3' })).toMatchObject({ fresh: true });
     expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.4' })).toMatchObject({ fresh: false });
-    // A higher one shows that the awaited write came before it.
+    // A higher token proves that the awaited write was applied earlier.
     expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.2' })).toMatchObject({ fresh: true });
   });
 
   it.each([
     'volumereplicationgroups.ramendr.openshift.io "app" not found',
     'the server could not find the requested resource',
-  ])('is Absent with the message %j, whatever an old result says [P3.3]', (message) => {
+  ])('returns Absent for the message %j, ignoring any stale result [P3.3]', (message) => {
     const answer = answerOf(HEARD, view([failed(message)], VRG), { ...READ, isNew: true });
     expect(answer).toEqual({ kind: 'Absent', fresh: true });
   });
 
   it.each<[string, ManagedCluster | undefined, ManagedClusterView | undefined, string]>([
     ['no ManagedCluster', undefined, view([GOT], VRG), 'NoManagedCluster'],
-    ['a cluster that is not heard', SILENT, view([GOT], VRG), 'NotAvailable'],
-    ['a silent cluster that says absent', SILENT, view([failed('not found')]), 'NotAvailable'],
+    ['an unavailable cluster', SILENT, view([GOT], VRG), 'NotAvailable'],
+    ['an unavailable cluster that reports not found', SILENT, view([failed('not found')]), 'NotAvailable'],
     ['no view', HEARD, undefined, 'NoAnswer'],
     ['no condition', HEARD, view([], VRG), 'NoAnswer'],
     ['two conditions', HEARD, view([GOT, failed('x not found')], VRG), 'Malformed'],
@@ -67,14 +67,14 @@ describe('the answer of a cluster', () => {
       'Failed',
     ],
     ['another failure', HEARD, view([failed('not found: connection refused')]), 'Failed'],
-    ['a result that is no VRG', HEARD, view([GOT], { metadata: {} }), 'Malformed'],
+    ['a result that is not a VRG', HEARD, view([GOT], { metadata: {} }), 'Malformed'],
     ['no result', HEARD, view([GOT]), 'Malformed'],
     ['status Unknown', HEARD, view([{ ...GOT, status: 'Unknown' }], VRG), 'Malformed'],
-  ])('is Unknown with %s: Unknown is never Absent [P3.3] [#830] [#254]', (_, cluster, shown, reason) => {
+  ])('returns Unknown, never Absent, for %s [P3.3] [#830] [#254]', (_, cluster, shown, reason) => {
     expect(answerOf(cluster, shown, { ...READ, isNew: true })).toMatchObject({ kind: 'Unknown', reason });
   });
 
-  it('keeps what a silent cluster showed last, which proves nothing [P3.4]', () => {
+  it('returns Unknown with the last known state for an unavailable cluster [P3.4]', () => {
     const answer = answerOf(SILENT, view([GOT], VRG), READ);
     expect(answer).toMatchObject({ kind: 'Unknown', last: { state: 'Primary' } });
   });

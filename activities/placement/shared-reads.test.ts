@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createSharedReads } from './shared-reads.js';
 
-it('gives those who come late one read, which begins after they have asked', async () => {
+it('shares one new read among the callers that arrive while a read is in flight', async () => {
   const share = createSharedReads();
   let reads = 0;
   const read = () => Promise.resolve((reads += 1));
@@ -9,7 +9,7 @@ it('gives those who come late one read, which begins after they have asked', asy
   expect(await share('a', read)).toBe(4);
 });
 
-it('does not hand a failure on to the next read', async () => {
+it('does not pass a failure on to the next read', async () => {
   const share = createSharedReads();
   const [first, second] = [
     share('a', () => Promise.reject(new Error('away'))),

@@ -15,24 +15,24 @@ const vrg = (lastUpdateTime: string, replicationState = 'primary'): VolumeReplic
 });
 const found = (one: VolumeReplicationGroup): StoredVrg => ({ kind: 'found', vrg: one });
 const NONE: StoredVrg = { kind: 'none' };
-const UNKNOWN: StoredVrg = { kind: 'unknown', message: 'no answer in time' };
+const UNKNOWN: StoredVrg = { kind: 'unknown', message: 'request timed out' };
 
-describe('the newest primary of all stores', () => {
-  it('is the one that was updated last; any copy suffices [P3.7] [#533] [#1151]', () => {
+describe('finding the newest primary across S3 stores', () => {
+  it('returns the most recently updated primary, even if another store is unavailable [P3.7] [#533] [#1151]', () => {
     const [older, newer] = [vrg('2026-01-01T00:00:00Z'), vrg('2026-01-02T00:00:00Z')];
     const answers = [found(older), UNKNOWN, found(newer)].map((answer, n) => ({ name: `s${n}`, answer }));
     expect(newestOf(answers)).toEqual({ kind: 'found', vrg: newer, profile: 's2' });
   });
 
-  it('is none only when all stores say so [P3.7]', () => {
+  it('returns none only if every store reports none [P3.7]', () => {
     expect(newestOf([NONE, NONE].map((answer) => ({ name: 's', answer })))).toEqual({ kind: 'none' });
     expect(newestOf([NONE, UNKNOWN].map((answer) => ({ name: 's', answer })))).toEqual({
       kind: 'unknown',
-      message: 's: no answer in time',
+      message: 's: request timed out',
     });
   });
 
-  it('is no secondary, and no test [P3.7]', () => {
+  it('ignores secondaries and test copies [P3.7]', () => {
     const secondary = vrg('2026-01-02T00:00:00Z', 'secondary');
     const test = vrg('2026-01-03T00:00:00Z');
     test.spec.dryRun = true;
@@ -42,7 +42,7 @@ describe('the newest primary of all stores', () => {
   });
 });
 
-describe('what a store has', () => {
+describe('reading a VRG from an S3 store', () => {
   let server: Server;
   let store: S3Store;
   const objects = new Map<string, Buffer>();
@@ -74,24 +74,24 @@ describe('what a store has', () => {
   };
   const json = Buffer.from(JSON.stringify(vrg('2026-01-01T00:00:00Z')));
 
-  it('is unpacked, and none where there is no such key [P3.7]', async () => {
+  it('decompresses the object, and returns none for a missing key [P3.7]', async () => {
     expect(await read(gzipSync(json))).toEqual(found(vrg('2026-01-01T00:00:00Z')));
     expect(await store.read('other', AbortSignal.timeout(5000))).toEqual(NONE);
   });
 
   it.each<[string, Buffer, RegExp]>([
-    ['no gzip', json, /no gzip/],
-    ['cut gzip', gzipSync(json).subarray(0, 40), /no gzip/],
-    ['no JSON', gzipSync(Buffer.from('{')), /no JSON/],
-    ['no VRG', gzipSync(Buffer.from('{}')), /no VolumeReplicationGroup/],
+    ['not gzip', json, /not valid gzip/],
+    ['truncated gzip', gzipSync(json).subarray(0, 40), /not valid gzip/],
+    ['not JSON', gzipSync(Buffer.from('{')), /not valid JSON/],
+    ['not a VRG', gzipSync(Buffer.from('{}')), /not a VolumeReplicationGroup/],
     ['too big', gzipSync(randomBytes(MAX_STORED_BYTES)), /1048576/],
-    ['a bomb', gzipSync(Buffer.alloc(MAX_UNPACKED_BYTES + 1)), /unpacks to more than/],
-  ])('is not believed when it is %s, and is not none [P3.7]', async (_, body, message) => {
+    ['a decompression bomb', gzipSync(Buffer.alloc(MAX_UNPACKED_BYTES + 1)), /unpacks to more than/],
+  ])('returns unknown, not none, if the object is %s [P3.7]', async (_, body, message) => {
     const answer = await read(body);
     expect(answer).toMatchObject({ kind: 'unknown', message: expect.stringMatching(message) as string });
   });
 
-  it('is unknown when the store is not there [P3.7]', async () => {
+  it('returns unknown if the store is unreachable [P3.7]', async () => {
     const profile = {
       s3ProfileName: 'p',
       s3Bucket: 'bucket',
@@ -106,14 +106,14 @@ describe('what a store has', () => {
   });
 });
 
-describe('the settings', () => {
+describe('parsing the Ramen config', () => {
   const text = `
 ramenOpsNamespace: ramen-ops
 multiNamespace: {FeatureEnabled: true}
 s3StoreProfiles:
 - {s3ProfileName: s3-e, s3Bucket: east, s3CompatibleEndpoint: "http://s", s3Region: r, s3SecretRef: {name: keys, namespace: ns}}
 `;
-  it('are those of the original [P1.7]', () => {
+  it('accepts Ramen\'s format [P1.7]', () => {
     expect(parseSettings(text)).toMatchObject({
       kind: 'read',
       settings: { opsNamespace: 'ramen-ops', multiNamespace: true, profiles: [{ s3ProfileName: 's3-e' }] },
@@ -122,11 +122,11 @@ s3StoreProfiles:
 
   it.each([
     ['s3StoreProfiles: x', "s3StoreProfiles is not a list"],
-    ['s3StoreProfiles: [{}]', 's3StoreProfiles[0].s3ProfileName is no text'],
-    ['s3StoreProfiles: [3]', 's3StoreProfiles[0] is no mapping'],
+    ['s3StoreProfiles: [{}]', 's3StoreProfiles[0].s3ProfileName must be a non-empty string'],
+    ['s3StoreProfiles: [3]', 's3StoreProfiles[0] is not a mapping'],
     ['[', 'must end with a ]'],
-    ['3', 'is no mapping'],
-  ])('of %j are bad, and it is said where [P1.7]', (bad, message) => {
+    ['3', 'is not a mapping'],
+  ])('rejects %j and locates the error [P1.7]', (bad, message) => {
     const read = parseSettings(bad);
     expect(read.kind === 'bad' && read.message).toContain(message);
   });

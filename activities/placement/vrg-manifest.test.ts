@@ -71,8 +71,8 @@ const manifest = (replicationState: string, peerClasses: PeerClass[]): VolumeRep
   },
 });
 
-describe('the manifest of a VRG', () => {
-  it('has what the original writes, and the token [P1.5] [P3.2]', () => {
+describe('the VRG manifest', () => {
+  it('has the fields that Ramen writes, plus the token [P1.5] [P3.2]', () => {
     expect(built(sources(), want({ action: 'Failover' }))).toEqual({
       apiVersion: 'ramendr.openshift.io/v1alpha1',
       kind: 'VolumeReplicationGroup',
@@ -100,7 +100,7 @@ describe('the manifest of a VRG', () => {
     });
   });
 
-  it('leaves the action and the test annotation as they are, unless a step wants another [P4.4]', () => {
+  it('keeps the action and the test annotation unless a step changes them [P4.4]', () => {
     const before = manifest('secondary', []);
     before.spec.action = 'Relocate';
     before.metadata.annotations = { [`${OWN}/test-failover-dryrun`]: 'false' };
@@ -112,12 +112,12 @@ describe('the manifest of a VRG', () => {
     });
   });
 
-  it('names no store of a cluster that is being deleted [P14.2]', () => {
+  it('omits the S3 profile of a cluster that is being deleted [P14.2]', () => {
     const drClusters = [drCluster('west', 's3-w'), drCluster('east', 's3-e', '2026-01-01T00:00:00Z')];
     expect(built(sources({ drClusters })).spec.s3Profiles).toEqual(['s3-w']);
   });
 
-  it('loses no peerClass that a primary has; adds only those that its volumes use [P14.1]', () => {
+  it('keeps every peerClass of a primary, and adds only those that its volumes use [P14.1]', () => {
     const before = manifest('primary', [peerClass('gone', 'r9'), peerClass('rbd')]);
     const refreshed = { ...peerClass('rbd'), grouping: true };
     const offered = policy([refreshed, peerClass('cephfs'), peerClass('unused')]);
@@ -132,7 +132,7 @@ describe('the manifest of a VRG', () => {
     expect(classesOf(built(from, want({ replicationState: 'secondary' })))).toEqual([peerClass('rbd')]);
   });
 
-  it('keeps what it had of a policy that is gone; without any it cannot be built [P2.2]', () => {
+  it('keeps the settings of a deleted policy, and is invalid with neither a policy nor a previous manifest [P2.2]', () => {
     const before = manifest('secondary', [peerClass('rbd')]);
     expect(built(sources({ before, policy: undefined })).spec.async).toEqual(before.spec.async);
     const { kind } = buildVrg(sources({ policy: undefined }), want(), '1.2.3');
@@ -140,14 +140,14 @@ describe('the manifest of a VRG', () => {
   });
 });
 
-describe('a policy', () => {
+describe('a DRPolicy', () => {
   it.each<[boolean, string | undefined, PeerClass[], PeerClass[]]>([
     [true, undefined, [], []],
     [true, '0m', [], []],
     [false, '5m', [], []],
     [true, '5m', [], [peerClass('rbd')]],
     [false, undefined, [peerClass('rbd')], []],
-  ])('is Metro: %j with interval %j [P14.1]', (metro, schedulingInterval, regional, sync) => {
+  ])('has isMetro %j with interval %j [P14.1]', (metro, schedulingInterval, regional, sync) => {
     const it: DRPolicy = {
       metadata: { name: 'policy' },
       spec: { drClusters: [], ...(schedulingInterval !== undefined && { schedulingInterval }) },

@@ -78,7 +78,7 @@ const discovered = (protectedNamespaces?: string[]): DRPlacementControl => {
 const inOps: Partial<Surroundings> = { vrgNamespace: 'ramen-ops' };
 
 describe('a DRPlacementControl', () => {
-  it('that is as it should be is found nothing about [P2.1] [P2.2] [P2.9]', () => {
+  it('has no findings if it is valid [P2.1] [P2.2] [P2.9]', () => {
     expect(judgeSpec(drpc(), around())).toEqual([]);
     expect(judgeSpec(drpc(), around({ decisions: [decides('east')] }))).toEqual([]);
     expect(judgeSpec(drpc(failover), around({ isDeployed: true, decisions: [retains('east')] }))).toEqual([]);
@@ -89,13 +89,13 @@ describe('a DRPlacementControl', () => {
 
   it.each<[string, DRPlacementControl, Surroundings, RegExp]>([
     [
-      'a Placement of another namespace',
+      'a Placement in another namespace',
       drpc({ placementRef: { name: 'where', namespace: 'bank' } }),
       around(),
       /^refused Invalid: spec\.placementRef\.namespace "bank": only its own namespace "shop"/,
     ],
     [
-      'a Placement that is missing',
+      'a missing Placement',
       drpc(),
       without('placement'),
       /^refused Invalid: .*"where": no such Placement in namespace "shop"/,
@@ -107,13 +107,13 @@ describe('a DRPlacementControl', () => {
       /^refused UnsupportedField: /,
     ],
     [
-      'a name that only a PlacementRule has',
+      'a name that matches only a PlacementRule',
       drpc(),
       { ...without('placement'), hasPlacementRule: true },
       /^refused UnsupportedField: .*use a Placement/,
     ],
     [
-      'another kind of Placement',
+      'a placementRef of another kind',
       drpc({ placementRef: { name: 'where', kind: 'Pod' } }),
       around(),
       /kind "Pod": only Placement/,
@@ -125,7 +125,7 @@ describe('a DRPlacementControl', () => {
       /annotate it with .*scheduling-disable: "true"/,
     ],
     [
-      'a Placement of another DRPlacementControl',
+      'a Placement that belongs to another DRPlacementControl',
       drpc(),
       around({
         placement: placement({
@@ -145,13 +145,13 @@ describe('a DRPlacementControl', () => {
       'a Placement with two PlacementDecisions',
       drpc(),
       around({ decisions: [decides(), decides()] }),
-      /2 PlacementDecisions: one is allowed/,
+      /2 PlacementDecisions: only one is allowed/,
     ],
     [
       'a cluster that is not in the policy',
       drpc({ preferredCluster: 'north' }),
       around(),
-      /spec\.preferredCluster "north": one of east, west is allowed/,
+      /spec\.preferredCluster "north": must be one of east, west/,
     ],
     [
       'no cluster to deploy to',
@@ -181,7 +181,7 @@ describe('a DRPlacementControl', () => {
       'a Placement that selects another cluster',
       drpc(),
       around({ decisions: [decides('west')] }),
-      /^refused PlacementConflict: .*selects "west" already/,
+      /^refused PlacementConflict: .*already selects "west"/,
     ],
     [
       'a foreign namespace',
@@ -190,76 +190,76 @@ describe('a DRPlacementControl', () => {
       /^refused ForeignNamespace: .*"bank": only "shop" is allowed/,
     ],
     [
-      'a test of a relocate',
+      'dryRun with Relocate',
       drpc({ action: 'Relocate', dryRun: true }),
       around({ isDeployed: true }),
-      /dryRun is for action Failover alone/,
+      /dryRun is only valid with action Failover/,
     ],
     [
-      'a test at home',
+      'a test failover to the primary cluster',
       drpc({ ...failover, dryRun: true }),
       around({ isDeployed: true, home: 'west' }),
-      /a test needs the other cluster/,
+      /a test failover must target the other cluster/,
     ],
     [
-      'a test on one storage',
+      'a test failover on shared storage',
       drpc({ ...failover, dryRun: true }),
       around({ isDeployed: true, isMetro: true }),
       /second writer/,
     ],
     [
-      'protectedNamespaces elsewhere',
+      'protectedNamespaces outside ramenOpsNamespace',
       drpc({ protectedNamespaces: ['a'] }),
       around(),
-      /only in ramenOpsNamespace "ramen-ops", not in "shop"/,
+      /only allowed in ramenOpsNamespace "ramen-ops", not in "shop"/,
     ],
     [
-      'no protectedNamespaces where they are needed',
+      'missing protectedNamespaces in ramenOpsNamespace',
       discovered(),
       around(inOps),
       /protectedNamespaces is empty/,
     ],
     [
-      'protectedNamespaces that name their own',
+      'protectedNamespaces that include ramenOpsNamespace',
       discovered(['ramen-ops']),
       around(inOps),
-      /ramenOpsNamespace itself/,
+      /must not include ramenOpsNamespace/,
     ],
     [
-      'protectedNamespaces of another',
+      'a namespace that another DRPlacementControl protects',
       discovered(['a', 'b']),
       around({
         ...inOps,
         neighbours: [neighbour({ namespace: 'ramen-ops', name: 'api', protectedNamespaces: ['b'] })],
       }),
-      /"ramen-ops\/api" protects b already/,
+      /"ramen-ops\/api" already protects b/,
     ],
     [
-      'volumes that are copied otherwise',
+      'an unsupported replication method',
       drpc(),
       around({ unsupported: { east: 'volumes of VolSync' } }),
-      /^refused UnsupportedField: .*east has volumes of VolSync/,
+      /^refused UnsupportedField: .*east uses a feature that Drover does not support: volumes of VolSync/,
     ],
     [
       'a name that is too long',
       { ...drpc(), metadata: { ...drpc().metadata, name: 'w'.repeat(242) } },
       around(),
-      /would be called by 254 characters, 253 are allowed/,
+      /would be 254 characters long; the limit is 253/,
     ],
     [
-      'a VRG that another has',
+      'a VRG that another DRPlacementControl owns',
       drpc(),
       around({ neighbours: [neighbour({ vrgNamespace: 'shop' })] }),
-      /^refused VrgConflict: "other\/web" has .*"shop\/web"/,
+      /^refused VrgConflict: "other\/web" already owns .*"shop\/web"/,
     ],
     [
-      'what a former one has left',
+      'a ManifestWork left by an earlier DRPlacementControl',
       drpc(),
       around({ works: works('now') }),
       /^refused LeftBehind: ManifestWork "west\/web-shop-vrg-mw"/,
     ],
   ])(
-    'is refused for %s [P2.1] [P2.3] [P2.4] [P2.5] [P2.6] [P2.7] [P2.8] [P2.9]',
+    'is rejected for %s [P2.1] [P2.3] [P2.4] [P2.5] [P2.6] [P2.7] [P2.8] [P2.9]',
     (_, object, surroundings, words) => {
       const findings = said(judgeSpec(object, surroundings));
       expect(findings).toHaveLength(1);
@@ -269,12 +269,12 @@ describe('a DRPlacementControl', () => {
 
   it.each<[string, Surroundings, RegExp]>([
     [
-      'a DRPolicy that is missing',
+      'a missing DRPolicy',
       without('policy'),
       /^awaited: DRPolicy "metro" does not exist \(drpolicies\.ramendr/,
     ],
     [
-      'a DRPolicy that goes',
+      'a DRPolicy that is being deleted',
       around({ policy: policy({ deletionTimestamp: 'now' }) }),
       /^awaited: .*is being deleted/,
     ],
@@ -283,14 +283,14 @@ describe('a DRPlacementControl', () => {
       around({ policy: policy({}, false) }),
       /^awaited: .*not Validated yet: why/,
     ],
-    ['a DRCluster', around({ drClusters: [] }), /^awaited: DRCluster "east"/],
-  ])('waits for %s before its first deploy, and for none of their health later', (_, surroundings, words) => {
+    ['a missing DRCluster', around({ drClusters: [] }), /^awaited: DRCluster "east"/],
+  ])('waits on %s before its first deploy, and afterwards only on a missing DRPolicy', (_, surroundings, words) => {
     expect(said(judgeSpec(drpc(), surroundings))).toEqual([expect.stringMatching(words)]);
     const later = judgeSpec(drpc(failover), { ...surroundings, isDeployed: true });
     expect(later.map(({ kind }) => kind)).toEqual(surroundings.policy === undefined ? ['awaited'] : []);
   });
 
-  it('waits for settings only where they count [P2.7]', () => {
+  it('waits for the Ramen config only if it needs it [P2.7]', () => {
     const opsNamespace = { kind: 'unread', message: 'no ConfigMap' } as const;
     expect(judgeSpec(drpc(), around({ opsNamespace }))).toEqual([]);
     expect(said(judgeSpec(drpc({ protectedNamespaces: ['a'] }), around({ opsNamespace })))).toEqual([
@@ -298,13 +298,13 @@ describe('a DRPlacementControl', () => {
     ]);
   });
 
-  it('is warned of what is let in and does not do what one may think [P2.3] [P2.8]', () => {
+  it('gets a warning for fields that are accepted but ignored or unchecked [P2.3] [P2.8]', () => {
     const moved = {
       ...drpc({ preferredCluster: 'west' }),
       status: { preferredDecision: { clusterName: 'east' } },
     };
     expect(said(judgeSpec(moved, around({ isDeployed: true, home: 'east' })))).toEqual([
-      expect.stringMatching(/^warning PreferredClusterIgnored: .*"west" moves nothing/),
+      expect.stringMatching(/^warning PreferredClusterIgnored: .*"west" has no effect/),
     ]);
     const recipe = drpc({ kubeObjectProtection: { recipeRef: { name: 'db' } } });
     expect(said(judgeSpec(recipe, around()))).toEqual([
@@ -312,7 +312,7 @@ describe('a DRPlacementControl', () => {
     ]);
   });
 
-  it('is not held up by a tenant who names its namespaces [P2.7]', () => {
+  it('is not blocked by a tenant that lists the same protectedNamespaces [P2.7]', () => {
     expect(
       judgeSpec(
         discovered(['a']),
@@ -321,7 +321,7 @@ describe('a DRPlacementControl', () => {
     ).toEqual([]);
   });
 
-  it('shares names with others whose clusters are others [P2.7] [P2.9]', () => {
+  it('can share names with a DRPlacementControl on other clusters [P2.7] [P2.9]', () => {
     const far = neighbour({ clusters: ['north', 'south'], vrgNamespace: 'shop', protectedNamespaces: ['a'] });
     expect(judgeSpec(drpc(), around({ neighbours: [far] }))).toEqual([]);
     expect(judgeSpec(discovered(['a']), around({ ...inOps, neighbours: [far] }))).toEqual([]);

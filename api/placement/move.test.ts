@@ -6,7 +6,7 @@ import type { DRPlacementControl } from './types.js';
 
 const TO_WEST: Move = { action: 'Failover', cluster: 'west', dryRun: false };
 
-/** At generation 2, failed over to west and cleaning up, unless said otherwise. */
+/** By default, the DRPlacementControl is at generation 2, has failed over to west and is cleaning up. */
 const control = ({
   asked = 'west',
   home = 'west',

@@ -33,11 +33,11 @@ function vrg(
 const REGIONAL = { isAsync: true };
 
 describe('Protected', () => {
-  it('is said of a primary that has all of it [P10.5]', () => {
+  it('is true for a primary that passes every check [P10.5]', () => {
     expect(protectedOf(vrg(), REGIONAL)).toMatchObject({ ok: true, reason: 'Protected' });
   });
 
-  it('names the first check that fails, in the order of the original [P10.5]', () => {
+  it('reports the first failing check, in Ramen\'s order [P10.5]', () => {
     const bad = { status: 'False', reason: 'Progressing', message: 'not yet' } as const;
     const order = [
       'HooksReady',
@@ -55,7 +55,7 @@ describe('Protected', () => {
     );
   });
 
-  it('does not believe a condition of an older generation [P10.5]', () => {
+  it('does not trust a condition from an older generation [P10.5]', () => {
     expect(protectedOf(vrg({ DataReady: { observedGeneration: 1 } }), REGIONAL)).toEqual({
       ok: false,
       reason: 'Progressing',
@@ -63,18 +63,18 @@ describe('Protected', () => {
     });
   });
 
-  it('tells a fault from work under way [P10.5]', () => {
+  it('distinguishes an error from work in progress [P10.5]', () => {
     const fault = { ClusterDataProtected: { status: 'False', reason: 'UploadError' } } as const;
     expect(protectedOf(vrg(fault), REGIONAL)).toMatchObject({ ok: false, reason: 'Error' });
   });
 
-  it('awaits a sync of the volumes, where they are replicated at an interval [P10.5]', () => {
+  it('requires a volume sync only for asynchronous replication [P10.5]', () => {
     const never = vrg({}, { lastGroupSyncTime: undefined });
     expect(protectedOf(never, REGIONAL).ok).toBe(false);
     expect(protectedOf(never, { isAsync: false }).ok).toBe(true);
   });
 
-  it('is not said before the state is reached, nor of a VRG without a status [P10.5]', () => {
+  it('is false until the VRG has a status and reaches its desired state [P10.5]', () => {
     expect(protectedOf(vrg({}, { observedGeneration: 1 }), REGIONAL).ok).toBe(false);
     expect(protectedOf(vrg({ DataProtected: {} }, { state: 'Unknown' }), REGIONAL).message).toContain(
       'is Unknown, not Primary',

@@ -9,11 +9,11 @@ const edited = (name: string, reason = 'Idle') =>
   }) as DRPlacementControl;
 
 it.each([
-  ['answers', () => Promise.resolve()],
+  ['responds', () => Promise.resolve()],
   ['fails', () => Promise.reject(new Error('away'))],
-  ['is silent', () => new Promise(() => undefined)],
+  ['does not respond', () => new Promise(() => undefined)],
 ])(
-  'requests begin in their order while the hub %s, and none waits that turns a plan [P11.4]',
+  'admits requests in order while the hub %s, and never delays one that changes a running plan [P11.4]',
   async (_, probe) => {
     const pacing = createPacing(probe);
     const woken: string[] = [];

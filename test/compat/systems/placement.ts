@@ -6,13 +6,13 @@ import type { SystemScenario } from './system.js';
 const SHOP = ['drplacementcontrol/shop', '-n', 'retail'];
 const condition = (type: string): string => `.status.conditions[?(@.type=="${type}")].status`;
 
-/** Makes a minute of the simulated storage last three seconds. */
+/** Speeds up the simulated storage so that one minute lasts three seconds. */
 async function speedUpStorage({ dataDir }: Cli): Promise<void> {
   for (const name of ['east', 'west'] as const)
     await (await openSite(dataDir, name)).knobs({ timeScale: 1 / 20 });
 }
 
-/** A failover that waits for its lost primary cluster, which it has to clean up. */
+/** A failover that is waiting to clean up its lost primary cluster. */
 export const placement: SystemScenario = {
   name: 'placement',
   upFlags: ['--placement'],

@@ -1,4 +1,4 @@
-/** What can be done to a hub and its clusters. `stand.reset()` ends each of them. */
+/** The faults that can be injected into the hub and its clusters. `env.reset()` clears all of them. */
 import type { Stand, TestSite } from '../../placement/support/stand.js';
 
 export const FAULTS = {

@@ -1,10 +1,13 @@
-/** What one application goes through while faults strike. Every rest checks the invariants and the lines of its volume. */
+/**
+ * The scenario that one application runs while faults are injected. Invariants and volume data are checked after every
+ * move.
+ */
 import { conditionOf } from '../../../api/placement/control.js';
 import type { Application } from '../../placement/support/application.js';
 import type { SiteName } from '../../placement/support/stand.js';
 import type { Random } from '../random.js';
 
-/** @returns where it must rest afterwards */
+/** @returns the cluster that must be the primary afterwards */
 type Move = (app: Application, home: SiteName, peer: SiteName) => Promise<SiteName>;
 
 const MOVES: Record<string, Move> = {
@@ -40,9 +43,9 @@ const MOVES: Record<string, Move> = {
 };
 
 /**
- * Deploys an application, moves it in every way in a random order until the signal aborts, and deletes it.
+ * Deploys an application, runs moves in random order until they are done or the signal aborts, and then deletes it.
  *
- * @throws Error where a promise was broken, or a move did not end
+ * @throws Error if an invariant is violated or a move does not finish
  */
 export async function travel(
   app: Application,

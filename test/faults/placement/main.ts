@@ -1,4 +1,4 @@
-/** Faults under placements: `npm run faults -- --kind placement --help`. */
+/** Fault injection for placements: `npm run faults -- --kind placement --help`. */
 import { group, setting, type Program } from '../../../runtime/options/option.js';
 import { readOptions } from '../../../runtime/options/read-options.js';
 import { count } from '../../../runtime/options/types.js';
@@ -9,26 +9,26 @@ import { FAULT_NAMES } from './faults.js';
 import { runPlacementSession, STRUCK_STEPS, type PlacementOutcome } from './session.js';
 
 const OPTIONS = group('Faults', {
-  seed: setting(count({ min: 0 }), '1', { means: 'decides the order of faults and of moves' }),
+  seed: setting(count({ min: 0 }), '1', { means: 'determines the order of faults and moves' }),
   faults: setting(count({ min: 1 }), '400', {
-    means: 'faults in all; one counts for each step at which it catches an application',
+    means: 'total number of faults; a fault counts once for each step at which it hits an application',
   }),
-  journeys: setting(count({ min: 8 }), '16', { means: 'applications on their way at once' }),
+  journeys: setting(count({ min: 8 }), '16', { means: 'number of applications that move concurrently' }),
   patience: setting(count({ min: 1 }), '900', {
-    means: 'seconds after which a move that has not ended is a violation',
+    means: 'seconds after which an unfinished move counts as a violation',
   }),
-  seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
+  seconds: setting(count(), '3600', { means: 'seconds after which no more faults are injected' }),
 });
 
 const PROGRAM: Program<typeof OPTIONS> = {
   name: 'faults --kind placement',
-  summary: `Applications move while hub and clusters fail: invariants I1 to I5 hold, and no line is lost that had been synced.
-Struck: ${FAULT_NAMES.join(', ')}.`,
+  summary: `Moves applications while the hub and clusters fail. Checks that invariants I1 to I5 hold and no synced data is lost.
+Faults: ${FAULT_NAMES.join(', ')}.`,
   options: OPTIONS,
   prefix: 'DROVER_FAULTS',
 };
 
-/** @returns the exit code: 1 for a violation, 3 where too little was struck */
+/** @returns the exit code: 1 for a violation, 3 if too few faults were injected */
 export async function strikePlacement(argv: readonly string[]): Promise<number> {
   const read = readOptions(PROGRAM, argv, process.env);
   if (read.kind !== 'values') {
@@ -37,11 +37,11 @@ export async function strikePlacement(argv: readonly string[]): Promise<number> 
   }
   const { values } = read;
   const { log, signal } = openConsole();
-  log('bringing up a hub and two clusters');
+  log('starting a hub and two clusters');
   const stand = await startStand({
     isDurable: true,
     patienceMs: values.patience * 1000,
-    // Every sync keeps three API servers busy. A demotion that takes no time is over before its step is reached.
+    // Every sync loads three API servers. Without a delay, a demotion would finish before its step is reached.
     knobs: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000 },
   });
   try {
@@ -51,13 +51,13 @@ export async function strikePlacement(argv: readonly string[]): Promise<number> 
       signal,
     });
     process.stdout.write(
-      `\nFaults by step: before its proof was awaited + while it was\n\n${tableOf(struck)}\n\n`,
+      `\nFaults by step: before + while waiting for the step's result\n\n${tableOf(struck)}\n\n`,
     );
     log(
       [...new Set(moves)].map((move) => `${moves.filter((one) => one === move).length} ${move}`).join(', '),
     );
     log(
-      `${struck.length} faults struck ${moves.length} moves: ${violations.length} violations (seed ${values.seed})`,
+      `${struck.length} faults injected into ${moves.length} moves: ${violations.length} violations (seed ${values.seed})`,
     );
     return violations.length > 0 ? 1 : struck.length < values.faults ? 3 : 0;
   } finally {

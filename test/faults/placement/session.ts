@@ -1,4 +1,4 @@
-/** Applications travel, and faults strike them at the steps that each fault has not met yet. */
+/** Runs application scenarios, and injects each fault preferably at steps that it has not hit yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
@@ -13,17 +13,17 @@ import { createRandom } from '../random.js';
 import { FAULT_NAMES, FAULTS, type FaultName } from './faults.js';
 import { travel } from './journey.js';
 
-/** Where an application was when a fault struck. */
+/** The step that an application was at when a fault was injected. */
 interface Place {
   step: string;
-  /** The step had written, and waited for its proof. */
+  /** The step had finished its write and was waiting for the result. */
   isWaiting: boolean;
 }
 
 export interface PlacementOutcome {
-  /** A fault counts once for each step at which it caught an application. */
+  /** A fault counts once for each step at which it hit an application. */
   struck: (Place & { fault: FaultName })[];
-  /** Moves that ended as they must. */
+  /** The moves that finished correctly. */
   moves: string[];
   violations: string[];
 }
@@ -32,21 +32,21 @@ export interface PlacementSession {
   seed: number;
   faults: number;
   journeys: number;
-  /** No fault strikes later than that. */
+  /** No faults are injected after this many seconds. */
   seconds: number;
   log: (line: string) => void;
-  /** No fault strikes after it has aborted. */
+  /** Stops fault injection. */
   signal: AbortSignal;
 }
 
-/** How long a fault lasts, and how long it waits at most for steps that it has not met. */
+/** How long a fault lasts, and the longest that it waits for steps that it has not hit yet. */
 const FAULT_MS = 1500;
 const AIM_MS = 3000;
 const LOOK_MS = 300;
-/** An application that does not say within this time where it is, is not counted. */
+/** An application whose workflow does not answer the progress query within this time is not counted. */
 const QUERY_MS = 1000;
 
-/** Strikes until enough faults are counted or one promise is broken, and lets every application come to its end. */
+/** Injects faults until there are enough or an invariant is violated, then lets every application finish. */
 export async function runPlacementSession(
   stand: Stand,
   session: PlacementSession,
@@ -60,7 +60,7 @@ export async function runPlacementSession(
     const random = createRandom(session.seed * 1000 + index);
     await sleep(index * 2000);
     while (!signal.aborted) {
-      const app = new Application(stand, 'struck');
+      const app = new Application(stand, 'faults');
       await travel(app, { random, signal, done: (move) => void outcome.moves.push(move) }).catch(
         (error: unknown) => {
           outcome.violations.push(`${app.namespace}: ${errorMessage(error)}`);
@@ -95,17 +95,17 @@ async function strike(
       struck.push(...places.map((place) => ({ ...place, fault })));
       log(`${struck.length}/${faults} ${fault} at ${places.map(({ step }) => step).join(' ')}`);
       await sleep(FAULT_MS);
-      // On a busy machine an API server may miss the time that one start allows.
+      // On a busy machine, an API server may exceed its startup timeout, so retry once.
       await stand.reset().catch(() => stand.reset());
     }
 }
 
-/** Waits until applications have moved on, and then a little for places that are new. */
+/** Waits until applications have made progress, and then briefly for positions that the fault has not hit yet. */
 async function aim(stand: Stand, isNew: (place: Place) => boolean, signal: AbortSignal): Promise<Place[]> {
   let places = await placesOf(stand);
   const before = JSON.stringify(places);
   const lookAgain = (): Promise<Place[]> => sleep(LOOK_MS).then(() => placesOf(stand));
-  // Faults without a break would only ever meet the same steps.
+  // Back-to-back faults would keep hitting the same steps.
   while (!signal.aborted && places.filter((place) => !before.includes(JSON.stringify(place))).length < 2)
     places = await lookAgain();
   const end = Date.now() + AIM_MS;
@@ -113,7 +113,10 @@ async function aim(stand: Stand, isNew: (place: Place) => boolean, signal: Abort
   return places;
 }
 
-/** The steps at which some application is now. Its workflow is asked: status tells of quick steps only afterwards. */
+/**
+ * Returns the steps that applications are at now. Queries the workflows, because status reports short steps only after
+ * they finish.
+ */
 async function placesOf({ history, temporal }: Stand): Promise<Place[]> {
   const newest = new Map(
     history.versions
@@ -125,7 +128,7 @@ async function placesOf({ history, temporal }: Stand): Promise<Place[]> {
       return [
         {
           step: 'delete',
-          isWaiting: conditionOf(control, 'Progressing')?.message?.includes(': waits') === true,
+          isWaiting: conditionOf(control, 'Progressing')?.message?.includes(': waiting') === true,
         },
       ];
     if (control === undefined || isAtRest(control)) return [];
@@ -135,7 +138,7 @@ async function placesOf({ history, temporal }: Stand): Promise<Place[]> {
         workflow.query<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY),
       )
       .catch(() => undefined);
-    // The workflow has ended a plan whose end is still being recorded.
+    // The workflow may have finished a plan whose result is still being recorded.
     const recorded = planOf(control);
     const ending = progress?.past.find(({ plan }) => recorded?.done === undefined && plan === recorded?.plan);
     const step = (progress?.plan ?? ending)?.steps.at(-1)?.step;
@@ -149,5 +152,5 @@ async function placesOf({ history, temporal }: Stand): Promise<Place[]> {
   );
 }
 
-/** The rows of the table. */
+/** The rows of the fault table. */
 export const STRUCK_STEPS: readonly string[] = [...Object.keys(STEPS), 'delete'];

@@ -7,7 +7,7 @@ export const BY_PLACEMENT = {
   spec: { includedManagedClusters: undefined, includedManagedClustersPlacementRef: 'east' },
 };
 
-/** Gives the source a Placement of these clusters. */
+/** Creates a Placement on the source hub that selects these clusters. */
 export function place({ source }: World, names: string[]): Order {
   const metadata = { namespace: AGENT_NAMESPACE, name: 'east' };
   source.create({ ...HUB_KINDS.placement, metadata });

@@ -1,4 +1,4 @@
-/** The loss of a workflow or of the hub, before each effect of each action (P13). */
+/** Loses the workflow or the hub before each effect of each action (P13). */
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../workflows/placement/plan.js';
 import { Lost, type Driver } from './driver.js';
@@ -23,7 +23,7 @@ const answerOf = ({ life }: Driver): string => life.state.paused?.answer ?? 'Con
 describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { open, end }) => {
   const isLossless = ['deploy', 'relocate', 'turn'].includes(name);
 
-  it('the workflow is lost: the next epoch finishes the plan [P4.1] [P13.2] [P13.3]', async () => {
+  it('the next epoch finishes the plan if the workflow is lost [P4.1] [P13.2] [P13.3]', async () => {
     const lose = (): never => {
       throw new Lost();
     };
@@ -33,7 +33,7 @@ describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { ope
     }
   });
 
-  it('the hub is lost: a new one finishes what was recorded, and begins nothing (Ramen 575, 724, 789, 912, 1165, 1179, 1440, 2038, 2141, 2146) [P13.3]', async () => {
+  it('a new hub finishes the recorded plan and starts no other if the hub is lost (Ramen 575, 724, 789, 912, 1165, 1179, 1440, 2038, 2141, 2146) [P13.3]', async () => {
     let wasRecorded = false;
     const lose = ({ world }: Driver): never => {
       wasRecorded = name === 'deploy' || world.plans.at(-1)?.generation === world.generation;
@@ -50,9 +50,9 @@ describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { ope
   });
 });
 
-describe('a hub from a backup that is older than what was under way', () => {
+describe('a hub restored from a backup that predates the running plan', () => {
   it.each([DEPLOY, relocate('east'), failover('west')])(
-    'a relocate is not taken back at the cost of its volumes, where the backup says %j [P4.4] [P13.3]',
+    'does not lose volumes by reversing a relocate if the backup has spec %j [P4.4] [P13.3]',
     async (spec) => {
       const { annotations } = (await after()).world;
       const lose = ({ world }: Driver): never => {
@@ -69,7 +69,7 @@ describe('a hub from a backup that is older than what was under way', () => {
     },
   );
 
-  it('a test copy waits for a person, whose failover to home discards it [P13.3]', async () => {
+  it('pauses on a test copy, and discards it when the user fails over to the primary cluster [P13.3]', async () => {
     const driver = await after(test('west'));
     restoreHub(driver.world, (await after()).world);
     driver.restart();
@@ -81,7 +81,7 @@ describe('a hub from a backup that is older than what was under way', () => {
   });
 });
 
-it('Metro: an application that has failed over gets its decision on a new hub, without a fence [P13.3]', async () => {
+it('restores the decision of a failed-over Metro application on a new hub without fencing [P13.3]', async () => {
   const driver = await after(failover('west'));
   driver.world.isMetro = true;
   restoreHub(driver.world);
@@ -90,7 +90,7 @@ it('Metro: an application that has failed over gets its decision on a new hub, w
   expect(standing(driver.world)).toEqual(wholeOn('west'));
 });
 
-it('an old home that was abandoned is cleaned up when it returns [P12.3]', async () => {
+it('cleans up an abandoned old primary when it returns [P12.3]', async () => {
   const driver = await after();
   const { world } = driver;
   world.clusters.east.alive = false;
@@ -119,7 +119,7 @@ interface Case {
   says?: Partial<Record<Name, 'primary' | 'secondary'>>;
 }
 
-/** An application that was deployed to east, on a new hub that knows no plan. */
+/** An application that was deployed to east, on a new hub that has no recorded plan. */
 async function withoutPlan({
   spec = DEPLOY,
   silent = [],
@@ -163,12 +163,12 @@ it.each<[string, Case]>([
   ['Stop', { says: { west: 'primary' } }],
   ['Continue', {}],
   ['AllowFailover', { spec: failover('west') }],
-])('without a known plan: %s where %j [P13.3]', async (answer, given) => {
+])('adoption without a recorded plan returns %s for %j [P13.3]', async (answer, given) => {
   expect(answerOf(await withoutPlan(given))).toBe(answer);
 });
 
 it.each(['edit', 'retry'])(
-  'an old Failover in a backup starts nothing, until a person says so by an %s [P13.4]',
+  'does not start an old Failover from a backup until the user confirms it by %s [P13.4]',
   async (how) => {
     const driver = await after(failover('west'));
     const { world } = driver;
@@ -194,7 +194,7 @@ it.each(['edit', 'retry'])(
   },
 );
 
-it.each(CLUSTERS)('of two primaries on a new hub, a failover keeps %s [P13.4]', async (to) => {
+it.each(CLUSTERS)('keeps %s when a failover resolves two primaries on a new hub [P13.4]', async (to) => {
   const driver = await withoutPlan({ says: { west: 'primary' } });
   const { world } = driver;
   for (const name of CLUSTERS)
@@ -205,8 +205,8 @@ it.each(CLUSTERS)('of two primaries on a new hub, a failover keeps %s [P13.4]', 
   expect(standing(world)).toEqual(wholeOn(to));
 });
 
-describe("the hub's etcd is put back", () => {
-  it('to any moment of a failover, agents running: nothing is promoted [P3.8] [P13.3]', async () => {
+describe('when the hub\'s etcd is rolled back', () => {
+  it('promotes nothing after a rollback to any point of a failover while the agents run [P3.8] [P13.3]', async () => {
     let putBack = (): void => undefined;
     for await (const { driver, at } of interrupted(
       SCENES.failover.open,
@@ -223,7 +223,7 @@ describe("the hub's etcd is put back", () => {
     }
   });
 
-  it('before the agents have seen it: the newer manifests are written again, and the old spec starts nothing [P13.3]', async () => {
+  it('rewrites the newer manifests and ignores the old spec if the agents have not seen the rollback [P13.3]', async () => {
     const driver = await after(failover('west'));
     const { world, meanwhile } = driver;
     const putBack = snapshotHub(world);
@@ -239,7 +239,7 @@ describe("the hub's etcd is put back", () => {
 });
 
 it.each(['failover', 'relocate'] as const)(
-  'a %s in the middle of which the original was stopped is finished [P1.4] [P13.3]',
+  'finishes a %s that was in progress when Ramen was stopped [P1.4] [P13.3]',
   async (name) => {
     const handOver = ({ world, updates }: Driver): void => {
       const { phase = '', progression = '' } = updates.at(-1) ?? {};
@@ -260,19 +260,19 @@ it.each(['failover', 'relocate'] as const)(
 
 it.each<[string, (plan: object) => string | undefined]>([
   ['missing', () => undefined],
-  ['cut', (plan) => JSON.stringify(plan).slice(0, 80)],
+  ['truncated', (plan) => JSON.stringify(plan).slice(0, 80)],
   ['older', (plan) => JSON.stringify({ ...plan, plan: 1, home: 'west', target: 'east', done: undefined })],
   [
-    'of other clusters',
+    'for other clusters',
     (plan) => JSON.stringify({ ...plan, clusters: ['west', 'north'], home: 'west', target: 'north' }),
   ],
-  ['beyond all numbers', (plan) => JSON.stringify({ ...plan, fence: 2 ** 40 })],
-  ['at the last number', (plan) => JSON.stringify({ ...plan, fence: 2 ** 31 })],
+  ['beyond the maximum fence number', (plan) => JSON.stringify({ ...plan, fence: 2 ** 40 })],
+  ['at the maximum fence number', (plan) => JSON.stringify({ ...plan, fence: 2 ** 31 })],
   [
-    'of a generation to come',
+    'for a future generation',
     (plan) => JSON.stringify({ ...plan, generation: 99, home: 'west', target: 'east', done: undefined }),
   ],
-])('a recorded plan that is %s moves nothing, and hinders nothing [P4.1]', async (_how, spoil) => {
+])('neither moves nor blocks the application if the recorded plan is %s [P4.1]', async (_how, spoil) => {
   const driver = await after(failover('west'));
   const { world } = driver;
   Object.assign(world.annotations, { [ANNOTATIONS.plan]: spoil(world.plans.at(-1) ?? {}) });

@@ -1,4 +1,4 @@
-/** Looks after a placement in a world of memory. */
+/** Runs the placement reconciler against the in-memory model. */
 import type { Desired } from '../../../workflows/core/contract-entity.js';
 import type { PlacementDesired, PlacementUpdate, Resolve } from '../../../workflows/placement/contract.js';
 import type { ObserveTask } from '../../../workflows/placement/contract-activities.js';
@@ -10,7 +10,7 @@ import { stepNameOf } from '../../../workflows/placement/plan.js';
 import { askStore, observe, recordOn, tick, writeHub } from './world.js';
 import type { Name, World } from './world.js';
 
-/** The end of a workflow: everything that it knew is gone. */
+/** Simulates the loss of a workflow and all of its state. */
 export class Lost extends Error {}
 
 export interface Driver {
@@ -20,19 +20,19 @@ export interface Driver {
   events: string[];
   words: Resolve[];
   writes: string[];
-  /** The newest look, and when it was. */
-  looked?: Pick<ObserveTask, 'pace' | 'slowed'> & { at: number };
-  /** Called before every effect: what happens in the world meanwhile. */
+  /** The most recent observation and its time. */
+  lastObserved?: Pick<ObserveTask, 'pace' | 'slowed'> & { at: number };
+  /** Called before every effect, to advance or disturb the model. */
   meanwhile: (what: string) => void;
-  /** Whether it waits for nothing but news. */
+  /** Whether the reconciler is waiting only for changes, with no timer. */
   idle: boolean;
-  /** Tells of another spec. */
+  /** Replaces the spec. */
   ask: (spec: Partial<PlacementDesired>) => void;
-  /** Goes on until something holds. */
+  /** Reconciles until `test` passes. */
   until: (what: string, test: () => boolean, looks?: number) => Promise<void>;
-  /** Goes on until it waits for news alone. */
+  /** Reconciles until the reconciler is idle. */
   rest: (looks?: number) => Promise<void>;
-  /** The workflow is gone; another epoch begins. */
+  /** Discards the workflow's state and starts a new epoch. */
   restart: () => void;
   step: () => string | undefined;
   look: () => Promise<boolean>;
@@ -59,10 +59,10 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
         if (test()) return;
         if (await driver.look()) break;
       }
-      if (!test()) throw new Error(`waited for ${what} in vain: ${describe(driver)}`);
+      if (!test()) throw new Error(`timed out waiting for ${what}: ${describe(driver)}`);
     },
     async rest(looks = 400) {
-      await driver.until('rest', () => driver.idle, looks);
+      await driver.until('idle', () => driver.idle, looks);
     },
     restart() {
       driver.life = open();
@@ -97,7 +97,7 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
     now: () => world.now,
     observe: (task) => {
       driver.meanwhile('observe');
-      driver.looked = { ...task, at: world.now };
+      driver.lastObserved = { ...task, at: world.now };
       world.now += 10;
       return Promise.resolve(observe(world, task));
     },
@@ -149,7 +149,7 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
       return Promise.resolve();
     },
     rest: (state) => {
-      // What a run hands to the next passes as JSON.
+      // State is serialized as JSON when the workflow continues as new.
       Object.assign(state, JSON.parse(JSON.stringify(state)));
       return Promise.resolve();
     },

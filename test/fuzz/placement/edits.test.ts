@@ -1,4 +1,4 @@
-/** Another spec while a plan runs (P9): each cell before and after each step, and random edits. */
+/** Edits the spec while a plan runs (P9): every kind of edit before and after each step, and random edits. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withUpdate } from '../../../workflows/placement/backlog.js';
@@ -25,10 +25,10 @@ const EDITS = CLUSTERS.flatMap((to) =>
 
 describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { open }) => {
   it.each(EDITS)(
-    '%s to %s ends there, whole (Ramen 398, 470, 1446, 2040) [P4.3] [P4.4] [P9.3]',
+    'a %s to %s leaves the application healthy there (Ramen 398, 470, 1446, 2040) [P4.3] [P4.4] [P9.3]',
     async (action, to, spec) => {
       for await (const { driver, at } of interrupted(open, (struck) => struck.ask(spec))) {
-        // Nothing was deployed yet, or a test still runs: both have their own answers.
+        // Skip the cases where nothing was deployed yet or a test is still running. Different rules apply to them.
         if (driver.life.state.home === undefined || driver.step() === 'T1') {
           expect(at).toMatch(/^(idle|T1), before effect [01]:/);
           continue;
@@ -40,7 +40,7 @@ describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { ope
     },
   );
 
-  it('a deletion ends the plan first, and leaves at most one workload [P9.3] [P12.1]', async () => {
+  it('a deletion finishes the plan first and leaves at most one workload [P9.3] [P12.1]', async () => {
     for await (const { driver, at } of interrupted(open, ({ world }) => (world.deleting = true))) {
       const { workloads, ...rest } = standing(driver.world);
       expect(rest, at).toMatchObject({ manifests: [], primaries: [], claims: [], violations: [] });
@@ -49,7 +49,7 @@ describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { ope
   });
 });
 
-it('a test is reverted from before each of its effects [P8.3]', async () => {
+it('reverts a test failover before any of its effects [P8.3]', async () => {
   const open = async (): Promise<Driver> => {
     const driver = await after();
     driver.ask(test('west'));
@@ -59,13 +59,13 @@ it('a test is reverted from before each of its effects [P8.3]', async () => {
     expect(standing(driver.world), at).toEqual(wholeOn('east'));
 });
 
-it('a claim on a MaintenanceMode that goes missing is made again [P14.3]', async () => {
+it('recreates a missing MaintenanceMode claim [P14.3]', async () => {
   for await (const { driver, at } of interrupted(SCENES.failover.open, ({ world }) => (world.claims = {})))
     expect(standing(driver.world), at).toEqual(wholeOn('west'));
 });
 
 it.each(Object.entries(SCENES))(
-  'a %s waits for agents that are slow [P4.3] [P4.4]',
+  'a %s waits for slow agents [P4.3] [P4.4]',
   async (_, { open, end }) => {
     const driver = await open();
     const { meanwhile } = driver;
@@ -80,10 +80,10 @@ it.each(Object.entries(SCENES))(
   },
 );
 
-it('a retained decision stays while the target is not Ready now [P4.3]', async () => {
+it('keeps the retained decision until a fresh read shows that the target is Ready [P4.3]', async () => {
   const driver = await SCENES.failover.open();
   await driver.until('F8', () => driver.step() === 'F8');
-  // The hub has not noticed: the view of west still looks healthy.
+  // The hub has not noticed the outage, so the view of west still appears healthy.
   const { meanwhile, world } = driver;
   world.clusters.west.alive = false;
   driver.meanwhile = (what) => {
@@ -94,7 +94,7 @@ it('a retained decision stays while the target is not Ready now [P4.3]', async (
   expect([driver.step(), world.decision.retained]).toEqual(['F9', ['east']]);
 });
 
-it('an old home that is away for a day costs at most 300 polls (Ramen 175) [P11.1]', async () => {
+it('polls at most 300 times while the old primary is unavailable for a day (Ramen 175) [P11.1]', async () => {
   const driver = await SCENES.failover.open();
   const { world } = driver;
   world.clusters.east.alive = false;
@@ -134,14 +134,14 @@ async function play(happenings: readonly Happening[]): Promise<Driver> {
     else if ('toggle' in next) world.clusters[next.toggle].alive = !world.clusters[next.toggle].alive;
     else throw new Lost();
   };
-  await driver.until('all has happened', () => left.length === 0);
+  await driver.until('all random events', () => left.length === 0);
   for (const name of CLUSTERS) world.clusters[name].alive = true;
   await settle(driver);
   return driver;
 }
 
 it(
-  'random edits, outages and lost workflows break no invariant, and leave it movable [P4.3] [P4.4] [P9.3]',
+  'keeps all invariants and can still move after random edits, outages and lost workflows [P4.3] [P4.4] [P9.3]',
   { timeout: 1_800_000 },
   async () => {
     const property = fc.asyncProperty(
@@ -156,7 +156,7 @@ it(
         driver.ask(relocate(to));
         await settle(driver);
         const found = standing(driver.world);
-        // Who fails over again before the first sync is told what that costs, and obeyed.
+        // A second failover before the first sync is allowed. The user is warned about the data loss.
         const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
         expect({ ...found, violations }, driver.writes.slice(-30).join('\n')).toEqual(wholeOn(to));
       },
@@ -166,7 +166,7 @@ it(
   },
 );
 
-it('updates that travel together lose no step and no Event [P10.1]', async () => {
+it('loses no step or Event when status updates are batched [P10.1]', async () => {
   const { updates } = await after(failover('west'), relocate('east'));
   const told = (all: typeof updates) => [
     all.map((one) => `${one.phase} ${one.progression}`).filter((line, n, lines) => line !== lines[n - 1]),
