@@ -1,4 +1,4 @@
-/** A long wait, on a clock that runs a thousand times as fast. */
+/** One day, on a clock that runs a thousand times faster. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { startStand } from './support/stand.js';
 const DAY_MS = 86_400;
 
 it(
-  'an old home that is away for a day costs few polls, a short history and no error (Ramen 175) [P6.1] [P11.1]',
+  'needs few polls, keeps histories short and logs no error while the old primary is down for a day (Ramen 175) [P6.1] [P11.1]',
   { tags: ['nightly'], timeout: 600_000 },
   async () => {
     const stand = await startStand({ bridge: { DROVER_PLACEMENT_MINUTE: '60ms' } });
@@ -24,7 +24,7 @@ it(
     await stand.heal();
     const back = Date.now();
     await app.until(({ status }) => status?.progression === 'Completed');
-    process.stdout.write(`Completed ${Date.now() - back} ms after the old home's return\n`);
+    process.stdout.write(`Completed ${Date.now() - back} ms after the old primary returned\n`);
     await app.restsOn('west');
 
     const { workflowId } = await app.workflow();

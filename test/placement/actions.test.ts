@@ -1,4 +1,4 @@
-/** Actions Failover and Relocate in plans (P15). */
+/** The Failover and Relocate actions in DR plans (P15). */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
@@ -25,7 +25,7 @@ const move = (type: string, { namespace }: Application, more: Partial<Action> = 
   ...more,
 });
 
-/** A plan with a stage for each list of actions. Its account may move these applications, and nothing else. */
+/** Creates a plan with one stage per list of actions. Its service account can only move these applications. */
 async function openPlan(apps: Application[], ...stages: Action[][]) {
   const namespace = apps[0]?.namespace ?? '';
   const create = (kind: string, name: string, spec: object) =>
@@ -78,7 +78,7 @@ async function openPlan(apps: Application[], ...stages: Action[][]) {
 }
 
 it(
-  'three failovers in two stages, the worker killed in the second: each is asked once, and the revert relocates all back [P15.1] [P15.2] [P15.3] [P15.4]',
+  'requests each of three failovers once although the worker is killed in stage two, and relocates all back on revert [P15.1] [P15.2] [P15.3] [P15.4]',
   NIGHTLY,
   async () => {
     const apps = await Promise.all([
@@ -94,7 +94,7 @@ it(
     );
     expect(await plan.cli('preflight', 'plan')).toMatchObject({
       code: 0,
-      out: expect.stringContaining('would take Failover to west'),
+      out: expect.stringContaining('would accept Failover to west'),
     });
     await stand.west.knobs({ modeNever: true });
     for (const app of apps) await app.keepsOnly('west');
@@ -124,7 +124,7 @@ it(
 );
 
 it(
-  'a Drill tests a failover and relocates nothing; its revert ends the test [P15.1] [P15.3]',
+  'runs a test failover and skips a relocate in a Drill, and ends the test on revert [P15.1] [P15.3]',
   NIGHTLY,
   async () => {
     const [tested, left] = await Promise.all([
@@ -146,7 +146,7 @@ it(
   },
 );
 
-it('a cancel ends the watching, not the move; a revert waits for the peer [P15.3]', NIGHTLY, async () => {
+it('stops watching on cancel without stopping the move, and reverts only when the peer is ready [P15.3]', NIGHTLY, async () => {
   const app = await new Application(stand, 'cancel').deploy();
   const plan = await openPlan([app], [move('Relocate', app, { timeout: '60s' })]);
   await stand.west.knobs({ restoreDelay: HOUR_MS });

@@ -1,4 +1,4 @@
-/** Who may write what on a hub: tenants beside each other, and attempts that come late. */
+/** Write authorization on a hub: isolation between tenants, and stale activity attempts. */
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { writeDecision } from '../../activities/placement/decision.js';
@@ -57,7 +57,7 @@ async function deployTo(destination: string, metadata: { namespace: string; name
   });
 }
 
-/** @returns waits until Available has a reason, and gives its message */
+/** @returns a function that waits until the Available condition has a given reason, and returns its message */
 async function protect(metadata: { namespace: string; name: string; annotations?: object }, spec?: object) {
   const { namespace, name } = metadata;
   await makeNamespace(namespace);
@@ -68,7 +68,7 @@ async function protect(metadata: { namespace: string; name: string; annotations?
 }
 
 describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () => {
-  it('an attempt with an old token changes neither manifest nor decision [P3.2]', async ({
+  it('an attempt with an old token changes neither the manifest nor the decision [P3.2]', async ({
     expect,
     signal,
   }) => {
@@ -109,7 +109,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     await app.restsOn('east');
   });
 
-  it("a tenant's ApplicationSet gives no power over another namespace [P1.6]", async ({ expect }) => {
+  it('a tenant\'s ApplicationSet grants no access to another namespace [P1.6]', async ({ expect }) => {
     await deployTo('victim', { namespace: 'tenant', name: 'grab' });
     const says = await protect({ namespace: 'tenant', name: 'grab' });
     expect(await says('ValidationFailed')).toContain('--gitops-namespaces');
@@ -118,7 +118,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     ).toBeUndefined();
   });
 
-  it('one that is restored before its ApplicationSet waits for it [P1.6] [P2.5]', async ({ expect }) => {
+  it('a placement that is restored before its ApplicationSet waits for it [P1.6] [P2.5]', async ({ expect }) => {
     const place = { namespace: 'argocd', name: 'early' };
     const says = await protect({ ...place, annotations: { [RAMEN_ANNOTATIONS.appNamespace]: 'books' } });
     expect(await says('ValidationFailed')).toContain('restore its ApplicationSet');
@@ -129,7 +129,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     ).toBeDefined();
   });
 
-  it('one whose hub objects would have the names of another touches none of them, nor when it goes [P2.9]', async ({
+  it('a placement with conflicting object names never touches the other\'s objects, even on deletion [P2.9]', async ({
     expect,
   }) => {
     const app = await new Application(stand, 'prod-shop').deploy();
@@ -143,7 +143,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     const before = await objects();
     const twin = { namespace: app.namespace.replace('prod-', ''), name: 'app-prod' };
     expect(await (await protect(twin))('ValidationFailed')).toContain(
-      `"${app.namespace}/app" has the ManifestWork`,
+      `"${app.namespace}/app" already owns the ManifestWork`,
     );
     await stand.hub.delete({ ...DRPC, ...twin });
     await poll(
@@ -153,7 +153,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     expect(await objects()).toEqual(before);
   });
 
-  it('the namespaces of a discovered application are made on its peer [P2.7] [P5.1]', async ({ expect }) => {
+  it('the namespaces of a discovered application are created on its peer [P2.7] [P5.1]', async ({ expect }) => {
     await protect({ namespace: 'ramen-ops', name: 'found' }, { protectedNamespaces: ['legacy'] });
     await expect
       .poll(() => stand.west.kube.get({ ...KINDS.namespace, name: 'legacy' }), { timeout: stand.patienceMs })

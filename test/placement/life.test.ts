@@ -1,4 +1,7 @@
-/** The life of placements on a real hub with two simulated clusters. Every rest is checked against I1 to I5 and the volumes [P4.3]. */
+/**
+ * The placement lifecycle on a real hub with two simulated clusters. I1 to I5 and the volume data are checked whenever
+ * a placement becomes idle [P4.3].
+ */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { LABELS } from '../../api/core/group.js';
@@ -17,8 +20,8 @@ beforeAll(async () => {
 });
 afterAll(() => stand.close());
 
-describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
-  it('deploy, failover, relocate and delete show the golden traces (Ramen 340, 715, 1880, 2268) [P1.1] [P4.2] [P4.3] [P10.1] [P10.2] [P12.1]', async ({
+describe.concurrent('with both clusters healthy', { timeout: 400_000 }, () => {
+  it('deploy, failover, relocate and delete match the golden traces (Ramen 340, 715, 1880, 2268) [P1.1] [P4.2] [P4.3] [P10.1] [P10.2] [P12.1]', async ({
     expect,
   }) => {
     const app = await new Application(stand, 'golden').deploy({ storageClass: 'regional-mode' });
@@ -78,7 +81,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     expect(placement?.metadata.finalizers).toBeUndefined();
   });
 
-  it('a test is reverted, and conditions are of the newest spec again [P8.1] [P8.3] [P10.3]', async ({
+  it('reverting a test failover updates the conditions to the latest generation [P8.1] [P8.3] [P10.3]', async ({
     expect,
   }) => {
     const app = await new Application(stand, 'test').deploy();
@@ -94,7 +97,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.remove();
   });
 
-  it('the command line keeps a test [P8.2]', { tags: ['nightly'] }, async ({ expect }) => {
+  it('the CLI promotes a test failover [P8.2]', { tags: ['nightly'] }, async ({ expect }) => {
     const app = await new Application(stand, 'keep').deploy();
     await app.test('west');
     await app.keepsOnly('west');
@@ -105,13 +108,13 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.remove();
   });
 
-  it('admission refuses a wrong cluster, and guards what is recorded; without it the workflow refuses (Ramen 1047, 1070) [P1.2] [P1.5] [P1.6] [P2.4]', async ({
+  it('admission rejects an unknown cluster and protects annotations, and the workflow rejects the cluster if admission is off (Ramen 1047, 1070) [P1.2] [P1.5] [P1.6] [P2.4]', async ({
     expect,
   }) => {
     const app = await new Application(stand, 'wrong').deploy();
     const north = { spec: { action: 'Failover', failoverCluster: 'north' } };
     await expect(app.patch(north)).rejects.toThrow(
-      'spec.failoverCluster "north": one of east, west is allowed',
+      'spec.failoverCluster "north": must be one of east, west',
     );
     await expect(app.patch({ spec: { drPolicyRef: { name: 'metro' } } })).rejects.toThrow(
       'drPolicyRef is immutable',
@@ -135,7 +138,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
       { kind: 'merge' },
     );
     await expect.poll(() => app.patch(north), { timeout: 60_000 }).toBeDefined();
-    expect(await app.says('Available', 'ValidationFailed')).toContain('"north": one of east, west');
+    expect(await app.says('Available', 'ValidationFailed')).toContain('"north": must be one of east, west');
     await app.event('DRPCRequestRefused', '"north"');
     await app.patch({ spec: { action: null } });
     const control = await app.restsOn('east');
@@ -149,7 +152,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.remove();
   });
 
-  it('a request takes its verb, and one for a step long gone is refused aloud [P1.8] [P11.3]', async ({
+  it('a manual request needs its RBAC verb, and one for a past step is rejected with an Event [P1.8] [P11.3]', async ({
     expect,
   }) => {
     const app = await new Application(stand, 'asks').deploy();
@@ -166,12 +169,12 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await expect.poll(byAnn, { timeout: 60_000 }).toContain('ann lacks the verb "abandon"');
     await expect(app.annotate('resolve', 'please')).rejects.toThrow('allowed: PLAN/STEP/retry');
     await app.annotate('resolve', '1/D2/skip');
-    await app.event('DRPCResolveRefused', 'plan 1 is not at step D2; no plan runs');
+    await app.event('DRPCResolveRefused', 'plan 1 is not at step D2; no plan is running');
     await app.until(({ metadata }) => metadata.annotations?.[PLACEMENT_ANNOTATIONS.requests] === undefined);
     await app.remove();
   });
 
-  it('a cancel changes nothing, and a terminated workflow is followed by the next [P9.1] [P13.2]', async ({
+  it('a cancellation is ignored, and a terminated workflow is replaced by the next epoch [P9.1] [P13.2]', async ({
     expect,
   }) => {
     const app = await new Application(stand, 'epochs').deploy();
@@ -188,7 +191,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
     await app.remove();
   });
 
-  it('a ManifestWork that is deleted comes back, and a Placement takes its control along (Ramen 2808) [P3.8] [P12.1]', async ({
+  it('a deleted ManifestWork is recreated, and deleting the Placement deletes the DRPlacementControl (Ramen 2808) [P3.8] [P12.1]', async ({
     expect,
   }) => {
     const app = await new Application(stand, 'drift').deploy();
@@ -203,7 +206,7 @@ describe.concurrent('with both clusters well', { timeout: 400_000 }, () => {
 });
 
 it(
-  'east dies: the command line fails over without it, and east is cleaned up on return (Ramen 533, 830, 1151, 1659, 2156, 2370, 2809, 2811) [P1.3] [P3.4] [P3.6] [P10.4] [P10.5] [P10.6] [P12.3]',
+  'fails over from the CLI while east is down, and cleans up east when it returns (Ramen 533, 830, 1151, 1659, 2156, 2370, 2809, 2811) [P1.3] [P3.4] [P3.6] [P10.4] [P10.5] [P10.6] [P12.3]',
   { timeout: 400_000 },
   async ({ expect }) => {
     const [app, doomed] = await Promise.all([
@@ -214,7 +217,7 @@ it(
     await stand.east.kill('agents', 's3');
     await stand.hub.delete(doomed.key);
     await app.relocate('west');
-    expect(await app.says('Stuck', 'ClusterUnreachable')).toContain('to leave a dead cluster use Failover');
+    expect(await app.says('Stuck', 'ClusterUnreachable')).toContain('use Failover to leave an unreachable cluster');
     await app.event('DRPCStuck');
     await app.says('Protected', 'Unknown');
     const metrics = await fetch(
@@ -227,11 +230,11 @@ it(
     const unconfirmed = await cli('failover', 'app', 'west');
     expect(unconfirmed).toMatchObject({
       code: 4,
-      err: expect.stringMatching(/east +does not answer[^]*what east has written since the last sync/),
+      err: expect.stringMatching(/east +unavailable[^]*data written on east since the last sync/),
     });
     expect(await cli('resolve', 'app', '1/D2/retry', '--yes')).toMatchObject({
       code: 3,
-      err: expect.stringContaining('plan 1 is not at step D2; no plan runs'),
+      err: expect.stringContaining('plan 1 is not at step D2; no plan is running'),
     });
     await app.keepsOnly('west');
     expect(await cli('failover', 'app', 'west', '--watch', '--yes')).toMatchObject({
@@ -247,13 +250,13 @@ it(
     await expect
       .poll(async () => (await cli('describe', 'app')).out, { timeout: 60_000 })
       .toMatch(
-        /drpolicies.ramendr.openshift.io\/regional[^]*F8 demote east .* under way[^]*east +Unknown[^]*placement abandon app east/,
+        /drpolicies.ramendr.openshift.io\/regional[^]*F8 demote east .* in progress[^]*east +Unknown[^]*placement abandon app east/,
       );
 
     expect(await doomed.says('Stuck', 'ClusterUnreachable')).toContain('placement abandon app');
     expect(
       await droverIn(stand.dataDir, 'placement', 'abandon', 'app', 'east', '--yes', '-n', doomed.namespace),
-    ).toMatchObject({ code: 0, err: expect.stringContaining('taken') });
+    ).toMatchObject({ code: 0, err: expect.stringContaining('accepted') });
     await doomed.gone();
     expect((await droverIn(stand.dataDir, 'status')).out).toMatch(/degraded[^]*east: agents +died/);
     expect(await stand.heal()).toEqual(['east: s3', 'east: agents']);

@@ -1,4 +1,4 @@
-/** The loss of Temporal or of the hub, the original controller, and strangers (P1.4, P13, P16). */
+/** Losing Temporal or the hub, coexisting with Ramen, and unauthorized callers (P1.4, P13, P16). */
 import { cp, rm } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { leaseKey } from '../../api/placement/lease.js';
@@ -23,7 +23,7 @@ afterAll(() => stand.close());
 const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
-it('nothing is done while the original holds its Lease; then all is taken over [P1.4]', NIGHTLY, async () => {
+it('does nothing while Ramen holds its Lease, and then adopts every placement [P1.4]', NIGHTLY, async () => {
   const old = await new Application(stand, 'old').deploy();
   const { apiVersion, kind, ...metadata } = leaseKey('ramen-system');
   const spec = {
@@ -46,18 +46,18 @@ it('nothing is done while the original holds its Lease; then all is taken over [
   await Promise.all([old.remove(), fresh.remove()]);
 });
 
-it('a cancel that comes before the first task of a workflow is answered too [P9.1]', NIGHTLY, async () => {
+it('reports a cancellation that arrives before the first workflow task [P9.1]', NIGHTLY, async () => {
   await stand.kill('worker');
   const app = await new Application(stand, 'early').create();
   await (await app.workflow()).cancel();
   await stand.heal();
-  expect(await app.event('CancelIgnored')).toContain('nothing runs');
+  expect(await app.event('CancelIgnored')).toContain('no plan is running');
   await app.restsOn('east');
   await app.remove();
 });
 
 it(
-  'who reaches only Temporal moves nothing, even with seals from a history [P1.8] [P16.1]',
+  'lets a caller with only Temporal access move nothing, even with seals from a history [P1.8] [P16.1]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'forged').deploy();
@@ -80,7 +80,7 @@ it(
     };
     expect(await workflow.executeUpdate('resolve', { args: [abandon] })).toMatchObject({
       kind: 'refused',
-      message: expect.stringContaining('seal is wrong'),
+      message: expect.stringContaining('seal is invalid'),
     });
     await workflow.terminate();
     const write = {
@@ -104,14 +104,14 @@ it(
     );
     await attacker.close();
     expect(forged).toMatchObject([
-      { result: { kind: 'NotSealed', message: expect.stringContaining('is looked after by run') } },
+      { result: { kind: 'NotSealed', message: expect.stringContaining('is managed by run') } },
       { failure: 'NotSealed' },
     ]);
 
     await stand.kill('bridge');
     await app.annotate('abandon', 'east');
     await stand.heal();
-    await app.event('DRPCResolveRefused', 'nobody knows who asked');
+    await app.event('DRPCResolveRefused', 'its author is unknown');
     await app.event('DRPCAdopted');
     await app.restsOn('east');
     await app.remove();
@@ -119,7 +119,7 @@ it(
 );
 
 it(
-  'Temporal is away, then lost: status says so, and a word starts the next epoch [P12.4] [P13.1] [P13.2]',
+  'reports an unreachable and then a lost Temporal in status, and starts the next epoch on request [P12.4] [P13.1] [P13.2]',
   NIGHTLY,
   async () => {
     const [app, forced] = await Promise.all([
@@ -152,7 +152,7 @@ it(
 );
 
 it(
-  'a hub from a backup finishes what was under way, and an old Failover in it starts nothing [P13.3] [P13.4]',
+  'finishes running plans on a hub restored from a backup, and does not start an old Failover [P13.3] [P13.4]',
   NIGHTLY,
   async () => {
     const deploy = (name: string) => new Application(stand, name).deploy();
@@ -204,9 +204,9 @@ it(
   },
 );
 
-// Last: the history of the hub ends here.
+// This test must run last, because the rollback breaks the recorded hub history.
 it(
-  'on a hub whose etcd is put back, agents running, an old failover does not go on (Ramen 250, 300) [P3.8] [P13.3]',
+  'does not resume an old failover after the hub\'s etcd is rolled back while the agents run (Ramen 250, 300) [P3.8] [P13.3]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'back').deploy({ storageClass: 'regional-mode' });

@@ -14,7 +14,7 @@ const path = ({ updates }: Driver): string[] =>
     .filter((text, index, all) => text !== all[index - 1]);
 
 group('a placement', () => {
-  it('is deployed: home, decision, peer [P5.1] [P10.1] [P10.2]', async () => {
+  it('deploys the primary, then the decision, then the peer [P5.1] [P10.1] [P10.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
     expect(world.decision).toMatchObject({ current: 'east', retained: [] });
@@ -36,20 +36,20 @@ group('a placement', () => {
     expect(world.violations).toEqual([]);
   });
 
-  it('watches for the first sync for a minute, then slows its views and rests [P3.6]', async () => {
+  it('polls for the first sync for one minute, then slows its views and becomes idle [P3.6]', async () => {
     const driver = await deployed();
     driver.world.clusters.west.isUnsynced = true;
     driver.ask({ action: 'Failover', failoverCluster: 'west' });
-    await driver.until('its end', () => driver.life.state.last?.target === 'west');
+    await driver.until('the failover to finish', () => driver.life.state.last?.target === 'west');
     const ended = driver.world.now;
     await driver.look();
-    expect(driver).toMatchObject({ idle: false, looked: { pace: 'untilProtected' } });
+    expect(driver).toMatchObject({ idle: false, lastObserved: { pace: 'untilProtected' } });
     await driver.rest();
-    expect(driver.looked?.pace).toBe('slow');
-    expect((driver.looked?.at ?? 0) - ended).toBe(60_000);
+    expect(driver.lastObserved?.pace).toBe('slow');
+    expect((driver.lastObserved?.at ?? 0) - ended).toBe(60_000);
   });
 
-  it('mends each object by itself, and says what it may not mend yet [P3.8] [P3.10]', async () => {
+  it('rate-limits repairs per object, and reports drift that it cannot repair yet [P3.8] [P3.10]', async () => {
     const driver = await deployed();
     const { world } = driver;
     const conditions = () => driver.updates.at(-1)?.conditions;
@@ -76,7 +76,7 @@ group('a placement', () => {
     expect(conditions()).toMatchObject({ Stuck: { status: 'False' }, Progressing: { reason: 'Idle' } });
   });
 
-  it('says that its peer is not ready while that is not Secondary [P3.10]', async () => {
+  it('reports that the peer is not ready while the peer is not Secondary [P3.10]', async () => {
     const driver = await deployed();
     const { west } = driver.world.clusters;
     const conditions = () => driver.updates.at(-1)?.conditions;
@@ -94,7 +94,7 @@ group('a placement', () => {
     expect(conditions()).toMatchObject({ PeerReady: { status: 'True' }, Stuck: { status: 'False' } });
   });
 
-  it('warns that volumes may be gone when the decision of home was taken away [P3.8] [P4.4]', async () => {
+  it('warns of possible volume loss when the primary\'s decision is removed [P3.8] [P4.4]', async () => {
     const driver = await deployed();
     delete driver.world.decision.current;
     await driver.look();
@@ -106,7 +106,7 @@ group('a placement', () => {
   it.each([
     ['F5', { action: 'Failover', failoverCluster: 'west' }],
     ['R4', { action: 'Relocate', preferredCluster: 'west' }],
-  ] as const)('is not Available when it is taken over at %s [P10.2] [P13.3]', async (step, spec) => {
+  ] as const)('is not Available when it is adopted at %s [P10.2] [P13.3]', async (step, spec) => {
     const driver = await deployed();
     driver.ask(spec);
     await driver.until(step, () => driver.step() === step);
@@ -119,17 +119,17 @@ group('a placement', () => {
     expect(driver.updates.at(-1)?.conditions.Available?.status).toBe('True');
   });
 
-  it('slows both views of a test that lasts [P3.6]', async () => {
+  it('slows both views during a long test failover [P3.6]', async () => {
     const driver = await deployed();
     driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
     await driver.until('the test', () => driver.step() === 'T1');
-    expect(driver.looked?.slowed).toBeUndefined();
+    expect(driver.lastObserved?.slowed).toBeUndefined();
     driver.world.now += 3_600_000;
     await driver.look();
-    expect(driver.looked?.slowed).toEqual(['east', 'west']);
+    expect(driver.lastObserved?.slowed).toEqual(['east', 'west']);
   });
 
-  it('fails over with the old home alive [P6.1] [P10.2]', async () => {
+  it('fails over while the old primary is available [P6.1] [P10.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
     driver.updates.length = 0;
@@ -154,7 +154,7 @@ group('a placement', () => {
     expect(world.claims).toEqual({});
   });
 
-  it('fails over while the old home is dead, and cleans up when it returns [P6.1] [P11.1] [P11.2]', async () => {
+  it('fails over while the old primary is down, and cleans it up when it returns [P6.1] [P11.1] [P11.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
     world.clusters.east.alive = false;
@@ -179,7 +179,7 @@ group('a placement', () => {
     expect(world.violations).toEqual([]);
   });
 
-  it('waits for a dead home with a poll a minute, unless a request waits too [P11.1]', async () => {
+  it('polls an unavailable old primary once a minute, or faster if a request is pending [P11.1]', async () => {
     const driver = await deployed();
     const { world } = driver;
     world.clusters.east.alive = false;
@@ -197,7 +197,7 @@ group('a placement', () => {
     expect(await secondsOfLook()).toBeLessThanOrEqual(10);
   });
 
-  it('an old home that returns after a day is asked as often as in the first minute [P3.6] [P11.1]', async () => {
+  it('resumes fast polling when the old primary returns after a day [P3.6] [P11.1]', async () => {
     const driver = await deployed();
     const { world } = driver;
     world.clusters.east.alive = false;
@@ -205,7 +205,7 @@ group('a placement', () => {
     driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
     await driver.until('the wait', () => driver.life.waiting?.reason === 'WaitingForOldHome');
     world.now += 86_400_000;
-    // It is heard, and has applied nothing yet.
+    // The cluster is available again but has not applied anything yet.
     world.clusters.east.available = true;
     driver.meanwhile = () => undefined;
     const before = world.now;
@@ -215,7 +215,7 @@ group('a placement', () => {
     expect(world.now - before).toBeLessThan(5000);
   });
 
-  it('a failover that is called back while it places its application does not sleep on it [P9.3] [P11.1]', async () => {
+  it('reacts promptly if a failover is reversed while it writes the decision [P9.3] [P11.1]', async () => {
     const driver = await deployed();
     const { world, meanwhile } = driver;
     let askedAt: number | undefined;
@@ -226,11 +226,11 @@ group('a placement', () => {
       driver.ask({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
     };
     driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
-    await driver.until('the way back', () => driver.life.state.running?.record.target === 'east');
+    await driver.until('the failover back to east', () => driver.life.state.running?.record.target === 'east');
     expect(world.now - (askedAt ?? 0)).toBeLessThan(10_000);
   });
 
-  it('a hub that is put back to the last wait of a failover is told of its end again [P3.8]', async () => {
+  it('records the result again if the hub is rolled back to the last wait of a failover [P3.8]', async () => {
     const driver = await deployed();
     const { world } = driver;
     driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
@@ -245,7 +245,7 @@ group('a placement', () => {
     expect(path(driver)).toEqual(['FailedOver/Completed']);
   });
 
-  it('a failover writes the manifest of each cluster once, and takes the answer to a decision as its proof [P3.1] [P6.1]', async () => {
+  it('writes each manifest once in a failover, and verifies the decision from the write response [P3.1] [P6.1]', async () => {
     const driver = await deployed();
     const { meanwhile } = driver;
     const effects: string[] = [];
@@ -259,7 +259,7 @@ group('a placement', () => {
     expect(effects.filter((one) => one.startsWith('F4'))).toEqual(['F4 write decision']);
   });
 
-  it('relocates without losing a line [P7.1] [P10.2]', async () => {
+  it('relocates without data loss [P7.1] [P10.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
     for (let n = 0; n < 5; n += 1) driver.meanwhile('');
@@ -286,7 +286,7 @@ group('a placement', () => {
     expect(lines).toEqual(lines.map((_, index) => index + 1));
   });
 
-  it('tests a failover and reverts it: home stays primary [P8.1] [P8.3]', async () => {
+  it('runs and reverts a test failover without demoting the primary [P8.1] [P8.3]', async () => {
     const driver = await deployed();
     const { world } = driver;
     driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east', dryRun: true });
@@ -306,7 +306,7 @@ group('a placement', () => {
     expect(world.violations).toEqual([]);
   });
 
-  it('keeps a test [P8.2]', async () => {
+  it('promotes a test failover [P8.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
     driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
@@ -318,23 +318,23 @@ group('a placement', () => {
     expect(world.violations).toEqual([]);
   });
 
-  it('refuses any other spec while it tests, naming both ways out [P8.3]', async () => {
+  it('rejects any other spec during a test failover, and explains how to end the test [P8.3]', async () => {
     const driver = await deployed();
     driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
     await driver.until('T1', () => driver.step() === 'T1');
     driver.ask({ action: 'Relocate', preferredCluster: 'west' });
-    await driver.until('a refusal', () =>
+    await driver.until('a rejection', () =>
       driver.events.some((event) => event.startsWith('DRPCRequestRefused')),
     );
     expect(driver.events.join()).toContain('dryRun: false');
     expect(driver.step()).toBe('T1');
   });
 
-  it('is deleted, copy first, workload and decision stay [P12.1] [P12.2]', async () => {
+  it('deletes the secondary first, and keeps the workload and the decision [P12.1] [P12.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
     world.deleting = true;
-    await driver.until('the end', () => world.released);
+    await driver.until('the deletion to finish', () => world.released);
     expect(world.works).toEqual({});
     expect(world.decision.current).toBe('east');
     const removed = driver.writes.filter((text) => text.includes('vrgWork'));

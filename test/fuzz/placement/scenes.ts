@@ -1,4 +1,4 @@
-/** Actions that tests interrupt before each of their effects, and what must hold in the end. */
+/** The actions that tests interrupt before each effect, and their expected end states. */
 import type { PlacementDesired } from '../../../workflows/placement/contract.js';
 import { drive, type Driver } from './driver.js';
 import { CLUSTERS, newWorld, type Name, type World } from './world.js';
@@ -13,7 +13,7 @@ export const relocate = (to: Name): Spec => ({ action: 'Relocate', preferredClus
 export const test = (on: Name): Spec => ({ ...failover(on), dryRun: true });
 export const DEPLOY: Spec = { preferredCluster: 'east' };
 
-/** Goes on until nothing is under way, or a test runs, or it waits for a person. */
+/** Reconciles until the placement is idle, is running a test failover, or is paused for the user. */
 export async function settle(driver: Driver): Promise<void> {
   const isQuiet = (): boolean => {
     const { paused, observed } = driver.life.state;
@@ -22,14 +22,14 @@ export async function settle(driver: Driver): Promise<void> {
       ? released
       : driver.idle || paused !== undefined || (driver.step() === 'T1' && observed === generation);
   };
-  // Once more, for what has happened during the last look.
+  // Repeat, to handle changes that were made during the last reconcile.
   for (let round = 0; round < 3 && !driver.world.released; round += 1) {
     await driver.look();
-    await driver.until('quiet', isQuiet);
+    await driver.until('a stable state', isQuiet);
   }
 }
 
-/** A placement that has carried out these specs, one after the other. */
+/** Returns a driver whose placement has been deployed and has then executed these specs in order. */
 export async function after(...specs: Spec[]): Promise<Driver> {
   const driver = drive(newWorld());
   await settle(driver);
@@ -48,7 +48,7 @@ const asking =
     return driver;
   };
 
-/** Each action, asked for and not begun, and where it ends. */
+/** Each action, requested but not started, and the cluster on which it must end. */
 export const SCENES = {
   deploy: { open: () => Promise.resolve(drive(newWorld())), end: 'east' },
   failover: { open: asking(failover('west')), end: 'west' },
@@ -66,7 +66,7 @@ export const SCENES = {
   revert: { open: asking(DEPLOY, test('west')), end: 'east' },
 } satisfies Record<string, { open: () => Promise<Driver>; end: Name }>;
 
-/** Plays an action once for each of its effects, and interrupts it just before that effect. */
+/** Runs an action once for each of its effects, and interrupts it just before that effect. */
 export async function* interrupted(
   open: () => Promise<Driver>,
   interrupt: (driver: Driver) => void,
@@ -90,7 +90,7 @@ export async function* interrupted(
   }
 }
 
-/** Where the application is, by everybody's account. */
+/** Where the application is, according to the manifests, VRGs, workloads and decisions. */
 export const standing = ({ works, clusters, decision, violations, claims }: World) => ({
   manifests: CLUSTERS.filter((name) => works[name]?.replicationState === 'primary'),
   primaries: CLUSTERS.filter((name) => clusters[name].vrg?.state === 'Primary'),
@@ -100,7 +100,7 @@ export const standing = ({ works, clusters, decision, violations, claims }: Worl
   violations,
 });
 
-/** The same of an application that is whole on one cluster. */
+/** The expected summary for an application that is healthy on one cluster. */
 export const wholeOn = (name: Name): ReturnType<typeof standing> => ({
   manifests: [name],
   primaries: [name],

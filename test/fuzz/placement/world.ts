@@ -1,7 +1,7 @@
 /**
- * Two managed clusters and their hub in memory, for tests of decisions: agents take up manifests, demote and promote volumes, and
- * lose data where the real ones would (docs/dev/contracts/placement.md, P4.4). Nothing of this is what the product does: it is the
- * oracle that the decisions are held against.
+ * An in-memory model of a hub and two managed clusters, for testing placement logic. Its agents apply manifests, demote
+ * and promote volumes, and lose data where real agents would (docs/dev/contracts/placement.md, P4.4). The model is the
+ * test oracle and is independent of the product's logic.
  */
 import { compareTokens } from '../../../api/placement/token.js';
 import { ANNOTATIONS } from '../../../workflows/placement/plan.js';
@@ -43,24 +43,23 @@ interface Vrg extends VrgWant {
   clusterDataReady: boolean;
 }
 
-/** One managed cluster. */
 export interface Cluster {
   name: Name;
-  /** Whether its agents run and reach the hub. */
+  /** Whether the cluster's agents are running and can reach the hub. */
   alive: boolean;
-  /** Whether the hub has noticed that it is away. */
+  /** Whether the hub considers the cluster available. This lags behind `alive`. */
   available: boolean;
-  /** No agent but that of the views does anything. */
+  /** Stalls the work and VRG agents. Views are still refreshed. */
   lazy: boolean;
   vrg?: Vrg;
   pvc: 'none' | 'there' | 'deleting';
-  /** A StatefulSet's: nobody deletes its PVC. */
+  /** Whether the workload is running. */
   workload: boolean;
-  /** Numbers that the application has written. */
+  /** The line numbers that the application has written. */
   lines: number[];
-  /** It copies its peer's data and is incomplete. */
+  /** The volume is resyncing from the peer and is incomplete. */
   resyncing: boolean;
-  /** As a primary it has not synced yet. */
+  /** The cluster has not synced since it became primary. */
   isUnsynced?: boolean;
   view?: { vrg?: Vrg };
 }
@@ -83,14 +82,14 @@ export interface World {
   released: boolean;
   uid: string;
   store: { known: boolean; primary?: { cluster: Name; at: string } };
-  /** What must never happen. */
+  /** Invariant violations. Tests expect none. */
   violations: string[];
   nextLine: number;
   uids: number;
-  /** D/plan as it was written, in order. */
+  /** Every value of the plan annotation, in write order. */
   plans: RecordedPlan[];
   hasFailedOver: boolean;
-  /** What the original has left in status. */
+  /** The status that Ramen left behind. */
   status?: { phase: string; progression: string };
 }
 
@@ -135,7 +134,7 @@ const iso = (world: World): string => new Date(world.now).toISOString();
 
 /* ------------------------------------------------------------------ agents */
 
-/** The work agent: takes up what the hub says, never removes an annotation. */
+/** The work agent. Applies the ManifestWork, and never removes an annotation. */
 export function applyWork(world: World, name: Name): void {
   const cluster = world.clusters[name];
   const work = world.works[name];
@@ -230,7 +229,7 @@ export function reconcileVrg(world: World, name: Name): void {
     return;
   }
   if (cluster.pvc === 'there' || cluster.workload) return;
-  // The last writes have to reach the peer before the copy counts as protected.
+  // The final writes must reach the peer before the data counts as protected.
   if (vrg.state !== 'Secondary' && vrg.action === 'Relocate') {
     if (!peer.alive) return;
     if (cluster.pvc === 'deleting') peer.lines = [...cluster.lines];
@@ -241,17 +240,17 @@ export function reconcileVrg(world: World, name: Name): void {
   vrg.state = 'Secondary';
 }
 
-/** GitOps: the workload runs where a decision says, retained ones too. */
+/** GitOps. Runs the workload on every cluster that has a decision, including a retained one. */
 export function reconcileWorkload(world: World, name: Name): void {
   const cluster = world.clusters[name];
-  // Without any PlacementDecision nothing is removed.
+  // If there is no PlacementDecision, GitOps removes nothing.
   if (!cluster.alive || world.decision.token === undefined) return;
   const isWanted = world.decision.current === name || world.decision.retained.includes(name);
   if (isWanted) {
     const { vrg } = cluster;
     if (!cluster.workload && cluster.pvc === 'none') {
       if (vrg?.replicationState === 'primary' && !vrg.clusterDataReady)
-        world.violations.push(`P4.4d: the workload came to ${name} before its data`);
+        world.violations.push(`P4.4d: the workload started on ${name} before its data was restored`);
       if (vrg?.replicationState === 'secondary') return;
     }
     if (cluster.pvc === 'deleting') return;
@@ -263,7 +262,7 @@ export function reconcileWorkload(world: World, name: Name): void {
   if (cluster.pvc === 'there') cluster.pvc = 'deleting';
 }
 
-/** The application writes, and storage copies. */
+/** The application writes a line, and the storage replicates it. */
 export function writeAndSync(world: World, name: Name): void {
   const cluster = world.clusters[name];
   const { vrg } = cluster;
@@ -283,7 +282,7 @@ export function refreshView(world: World, name: Name): void {
   cluster.view = cluster.vrg === undefined ? {} : { vrg: { ...cluster.vrg } };
 }
 
-/** Everybody does something once. */
+/** Runs every agent once on each cluster. */
 export function tick(world: World): void {
   for (const name of CLUSTERS) {
     applyWork(world, name);
@@ -346,7 +345,7 @@ function answerFor(
   if (isFresh) refreshView(world, name);
   const { view } = cluster;
   const last = view?.vrg === undefined ? {} : { last: factsOf(view.vrg, cluster) };
-  if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'away', ...last };
+  if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'unavailable', ...last };
   if (isFresh && !cluster.alive)
     return { kind: 'Unknown', reason: 'NoAnswer', message: 'no answer', ...last };
   if (view === undefined) return { kind: 'Unknown', reason: 'NoAnswer', message: 'no view yet' };
@@ -399,7 +398,7 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
     clusters: Object.fromEntries(CLUSTERS.map((name) => [name, hubCluster(world, name, isBrief === true)])),
     ...(judge !== undefined && {
       judgement: isRefused
-        ? { kind: 'Refused', generation, reason: 'ValidationFailed', message: 'dryRun to home' }
+        ? { kind: 'Refused', generation, reason: 'ValidationFailed', message: 'dryRun targets the primary cluster' }
         : { kind: 'Accepted', generation, warnings: [] },
     }),
   };
@@ -436,7 +435,7 @@ function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clust
   };
 }
 
-/** Whether a plan is one of a Failover that may have two primaries (I1). */
+/** Whether any plan so far was a Failover, which may have two primaries (I1). */
 const mayHaveTwo = ({ plans }: World): boolean =>
   plans.some(({ action, sequence }) => action === 'Failover' && sequence !== 'revert');
 
@@ -469,13 +468,13 @@ export function writeHub(world: World, mutation: Mutation, token: Token | undefi
     case 'fence':
     case 'drCluster':
     case 'sweepClaims':
-      return { kind: 'Invalid', message: 'of a DRCluster' };
+      return { kind: 'Invalid', message: 'only valid for a DRCluster' };
   }
 }
 
 function writeWork(world: World, name: Name, want: VrgWant, token: Token): WriteResult {
   const before = world.works[name];
-  if (before?.deleting === true) return { kind: 'Deleting', message: 'it goes' };
+  if (before?.deleting === true) return { kind: 'Deleting', message: 'it is being deleted' };
   if (before !== undefined && compareTokens(before.token, token) > 0)
     return { kind: 'Superseded', token: before.token };
   world.uids += 1;
@@ -497,11 +496,11 @@ function writeWork(world: World, name: Name, want: VrgWant, token: Token): Write
     const work = world.works[each];
     return work?.replicationState === 'primary' && !work.dryRun;
   });
-  if (primaries.length > 1 && !mayHaveTwo(world)) world.violations.push('I1: two manifests say primary');
+  if (primaries.length > 1 && !mayHaveTwo(world)) world.violations.push('I1: two manifests are primary');
   return { kind: 'Written' };
 }
 
-/** I2, and P4.4b. */
+/** Checks I2 and P4.4b. */
 function checkPromotion(world: World, name: Name, want: VrgWant): void {
   const before = world.works[name];
   const plan = world.plans.at(-1);
@@ -513,7 +512,7 @@ function checkPromotion(world: World, name: Name, want: VrgWant): void {
     !want.runFinalSync;
   const stands = world.decision.current === name || world.decision.retained.includes(name);
   if (isFlagGoing && !stands)
-    world.violations.push(`P4.4b: the flag of ${name} goes after its decision went`);
+    world.violations.push(`P4.4b: the final sync flag of ${name} is cleared after its decision was removed`);
   if (want.replicationState !== 'primary' || before?.replicationState === 'primary') return;
   if (plan?.sequence === 'relocate' && plan.done === undefined) {
     const old = world.clusters[other(name)];
@@ -522,7 +521,7 @@ function checkPromotion(world: World, name: Name, want: VrgWant): void {
     if (demoted.vrg?.state !== 'Secondary' || demoted.vrg.replicationState !== 'secondary')
       world.violations.push(`I2: ${name} is promoted before ${demoted.name} is Secondary`);
     if (world.works[old.name]?.replicationState === 'primary')
-      world.violations.push(`I2: ${name} is promoted while the manifest of ${old.name} says primary`);
+      world.violations.push(`I2: ${name} is promoted while the manifest of ${old.name} is primary`);
   }
 }
 
@@ -552,9 +551,9 @@ function writeDecision(
     const isUnflagged =
       vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync && !vrg.dryRun;
     if (work?.replicationState === 'primary' && !isFlagged && !work.dryRun)
-      world.violations.push(`P4.4a: the decision of ${name} goes while its manifest is an unflagged primary`);
+      world.violations.push(`P4.4a: the decision for ${name} is removed while its manifest is an unflagged primary`);
     if (isUnflagged)
-      world.violations.push(`P4.4a: the decision of ${name} goes while it is an unflagged primary`);
+      world.violations.push(`P4.4a: the decision for ${name} is removed while it is an unflagged primary`);
     const target = world.clusters[other(name)].vrg;
     if (
       before.retained.includes(name) &&
@@ -562,14 +561,14 @@ function writeDecision(
       work?.dryRun !== true &&
       !world.clusters[name].vrg?.dryRun
     )
-      world.violations.push(`I4: the retained decision of ${name} goes while ${other(name)} is not Ready`);
+      world.violations.push(`I4: the retained decision for ${name} is removed while ${other(name)} is not Ready`);
   }
   world.decision = { ...(current !== null && { current }), retained: [...retained], token };
   return { kind: 'Written', decision: hubOf(world, {}).decision };
 }
 
 export function askStore({ store }: World): StoreAnswer {
-  if (!store.known) return { kind: 'Unknown', message: 'no store answers' };
+  if (!store.known) return { kind: 'Unknown', message: 'no store responds' };
   if (store.primary === undefined) return { kind: 'None' };
   const { cluster, at } = store.primary;
   return {
@@ -593,14 +592,14 @@ export function recordOn(world: World, annotations: Record<string, string | null
   if (plan.done === 'Completed' && !plan.dryRun) checkEnd(world, plan);
 }
 
-/** I5. */
+/** Checks I5. */
 function checkEnd(world: World, { target, home, sequence }: RecordedPlan): void {
   const { current } = world.decision;
   if (sequence === 'revert' ? current !== home : current !== target)
     world.violations.push(`I5: a plan to ${target} ended with the decision on ${current ?? 'nothing'}`);
 }
 
-/** A new hub from a backup: annotations and spec, a new uid, and nothing else. */
+/** Restores a new hub from a backup. The object keeps only its annotations and spec, and gets a new UID. */
 export function restoreHub(world: World, backup: Pick<World, 'annotations' | 'spec'> = world): void {
   const { annotations, spec } = backup;
   Object.assign(world, {
@@ -615,7 +614,7 @@ export function restoreHub(world: World, backup: Pick<World, 'annotations' | 'sp
   for (const name of CLUSTERS) delete world.clusters[name].view;
 }
 
-/** A snapshot of the hub's etcd. @returns what puts it back */
+/** Takes a snapshot of the hub's etcd. @returns a function that restores the snapshot */
 export function snapshotHub(world: World): () => void {
   const { annotations, spec, generation, works, claims, decision } = structuredClone(world);
   return () => void Object.assign(world, { annotations, spec, generation, works, claims, decision });
