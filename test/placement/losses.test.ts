@@ -12,7 +12,7 @@ const B = '2 east 200';
 const C = '3 west 300';
 
 describe('lossesOf', () => {
-  it('finds nothing where the application has all that was written', () => {
+  it('finds no loss if the application has every written line', () => {
     expect(
       lossesOf([
         look('deploy', [A, B], { east: [A, B], west: [A] }, [A, B]),
@@ -22,18 +22,18 @@ describe('lossesOf', () => {
     ).toEqual([]);
   });
 
-  it('names the step after which no copy has a line', () => {
+  it('reports the step after which no copy has a line', () => {
     expect(
       lossesOf([
         look('deploy', [A], { east: [A], west: [A] }, [A]),
-        look('take the decision', [A], { west: [A] }),
-        look('take the flag off', [A], {}),
+        look('remove the decision', [A], { west: [A] }),
+        look('clear the flag', [A], {}),
         look('wait', [A], {}),
       ]),
-    ).toEqual([{ line: A, step: 'take the flag off', how: 'gone', isExcused: false }]);
+    ).toEqual([{ line: A, step: 'clear the flag', how: 'gone', isExcused: false }]);
   });
 
-  it('counts a line that is kept somewhere as left once the application goes on without it', () => {
+  it('counts a line as left behind if a copy has it but the application continues without it', () => {
     const sights = [
       look('deploy', [A], { east: [A], west: [A] }, [A]),
       look('place west', [A, C], { east: [A], west: [A, C] }, [C]),
@@ -41,7 +41,7 @@ describe('lossesOf', () => {
     expect(lossesOf(sights)).toEqual([{ line: A, step: 'place west', how: 'left', isExcused: false }]);
   });
 
-  it('excuses what never came to the cluster whose copy was taken, and nothing else', () => {
+  it('excuses only the lines that never reached the failover target', () => {
     const sights = (west: string[]): Sight[] => [
       look('deploy', [A, B], { east: [A, B], west }, [A, B]),
       { ...look('promote west', [A, B], { east: [A, B], west: [] }), takes: 'west' },
@@ -53,7 +53,7 @@ describe('lossesOf', () => {
     ]);
   });
 
-  it('does not count a line that comes back, nor one that was not written yet', () => {
+  it('does not count a line that reappears or has not been written yet', () => {
     expect(
       lossesOf([
         look('deploy', [A], { east: [A] }, [A]),
@@ -64,7 +64,7 @@ describe('lossesOf', () => {
     ).toEqual([]);
   });
 
-  it('names the first look at a line that was lost before it', () => {
+  it('reports the first snapshot of a line that was already lost by then', () => {
     const sights = [look('deploy', [A], { east: [A] }, [A]), look('lose', [A, B], { east: [A] }, [A])];
     expect(lossesOf(sights)).toEqual([{ line: B, step: 'lose', how: 'gone', isExcused: false }]);
   });

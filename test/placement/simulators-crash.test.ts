@@ -1,4 +1,4 @@
-/** Parts of the simulated clusters die in the middle of what they do, and lose nothing by it. */
+/** Components of the simulated clusters crash in the middle of an operation without losing data. */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { isProtected, isReady, isSecondary, openManual, type Manual } from './support/by-hand.js';
 import { startStand, type SitePart, type Stand, type TestSite } from './support/stand.js';
@@ -16,7 +16,7 @@ afterEach(async () => {
   app = undefined;
 });
 
-/** Ends parts of a site while something there takes an hour, brings them back, and lets it go on. */
+/** Kills components of a cluster during a delayed operation, restarts them, and removes the delay. */
 async function interrupt(site: TestSite, parts: SitePart[]): Promise<void> {
   await site.kill(...parts);
   await stand.heal();
@@ -32,7 +32,7 @@ const CASES: [string, SitePart[]][] = [
 ];
 
 it.each(CASES)(
-  'relocates without losing a line though it dies in final sync, demotion and restore: %s [P17.1]',
+  'relocates without data loss despite crashes during final sync, demotion and restore: %s [P17.1]',
   { tags: ['nightly'] },
   async (_name, parts) => {
     await stand.reset();

@@ -1,4 +1,4 @@
-/** The simulated clusters by themselves: that they behave as the real ones do, and lose data where those would. */
+/** Tests that the simulated clusters behave like real ones, and lose data where real ones would. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { KINDS } from '../../local/placement/kinds.js';
 import { listKeys } from '../../local/placement/s3.js';
@@ -20,7 +20,7 @@ afterEach(async () => {
 });
 const begin = async (prefix: string): Promise<Manual> => (app = await openManual(stand, prefix));
 
-/** Relocates in the right order, up to the point at which there is no primary any more. */
+/** Runs the steps of a relocate in the correct order, until neither cluster is primary. */
 async function demote(manual: Manual): Promise<void> {
   const { east } = stand;
   await manual.vrg(east, { replicationState: 'primary', prepareForFinalSync: true });
@@ -32,8 +32,8 @@ async function demote(manual: Manual): Promise<void> {
   await manual.until(east, (vrg) => isSecondary(vrg) && isProtected(vrg));
 }
 
-describe('the right order', { tags: ['nightly'] }, () => {
-  it('relocates without losing a line [P17.1]', async () => {
+describe('with steps in the correct order', { tags: ['nightly'] }, () => {
+  it('relocates without data loss [P17.1]', async () => {
     const manual = await begin('relocate');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -53,7 +53,7 @@ describe('the right order', { tags: ['nightly'] }, () => {
     expect(watcher.told()).toEqual([]);
   });
 
-  it('fails over with the loss of what was not replicated, and of nothing else [P17.1]', async () => {
+  it('loses only unreplicated data in a failover [P17.1]', async () => {
     const manual = await begin('failover');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -86,7 +86,7 @@ describe('the right order', { tags: ['nightly'] }, () => {
     expect(await manual.claim(east)).toBeUndefined();
   });
 
-  it('tries a failover and takes it back without losing a line [P8.3] [P17.1]', async () => {
+  it('runs and reverts a test failover without data loss [P8.3] [P17.1]', async () => {
     const manual = await begin('test');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -98,7 +98,7 @@ describe('the right order', { tags: ['nightly'] }, () => {
       () => west.written(image),
       (lines) => lines.length > 2,
     );
-    // The test's workload goes before its volume is demoted: the claim must be held until then.
+    // The test workload is removed before its volume is demoted. The claim must be kept until the demotion.
     await west.knobs({ demoteDelay: 60_000 });
     await manual.vrg(west, { replicationState: 'secondary', action: 'Failover', test: 'true' });
     await manual.place('east');
@@ -119,7 +119,7 @@ describe('the right order', { tags: ['nightly'] }, () => {
   });
 });
 
-it('the work agent repairs drift, and leaves alone a status that stays true [P17.1]', async () => {
+it('the work agent repairs drift without rewriting an unchanged status [P17.1]', async () => {
   const { east, hub } = stand;
   await east.knobs({ applyAgain: [1200, 1200] });
   const manual = await begin('repair');
@@ -127,7 +127,7 @@ it('the work agent repairs drift, and leaves alone a status that stays true [P17
   await manual.vrg(east, { replicationState: 'secondary' });
   const read = () => hub.get({ ...KINDS.work, namespace: 'east', name: `${name}-${name}-vrg-mw` });
   const before = await poll(read, (work) => work?.['status'] !== undefined);
-  // When the second is repaired, the first repair has said all that it has to say.
+  // Once the second edit is repaired, the first repair has finished all of its status writes.
   for (let edits = 0; edits < 2; edits += 1) {
     const edit = { spec: { action: 'Relocate' } };
     await east.kube.patch({ ...KINDS.vrg, namespace: name, name }, edit, { kind: 'merge' });
@@ -136,8 +136,8 @@ it('the work agent repairs drift, and leaves alone a status that stays true [P17
   expect(await read()).toEqual(before);
 });
 
-describe('what loses data', () => {
-  it('a decision taken from a primary without a final sync [P17.2] (a)', async () => {
+describe('data is lost when', () => {
+  it('a primary\'s decision is removed without a final sync [P17.2] (a)', async () => {
     const manual = await begin('loss-a');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -146,11 +146,11 @@ describe('what loses data', () => {
     await watcher.note('deploy', { runsIn: 'east' });
     await manual.place();
     await gone(manual, image);
-    await watcher.note('take the decision');
-    expect(watcher.told()).toEqual(['take the decision: gone']);
+    await watcher.note('remove the decision');
+    expect(watcher.told()).toEqual(['remove the decision: gone']);
   });
 
-  it('the flag taken off a primary whose decision went [P17.2] (b)', async () => {
+  it('the final sync flag is cleared on a primary whose decision was removed [P17.2] (b)', async () => {
     const manual = await begin('loss-b');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -161,18 +161,18 @@ describe('what loses data', () => {
       () => manual.claim(east),
       (claim) => claim?.metadata.deletionTimestamp !== undefined,
     );
-    // Held by the flag.
+    // The final sync flag keeps the claim from being deleted.
     const watcher = watch(stand, manual);
-    await watcher.note('take the decision');
+    await watcher.note('remove the decision');
     expect(watcher.told()).toEqual([]);
     await manual.vrg(east, { replicationState: 'primary' });
     await gone(manual, image);
-    await watcher.note('take the flag off');
-    expect(watcher.told()).toEqual(['take the flag off: gone']);
+    await watcher.note('clear the flag');
+    expect(watcher.told()).toEqual(['clear the flag: gone']);
     expect(watcher.losses().map(({ line }) => line)).toEqual(await east.written(image));
   });
 
-  it('primary again before it was Secondary, its claim being deleted [P17.2] (c)', async () => {
+  it('a VRG with a terminating claim is promoted again before it is Secondary [P17.2] (c)', async () => {
     const manual = await begin('loss-c');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -194,7 +194,7 @@ describe('what loses data', () => {
     expect(watcher.told()).toEqual(['promote again: gone']);
   });
 
-  it('the workload placed before the volumes are restored [P17.2] (d)', async () => {
+  it('the workload is placed before the volumes are restored [P17.2] (d)', async () => {
     const manual = await begin('loss-d');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -221,7 +221,7 @@ describe('what loses data', () => {
     expect(watcher.losses().map(({ line }) => line)).toEqual(written);
   });
 
-  it('action Failover in a secondary manifest whose data was to be kept [P17.2] (e)', async () => {
+  it('a VRG with unreplicated data is demoted with action Failover [P17.2] (e)', async () => {
     const manual = await begin('loss-e');
     const { east, west } = stand;
     await manual.deploy(east, west);
@@ -231,7 +231,7 @@ describe('what loses data', () => {
     await manual.vrg(east, { replicationState: 'primary', prepareForFinalSync: true });
     await manual.place();
     const watcher = watch(stand, manual);
-    await watcher.note('take the decision');
+    await watcher.note('remove the decision');
     await manual.vrg(east, { replicationState: 'secondary', action: 'Failover' });
     await manual.until(east, isSecondary);
     const replicated = await west.lines(image);
@@ -250,7 +250,7 @@ describe('what loses data', () => {
   });
 });
 
-/** Waits until the copy in west lacks a number of lines that were written in east. */
+/** Waits until the copy on west lacks at least `count` lines that were written on east. */
 async function behind(image: string, count: number): Promise<void> {
   const { east, west } = stand;
   await poll(
@@ -259,7 +259,7 @@ async function behind(image: string, count: number): Promise<void> {
   );
 }
 
-/** Its content is gone on both sides, and the stores know nothing of its volume. */
+/** Waits until the volume's data is deleted on both clusters, and checks that no S3 store has its PersistentVolume. */
 async function gone(manual: Manual, image: string): Promise<void> {
   const { east, west } = stand;
   await poll(

@@ -1,4 +1,4 @@
-/** Clusters that are slow, wrong or gone, and hands that meddle: each wait says why, and has a way out. */
+/** Slow, faulty or lost clusters, and manual interference. Every wait must report its cause and be resolvable. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { conditionOf, homeOf, isAtRest } from '../../api/placement/control.js';
@@ -21,7 +21,7 @@ const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
 it(
-  'Metro waits for the fence, which stays while the old home could write (Ramen 619) [P6.1] [P14.2]',
+  'waits for fencing in a Metro failover, and keeps the fence while the old primary could write (Ramen 619) [P6.1] [P14.2]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'metro').deploy({
@@ -57,7 +57,7 @@ it(
 );
 
 it(
-  'a MaintenanceMode is shared, can be skipped, and goes with its last claim (Ramen 2348, 2390, 2401) [P11.3] [P14.3]',
+  'shares a MaintenanceMode, lets the user skip it, and deletes it with its last claim (Ramen 2348, 2390, 2401) [P11.3] [P14.3]',
   NIGHTLY,
   async () => {
     const deploy = () => new Application(stand, 'mode').deploy({ storageClass: 'regional-mode' });
@@ -79,7 +79,7 @@ it(
 );
 
 it(
-  'a relocate that hangs in its final sync is turned, and claims that nobody deletes are named (Ramen 398, 1791, 2381) [P3.6] [P9.2]',
+  'reverses a relocate that is stuck in its final sync, and reports undeleted claims (Ramen 398, 1791, 2381) [P3.6] [P9.2]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'turn').deploy();
@@ -90,7 +90,7 @@ it(
     expect(await app.paceOf('east')).toBe(1);
     await app.relocate('east');
     await app.event('DRPCTurned');
-    expect(await app.says('Stuck', 'VolumesInUse')).toContain('that nobody deletes: data');
+    expect(await app.says('Stuck', 'VolumesInUse')).toContain('or not deleted: data');
     await stand.east.kube.delete({ ...KINDS.claim, namespace: app.namespace, name: 'data' });
     await app.restsOn('east');
     await poll(
@@ -102,7 +102,7 @@ it(
 );
 
 it(
-  'west dies while east is still away: a failover back, asked before or after east returns, keeps it running and whole [P9.3]',
+  'keeps the workload and its data on a failover back after west fails too, whether requested before or after east returns [P9.3]',
   NIGHTLY,
   async () => {
     const [before, after] = await Promise.all([
@@ -140,7 +140,7 @@ it(
 );
 
 it(
-  'stale and malformed views, an unknown state and a refused manifest prove nothing (Ramen 254, 1020, 1479, 2826) [P3.3] [P3.4] [P3.5]',
+  'does not proceed on stale or malformed views, an unknown state or a rejected manifest (Ramen 254, 1020, 1479, 2826) [P3.3] [P3.4] [P3.5]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'views').deploy();
@@ -148,16 +148,16 @@ it(
       app.until((now) => conditionOf(now, 'Stuck')?.message?.includes(words) === true);
     await stand.west.knobs({ viewDead: true });
     await app.failOver('west');
-    await seen("F1: waiting until west may take over; last seen: no answer");
+    await seen('F1: waiting until west can take over; last seen: no answer');
     await stand.west.knobs({ viewDead: false, viewMalformed: 'twoConditions', stateIs: 'Sideways' });
-    await seen('not exactly one condition');
+    await seen('does not have exactly one condition');
     await stand.west.knobs({ viewMalformed: 'otherKind' });
-    await seen('shows no VolumeReplicationGroup');
+    await seen('does not contain a VolumeReplicationGroup');
     await stand.west.knobs({ viewMalformed: 'no' });
     await seen('state Sideways');
     expect(await app.decisions()).toEqual(['east']);
-    await stand.west.knobs({ stateIs: '', applyRefused: 'quota is used up' });
-    await seen('quota is used up');
+    await stand.west.knobs({ stateIs: '', applyRefused: 'quota exceeded' });
+    await seen('quota exceeded');
     await stand.west.knobs({ applyRefused: '' });
     await app.restsOn('west');
     await app.remove();
@@ -165,7 +165,7 @@ it(
 );
 
 it(
-  '100 edits at once, with views deleted every second, end where the last one says (Ramen 347) [P9.3]',
+  'follows the last of 100 rapid edits while views are deleted every second (Ramen 347) [P9.3]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'edits').deploy();
@@ -188,7 +188,7 @@ it(
 );
 
 it(
-  'in the middle of a failover a decision is edited and the Placement deleted: it is finished first [P3.8] [P12.1]',
+  'finishes a failover although its decision is edited and its Placement is deleted midway [P3.8] [P12.1]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'meddled').deploy();
@@ -213,7 +213,7 @@ it(
 );
 
 it(
-  'a ManifestWork that is edited is mended, and one that a foreign finalizer holds is awaited [P3.1] [P3.8] [P3.10]',
+  'repairs an edited ManifestWork, and waits for one that a foreign finalizer blocks [P3.1] [P3.8] [P3.10]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'held').deploy();
@@ -237,7 +237,7 @@ it(
 );
 
 it(
-  'a second decision is taken out, an empty PlacementDecision hinders nothing, and a label comes back [P3.8]',
+  'removes a second decision, ignores an empty PlacementDecision, and restores a removed label [P3.8]',
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'strays').deploy();
@@ -263,13 +263,13 @@ it(
   },
 );
 
-it('an account without rights is named in status [P1.7] [P11.2]', NIGHTLY, async () => {
+it('reports a service account that lacks permissions in status [P1.7] [P11.2]', NIGHTLY, async () => {
   await stand.hub.delete({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRoleBinding',
     name: 'drover-placement',
   });
-  const app = await new Application(stand, 'rights').create();
+  const app = await new Application(stand, 'rbac').create();
   expect(await app.says('Stuck', 'Forbidden')).toContain(
     'system:serviceaccount:drover-system:drover-placement',
   );
@@ -278,7 +278,7 @@ it('an account without rights is named in status [P1.7] [P11.2]', NIGHTLY, async
   await app.remove();
 });
 
-it('a policy that comes late is awaited, and is held while it is named [P2.2] [P14.1]', NIGHTLY, async () => {
+it('waits for a missing DRPolicy, and blocks its deletion while it is referenced [P2.2] [P14.1]', NIGHTLY, async () => {
   const app = await new Application(stand, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
   expect(await app.says('Available', 'Error')).toContain('DRPolicy "late" does not exist');
   const policy = { apiVersion: RAMEN_API, kind: 'DRPolicy' };
@@ -301,9 +301,9 @@ it('a policy that comes late is awaited, and is held while it is named [P2.2] [P
 
 it.for([
   ['edited', [{ clusterName: 'east', reason: 'RetainedForFailover' }], 'none with east retained'],
-  ['taken away', null, 'none'],
+  ['removed', null, 'none'],
 ] as const)(
-  'a decision that is %s at rest, when nothing polls, is written again [P3.8] [P11.1]',
+  'rewrites a decision that is %s while the placement is idle and not polling [P3.8] [P11.1]',
   NIGHTLY,
   async ([, decisions, seen]) => {
     const app = await new Application(stand, 'edited').deploy();

@@ -1,4 +1,6 @@
-/** Application placement from end to end, on a real hub with two simulated clusters. `restsOn` checks invariants and data. */
+/**
+ * An end-to-end placement test on a real hub with two simulated clusters. `waitUntilIdleOn` checks invariants and data.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Application } from '../placement/support/application.js';
 import { startStand, type Stand } from '../placement/support/stand.js';
@@ -10,7 +12,7 @@ beforeAll(async () => {
 afterAll(() => stand.close());
 
 it(
-  'an application deploys, fails over, and relocates back across a crash of bridge and worker [P4.3]',
+  'deploys, fails over and relocates back across a crash of the bridge and the worker [P4.3]',
   { timeout: 400_000 },
   async () => {
     const app = await new Application(stand, 'shop').deploy();

@@ -41,7 +41,7 @@ const mode = (claims: string[], staleClaims: string[] = []) => ({
 });
 
 describe('a DRCluster', () => {
-  it('is Validated once its store is listed, and has its ManifestWork made [P14.2]', () => {
+  it('is Validated once its S3 store can be listed, and gets a ManifestWork [P14.2]', () => {
     expect(turn(undefined)).toMatchObject({
       writes: [],
       update: { phase: 'Available', conditions: { Validated: { status: 'True', observedGeneration: 3 } } },
@@ -53,14 +53,14 @@ describe('a DRCluster', () => {
     expect(
       turn(undefined, { store: { kind: 'Failed', message: '403' } }).update.conditions.Validated,
     ).toMatchObject({ status: 'False', reason: 's3ListFailed', message: '403' });
-    // A look without a question keeps the last answer.
+    // An observation that did not query the store keeps the previous result.
     const unasked = observed();
     delete unasked.store;
     const later = clusterTurn(unasked, { generation: 3, spec }, { ...FRESH, store: { kind: 'Listed' } });
     expect(later.update.conditions.Validated?.status).toBe('True');
   });
 
-  it('is fenced by its peer, and says so once the view has seen it [P14.2]', () => {
+  it('is fenced through its peer, and reports Fenced once the view confirms it [P14.2]', () => {
     const first = turn('Fenced');
     expect(first.writes).toEqual([{ kind: 'fence', state: 'Fenced', peer: 'west' }]);
     expect(first.update.conditions.Fenced?.status).toBe('False');
@@ -79,7 +79,7 @@ describe('a DRCluster', () => {
     });
   });
 
-  it('is fenced and unfenced at once by a word of a person [P14.2]', () => {
+  it('is fenced and unfenced immediately by ManuallyFenced and ManuallyUnfenced [P14.2]', () => {
     expect(turn('ManuallyFenced').update.conditions.Fenced?.status).toBe('True');
     expect(turn('ManuallyUnfenced').update.conditions).toMatchObject({
       Fenced: { status: 'False' },
@@ -88,7 +88,7 @@ describe('a DRCluster', () => {
     expect(turn('ManuallyFenced').writes).toEqual([]);
   });
 
-  it('is unfenced step by step: the fence goes once the view has seen that it is open [P14.2]', () => {
+  it('has its fence ManifestWork removed only after the view confirms the unfencing [P14.2]', () => {
     const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced', result: 'Succeeded' };
     expect(turn('Unfenced', { fence }).writes).toEqual([{ kind: 'fence', state: 'Unfenced', peer: 'west' }]);
     const open = { ...fence, state: 'Unfenced' };
@@ -99,7 +99,7 @@ describe('a DRCluster', () => {
     expect(after.update).toMatchObject({ phase: 'Unfenced', conditions: { Clean: { status: 'True' } } });
   });
 
-  it('stays fenced while a failover from it may meet a second writer, and says so once [P14.2]', () => {
+  it('stays fenced while unfencing could cause a split brain, and emits one Event [P14.2]', () => {
     const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced', result: 'Succeeded' };
     const held = turn('Unfenced', { fence, heldBy: 'app/app' });
     expect(held.writes).toEqual([]);
@@ -107,7 +107,7 @@ describe('a DRCluster', () => {
     expect(turn('Unfenced', { fence, heldBy: 'app/app' }, held.memory).update.events).toBeUndefined();
   });
 
-  it('drops claims without an open plan, and shows the modes [P14.3]', () => {
+  it('drops claims that have no running plan, and reports its MaintenanceModes [P14.3]', () => {
     const swept = turn(undefined, { maintenanceModes: [mode(['u1', 'u2'], ['u2'])] });
     expect(swept.writes).toEqual([{ kind: 'sweepClaims', uids: ['u2'] }]);
     expect(swept.update.maintenanceModes).toEqual([
@@ -116,7 +116,7 @@ describe('a DRCluster', () => {
     expect(swept.moves).toBe(true);
   });
 
-  it('is held while a DRPolicy names it, then takes its own along [P14.1]', () => {
+  it('is not deleted while a DRPolicy references it, and then deletes its ManifestWork [P14.1]', () => {
     expect(turn(undefined, { deleting: true }).isFree).toBe(false);
     const going = turn(undefined, { deleting: true, policies: [] });
     expect(going.removes).toEqual([{ kind: 'clusterWork', uid: 'w' }]);

@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { clusterIdPrefix, placementIdPrefix, PLACEMENT_WORKFLOWS, sealedResolve } from './contract.js';
 import * as workflows from '../index.js';
 
-describe('what programs agree on about placements', () => {
-  it('names workflows that a worker registers [P16.1]', () => {
+describe('the placement workflow contract', () => {
+  it('names only workflows that the worker registers [P16.1]', () => {
     for (const name of Object.values(PLACEMENT_WORKFLOWS)) expect(Object.keys(workflows)).toContain(name);
   });
 
-  it('seals a word for one workflow, and all that it says [P16.1]', () => {
+  it('seals every field of a manual request, for one workflow [P16.1]', () => {
     const said = {
       verb: 'retry' as const,
       plan: 3,

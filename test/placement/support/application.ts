@@ -1,4 +1,4 @@
-/** An application under a DRPlacementControl, as its owner sees and steers it. */
+/** A test application with a DRPlacementControl, observed and controlled as its owner would. */
 import { randomBytes } from 'node:crypto';
 import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
 import { conditionOf, homeOf, isAtRest } from '../../../api/placement/control.js';
@@ -11,7 +11,7 @@ import { poll } from '../../support/poll.js';
 import { violationsOf } from './invariants.js';
 import { lost, type SiteName, type Stand } from './stand.js';
 
-/** Repeats a request while the hub is away. */
+/** Retries a request while the hub is unavailable. */
 async function insisting<T>(ask: () => Promise<T>): Promise<T> {
   const tried = (): Promise<T[]> =>
     ask().then(
@@ -27,19 +27,19 @@ async function insisting<T>(ask: () => Promise<T>): Promise<T> {
 export class Application {
   readonly namespace: string;
   readonly key: typeof DRPC & { namespace: string; name: string };
-  readonly #stand: Stand;
-  /** Lines that a failover or a test may have cost. */
+  readonly #env: Stand;
+  /** Lines that a failover or a test failover was allowed to lose. */
   readonly #excused = new Set<string>();
-  /** A cluster whose copy is given up, and the lines of it that must survive all the same. */
+  /** The cluster whose copy is being discarded, and the lines from it that must still survive. */
   #givenUp: { site: SiteName; kept: Set<string> } | undefined;
 
   constructor(stand: Stand, prefix: string) {
-    this.#stand = stand;
+    this.#env = stand;
     this.namespace = `${prefix}-${randomBytes(3).toString('hex')}`;
     this.key = { ...DRPC, namespace: this.namespace, name: 'app' };
   }
 
-  /** Creates namespace, application, Placement and DRPlacementControl. */
+  /** Creates the namespace, the application, the Placement and the DRPlacementControl. */
   async create({ spec, storageClass }: { spec?: object; storageClass?: string } = {}): Promise<this> {
     const { namespace } = this;
     const objects = [
@@ -49,14 +49,14 @@ export class Application {
     ];
     for (const object of objects)
       await insisting(() =>
-        this.#stand.hub.create(object).catch((error: unknown) => {
+        this.#env.hub.create(object).catch((error: unknown) => {
           if (!isAlreadyExists(error)) throw error;
         }),
       );
     return this;
   }
 
-  /** Creates it, and waits until it runs on east with a copy on west. */
+  /** Creates the application, and waits until it runs on east with a replica on west. */
   async deploy(options?: Parameters<Application['create']>[0]): Promise<this> {
     await this.create(options);
     await this.restsOn('east');
@@ -64,14 +64,14 @@ export class Application {
   }
 
   get(): Promise<DRPlacementControl | undefined> {
-    return insisting(() => this.#stand.hub.get<DRPlacementControl>(this.key));
+    return insisting(() => this.#env.hub.get<DRPlacementControl>(this.key));
   }
 
   async until(test: (control: DRPlacementControl) => boolean): Promise<DRPlacementControl> {
-    const { history } = this.#stand;
+    const { history } = this.#env;
     let read: { version: unknown; control: DRPlacementControl | undefined } | undefined;
     return (await poll(
-      // Many applications wait at once: the hub is asked again only when its history has something new.
+      // Many applications wait concurrently, so read from the hub only when its history has a new version.
       async () => {
         const version = history.versions.findLast(
           (one) => one.resource === 'drplacementcontrols' && one.namespace === this.namespace,
@@ -81,11 +81,11 @@ export class Application {
         return read.control;
       },
       (control) => control !== undefined && test(control),
-      this.#stand.patienceMs,
+      this.#env.patienceMs,
     )) as DRPlacementControl;
   }
 
-  /** Waits for a condition to have a reason or a status. @returns its message */
+  /** Waits until a condition has the given reason or status. @returns the condition's message */
   async says(type: string, word: string): Promise<string> {
     const control = await this.until((now) =>
       [conditionOf(now, type)?.reason, conditionOf(now, type)?.status].includes(word),
@@ -93,22 +93,22 @@ export class Application {
     return conditionOf(control, type)?.message ?? '';
   }
 
-  /** Waits until a step has written, and waits itself. */
+  /** Waits until a step has finished its write and is waiting. */
   async waitsAt(step: string): Promise<void> {
     await this.until(
-      (now) => conditionOf(now, 'Progressing')?.message?.startsWith(`${step}: waits`) === true,
+      (now) => conditionOf(now, 'Progressing')?.message?.startsWith(`${step}: waiting`) === true,
     );
   }
 
   patch(changes: object): Promise<DRPlacementControl> {
-    return insisting(() => this.#stand.hub.patch<DRPlacementControl>(this.key, changes, { kind: 'merge' }));
+    return insisting(() => this.#env.hub.patch<DRPlacementControl>(this.key, changes, { kind: 'merge' }));
   }
 
   async annotate(verb: string, text: string): Promise<void> {
     await this.patch({ metadata: { annotations: { [`dr.bkbcs.tencent.com/${verb}`]: text } } });
   }
 
-  /** What the target does not have by now may be lost. */
+  /** Requests a failover. Lines that the target does not have yet may be lost. */
   async failOver(to: SiteName): Promise<void> {
     await this.keepsOnly(to);
     await this.patch({ spec: { action: 'Failover', failoverCluster: to, dryRun: null } });
@@ -118,14 +118,14 @@ export class Application {
     await this.patch({ spec: { action: 'Relocate', preferredCluster: to, dryRun: null } });
   }
 
-  /** What the test copy writes may be lost. */
+  /** Starts a test failover. Lines that the test copy writes may be lost. */
   async test(on: SiteName): Promise<void> {
     await this.keepsOnly(on === 'east' ? 'west' : 'east');
     await this.patch({ spec: { action: 'Failover', failoverCluster: on, dryRun: true } });
     await this.until(({ status }) => status?.progression === 'TestingFailover');
   }
 
-  /** Excuses, until it rests again, the lines of the other cluster that this one does not have now. */
+  /** Until the application is next idle, allows the loss of the other cluster's lines that `site` does not have yet. */
   async keepsOnly(site: SiteName): Promise<void> {
     this.#givenUp = {
       site: site === 'east' ? 'west' : 'east',
@@ -134,9 +134,9 @@ export class Application {
   }
 
   /**
-   * Waits until it rests on a cluster, writes there, and has synced.
+   * Waits until the application is idle on a cluster, writes there, and has synced.
    *
-   * @throws Error where an invariant was violated, or a line is lost without excuse
+   * @throws Error if an invariant was violated or a line was lost unexpectedly
    */
   async restsOn(site: SiteName): Promise<DRPlacementControl> {
     const control = await this.until(
@@ -146,20 +146,20 @@ export class Application {
         conditionOf(now, 'Protected')?.status === 'True' &&
         now.status?.lastGroupSyncTime !== undefined,
     );
-    await this.#stand.history.reach(control.metadata.resourceVersion);
+    await this.#env.history.reach(control.metadata.resourceVersion);
     const violations = [...this.violations(), ...(await this.#losses(site))];
     if (violations.length > 0) throw new Error(`${this.namespace}: ${violations.join('; ')}`);
     return control;
   }
 
-  /** Seconds after which the agent of a cluster refreshes its view. */
+  /** Returns the update interval of a cluster's view, in seconds. */
   async paceOf(site: SiteName): Promise<number | undefined> {
-    return (await this.#stand.hub.get<ManagedClusterView>(this.viewKey(site)))?.spec.scope
+    return (await this.#env.hub.get<ManagedClusterView>(this.viewKey(site)))?.spec.scope
       .updateIntervalSeconds;
   }
 
   violations(): string[] {
-    return violationsOf(this.#stand.history.versions, this.namespace);
+    return violationsOf(this.#env.history.versions, this.namespace);
   }
 
   /** Waits until the application writes another line on a cluster. */
@@ -168,14 +168,14 @@ export class Application {
     await poll(
       () => this.#read('written', site),
       (lines) => lines.length > length,
-      this.#stand.patienceMs,
+      this.#env.patienceMs,
     );
   }
 
   async #losses(site: SiteName): Promise<string[]> {
     await this.writesOn(site);
     const images = await this.#images(site);
-    if (images.length !== 1) return [`it has the volumes ${images.join(', ')} on ${site}`];
+    if (images.length !== 1) return [`expected one volume on ${site}, found: ${images.join(', ')}`];
     // Shared storage has one copy.
     if (images[0]?.startsWith('metro.') === true) return [];
     const givenUp = this.#givenUp;
@@ -185,30 +185,30 @@ export class Application {
     this.#givenUp = undefined;
     const written = [...(await this.#read('written', 'east')), ...(await this.#read('written', 'west'))];
     const missing = lost(written, [...(await this.#read('lines', site)), ...this.#excused]);
-    if (missing.length > 0) return [`${missing.length} lines are lost, the first "${missing[0]}"`];
-    // Whatever comes next finds a whole copy on the peer.
+    if (missing.length > 0) return [`${missing.length} lines are lost, starting with "${missing[0]}"`];
+    // Make sure that the next move finds a complete copy on the peer.
     const newest = (await this.#read('lines', site)).at(-1) ?? '';
     await poll(
       () => this.#read('lines', site === 'east' ? 'west' : 'east'),
       (lines) => lines.includes(newest),
-      this.#stand.patienceMs,
+      this.#env.patienceMs,
     );
     return [];
   }
 
   async #images(site: SiteName): Promise<string[]> {
-    return (await this.#stand[site].images()).filter((image) => image.includes(`${this.namespace}.`));
+    return (await this.#env[site].images()).filter((image) => image.includes(`${this.namespace}.`));
   }
 
   async #read(what: 'lines' | 'written', site: SiteName): Promise<string[]> {
     return (
-      await Promise.all((await this.#images(site)).map((image) => this.#stand[site][what](image)))
+      await Promise.all((await this.#images(site)).map((image) => this.#env[site][what](image)))
     ).flat();
   }
 
-  /** What `kubectl get -w` has shown: phase, progression, Available and PeerReady. */
+  /** Returns what `kubectl get -w` would have printed: phase, progression, Available and PeerReady. */
   trace(): string[] {
-    return this.#stand.history.versions
+    return this.#env.history.versions
       .filter(({ resource, namespace }) => resource === 'drplacementcontrols' && namespace === this.namespace)
       .flatMap(({ object }) => {
         const {
@@ -223,9 +223,9 @@ export class Application {
       .filter((line, index, all) => line !== all[index - 1]);
   }
 
-  /** The clusters that are decided on; a retained one in brackets. */
+  /** Returns the clusters in the PlacementDecision, with retained ones in parentheses. */
   async decisions(): Promise<string[]> {
-    const found = await this.#stand.hub.get<Decision>({
+    const found = await this.#env.hub.get<Decision>({
       ...KINDS.decision,
       namespace: this.namespace,
       name: 'app-decision-1',
@@ -246,7 +246,7 @@ export class Application {
   /** Waits for an Event. @returns its message */
   async event(reason: string, part = ''): Promise<string> {
     const read = async (): Promise<string[]> => {
-      const { items } = await this.#stand.hub.list<{ reason: string; note: string }>(
+      const { items } = await this.#env.hub.list<{ reason: string; note: string }>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
         { namespace: this.namespace },
       );
@@ -256,19 +256,19 @@ export class Application {
     return (await poll(read, (events) => events.some(isMeant))).find(isMeant) ?? '';
   }
 
-  /** Gives somebody verbs on its DRPlacementControl. */
+  /** Grants a subject the given verbs on the DRPlacementControl. */
   async allow(subject: { kind: string; name: string; namespace?: string }, verbs: string[]): Promise<void> {
     const apiGroup = 'rbac.authorization.k8s.io';
     const common = {
       apiVersion: `${apiGroup}/v1`,
       metadata: { namespace: this.namespace, name: subject.name },
     };
-    await this.#stand.hub.create({
+    await this.#env.hub.create({
       ...common,
       kind: 'Role',
       rules: [{ apiGroups: ['ramendr.openshift.io'], resources: ['drplacementcontrols'], verbs }],
     });
-    await this.#stand.hub.create({
+    await this.#env.hub.create({
       ...common,
       kind: 'RoleBinding',
       subjects: [subject],
@@ -278,24 +278,24 @@ export class Application {
 
   async workflow() {
     const { metadata } = await this.until((control) => annotatedEpoch(control.metadata) !== undefined);
-    return this.#stand.temporal.workflow.getHandle(annotatedEpoch(metadata)?.workflowId ?? '');
+    return this.#env.temporal.workflow.getHandle(annotatedEpoch(metadata)?.workflowId ?? '');
   }
 
   async gone(): Promise<void> {
     await poll(
       () => this.get(),
       (control) => control === undefined,
-      this.#stand.patienceMs,
+      this.#env.patienceMs,
     );
   }
 
-  /** Ends the protection, and then the workload, which would go on writing. */
+  /** Deletes the DRPlacementControl, and then the workload, which would otherwise keep writing. */
   async remove(): Promise<void> {
-    const { hub } = this.#stand;
+    const { hub } = this.#env;
     await insisting(() => hub.delete(this.key));
     await this.gone();
     await insisting(() => hub.delete({ ...KINDS.configMap, namespace: this.namespace, name: 'app' }));
-    for (const { kube } of [this.#stand.east, this.#stand.west])
+    for (const { kube } of [this.#env.east, this.#env.west])
       await insisting(() => kube.delete({ ...KINDS.deployment, namespace: this.namespace, name: 'app' }));
   }
 }

@@ -1,4 +1,4 @@
-/** Manifests written by hand, as somebody would who knows Ramen: to try the simulators by themselves. */
+/** Writes Ramen manifests directly, to test the simulators without Drover. */
 import type { KubeObject } from '../../../kube/object.js';
 import type { Claim, Vrg } from '../../../local/placement/kinds.js';
 import { KINDS } from '../../../local/placement/kinds.js';
@@ -8,33 +8,35 @@ import { applicationOf } from '../../../local/placement/sample.js';
 import { poll, unique } from '../../support/stack.js';
 import type { SiteName, Stand, TestSite } from './stand.js';
 
-/** What a VRG's manifest says. */
+/** The desired state in a VRG manifest. */
 export interface Want {
   replicationState: 'primary' | 'secondary';
   action?: 'Failover' | 'Relocate';
   prepareForFinalSync?: boolean;
   runFinalSync?: boolean;
   dryRun?: boolean;
-  /** Annotation of a test failover. */
+  /** The value of the test failover annotation. */
   test?: 'true' | 'false';
 }
 
-/** An application with its Placement, that is moved by hand. */
+/** An application and its Placement, which the test moves manually. */
 export interface Manual {
   name: string;
-  /** Writes a VRG's manifest, and waits until the agent has looked at it. */
+  /** Writes a VRG manifest, and waits until the agent has observed it. */
   vrg(site: TestSite, want: Want): Promise<Vrg>;
-  /** The VRG in a cluster. */
+  /** Reads the VRG from a cluster. */
   seen(site: TestSite): Promise<Vrg | undefined>;
   until(site: TestSite, what: (vrg: Vrg) => boolean): Promise<Vrg>;
-  /** Where the application is to run; those after the first are retained. */
+  /** Sets the placement decisions. All but the first are retained. */
   place(...sites: SiteName[]): Promise<void>;
   claim(site: TestSite): Promise<Claim | undefined>;
-  /** Name of the image behind the application's volume in a site, or wherever it is known. */
+  /** Returns the name of the image behind the application's volume on `site`, or on the first cluster that has one. */
   image(site?: TestSite): Promise<string>;
-  /** Waits until a number of lines stands in the volume. */
+  /** Waits until the volume has at least `count` lines. */
   writes(site: TestSite, count: number): Promise<string[]>;
-  /** Deploys to a site: primary there, secondary at the other, placed, some lines written and replicated. */
+  /**
+   * Creates the primary and secondary VRGs, places the workload, and waits until some lines are written and replicated.
+   */
   deploy(home: TestSite, peer: TestSite): Promise<void>;
   close(): Promise<void>;
 }
@@ -46,13 +48,13 @@ const isTrue = (vrg: Vrg, ...types: string[]): boolean =>
   });
 const isLooked = (vrg: Vrg): boolean => vrg.status?.observedGeneration === vrg.metadata.generation;
 
-/** Primary, and its volumes are there. */
+/** Whether the VRG is Primary and its volumes are ready. */
 export const isReady = (vrg: Vrg): boolean =>
   isLooked(vrg) && vrg.status?.state === 'Primary' && isTrue(vrg, 'DataReady', 'ClusterDataReady');
 export const isSecondary = (vrg: Vrg): boolean => isLooked(vrg) && vrg.status?.state === 'Secondary';
 export const isProtected = (vrg: Vrg): boolean => isTrue(vrg, 'DataProtected');
 
-/** Makes a namespace, a Placement and an application, placed nowhere. */
+/** Creates a namespace, a Placement and an application that is not placed yet. */
 export async function openManual(stand: Stand, prefix: string): Promise<Manual> {
   const { hub } = stand;
   const name = unique(prefix);

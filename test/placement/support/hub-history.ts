@@ -1,6 +1,6 @@
 /**
- * Every version of the hub's objects of placements, in the order in which they were written. Read from etcd: a watch on an API
- * server that is killed loses versions, and two watches have no order between them.
+ * Records every version of the placement objects on the hub, in write order. It watches etcd directly, because an API
+ * server watch loses versions when the server is killed, and separate watches are not ordered relative to each other.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,14 +18,14 @@ export interface Version {
   resource: string;
   namespace: string;
   name: string;
-  /** Absent: it was deleted. */
+  /** Absent if the object was deleted. */
   object?: KubeObject;
 }
 
 export interface HubHistory {
-  /** What has come so far. */
+  /** The versions received so far. */
   versions: Version[];
-  /** Waits until the version of an object that was read has come. */
+  /** Waits until the history has caught up with a resource version. */
   reach(resourceVersion: string | undefined): Promise<void>;
   close(): Promise<void>;
 }
@@ -38,7 +38,7 @@ const KEPT =
   /^\/registry\/[^/]+\/(manifestworks|managedclusterviews|placementdecisions|drplacementcontrols)\/([^/]+)\/(.+)$/;
 const decoded = (text: string): string => Buffer.from(text, 'base64').toString();
 
-/** Follows the hub of a data dir from now on. */
+/** Starts recording the history of the hub in a data directory. */
 export async function followHub(dataDir: string): Promise<HubHistory> {
   const paths = dataPaths(dataDir);
   const [ca, cert, key] = await Promise.all(
@@ -73,7 +73,7 @@ export async function followHub(dataDir: string): Promise<HubHistory> {
   }
   const following = (async () => {
     while (!dispatcher.destroyed) {
-      // etcd may be away.
+      // etcd may be unavailable.
       await follow().catch(() => undefined);
       await sleep(200);
     }

@@ -1,20 +1,20 @@
-/** I1 to I5 and P4.4, held against everything that was written on the hub for one application. It shares no code with the product. */
+/** Checks I1 to I5 and P4.4 against every write on the hub for one application. Shares no code with the product. */
 import type { Vrg } from '../../../local/placement/kinds.js';
 import type { Version } from './hub-history.js';
 
 const TOKEN = 'dr.bkbcs.tencent.com/token';
 
-/** The hub after some writes. */
+/** The state of the hub after the writes so far. */
 interface Hub {
   manifests: Record<string, Vrg | undefined>;
-  /** By cluster: all that its views have shown since its manifest last changed its role. */
+  /** For each cluster, every VRG that its views have reported since its manifest last changed role. */
   shown: Record<string, Vrg[] | undefined>;
   decisions: { clusterName: string; reason: string }[];
-  /** Clusters whose decision went, and that were not promoted since. */
+  /** Clusters whose decision was removed and that have not been promoted since. */
   unplaced: Set<string>;
   tokens: Record<string, string | undefined>;
   plan?: { uid: string; action: string; sequence: string; home: string; target: string; done?: string };
-  /** A failover is open, or was given up: the old home may still say primary. */
+  /** A failover is running or was abandoned, so the old primary's manifest may still be primary. */
   mayHaveTwo: boolean;
 }
 
@@ -37,7 +37,7 @@ const isSecondary = (vrg: Vrg): boolean =>
 const hasShown = ({ shown }: Hub, cluster: string, test: (vrg: Vrg) => boolean): boolean =>
   shown[cluster]?.some(test) === true;
 
-/** What was violated for the application `app` of a namespace; empty where all is well. */
+/** Returns the invariant violations for the application `app` in a namespace. */
 export function violationsOf(versions: readonly Version[], namespace: string): string[] {
   const hub: Hub = {
     manifests: {},
@@ -78,7 +78,7 @@ function* manifestWritten(hub: Hub, { namespace: cluster, object }: Version): Ge
   if (isPrimary(now) && isFlagged(before) && !isFlagged(now) && hub.unplaced.has(cluster))
     yield `P4.4b: ${cluster} loses its flag after its decision`;
   if (isPrimary(now) && !isPrimary(before)) {
-    if (isPrimary(hub.manifests[peer]) && !hub.mayHaveTwo) yield 'I1: both manifests say primary';
+    if (isPrimary(hub.manifests[peer]) && !hub.mayHaveTwo) yield 'I1: both manifests are primary';
     if (hub.unplaced.delete(cluster) && saysSecondary(before) && !hasShown(hub, cluster, isSecondary))
       yield `P4.4c: ${cluster} is promoted before it was Secondary`;
     const { sequence, home = '' } = hub.plan ?? {};
@@ -128,7 +128,7 @@ function* planWritten(hub: Hub, { object }: Version): Generator<string> {
   if (text?.endsWith('}') !== true || text === JSON.stringify(hub.plan)) return;
   const plan = (hub.plan = JSON.parse(text) as NonNullable<Hub['plan']>);
   if (plan.done === undefined && ['failover', 'promote'].includes(plan.sequence)) hub.mayHaveTwo = true;
-  // One of another object has come with a backup.
+  // A plan with another object's UID was restored from a backup.
   if (plan.done !== 'Completed' || plan.uid !== object?.metadata.uid) return;
   hub.mayHaveTwo = false;
   const end = plan.sequence === 'revert' ? plan.home : plan.target;

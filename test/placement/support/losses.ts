@@ -1,34 +1,37 @@
 /**
- * Which lines of an application's volumes were lost, at which step, and whether that may be. It knows nothing of roles, flags
- * and conditions: it compares what was written with what is held after each step, and takes no word of the clusters for it.
+ * Determines which lines of an application's volumes were lost, at which step, and whether the loss was allowed. It
+ * ignores roles, flags, conditions and anything else that the clusters report, and only compares the written lines with
+ * the stored lines after each step.
  */
 import type { SiteName } from './stand.js';
 
-/** What was found after a step. */
+/** The state of the volumes after a step. */
 export interface Sight {
-  /** What was done last before this look. */
+  /** The last step before this snapshot. */
   step: string;
-  /** Every line that was ever written, in any cluster. Read before what is held: a line is held before it counts as written. */
+  /**
+   * Every line ever written on any cluster. Read it before `held`, because a line is stored before it counts as
+   * written.
+   */
   written: readonly string[];
-  /** Of each cluster: the lines of all images that the application ever had. */
+  /** For each cluster, the lines in all images that the application has ever had. */
   held: Record<SiteName, readonly string[]>;
-  /** The lines of the image that the application writes to; undefined while it runs nowhere. */
+  /** The lines in the image that the application writes to, or undefined if it is not running. */
   used: readonly string[] | undefined;
-  /** The cluster whose copy this step takes as it is, as a failover does: what never came there may be lost. */
+  /** The cluster whose copy this step promotes as is, like a failover. Lines that never reached it may be lost. */
   takes?: SiteName;
 }
 
-/** A line that is lost. */
 export interface Loss {
   line: string;
   step: string;
-  /** `gone`: no copy has it any more. `left`: one has it, and the application goes on without it. */
+  /** `gone`: no copy has the line. `left`: a copy has it, but the application continues without it. */
   how: 'gone' | 'left';
-  /** It had never reached the cluster whose copy was taken as it was. */
+  /** The line never reached the cluster whose copy was promoted as is. */
   isExcused: boolean;
 }
 
-/** Every line that is lost for good. One that comes back was not lost. */
+/** Returns every permanently lost line. A line that reappears later does not count. */
 export function lossesOf(sights: readonly Sight[]): Loss[] {
   const looks = sights.map(({ step, written, held, used, takes }) => ({
     step,

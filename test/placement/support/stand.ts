@@ -1,4 +1,7 @@
-/** A hub with two managed clusters, in a data dir of its own: placements leave workflows open, and are served by no other stack. */
+/**
+ * A test environment with a hub and two managed clusters. It has its own data directory, because placements leave
+ * workflows open and no other test stack serves them.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +29,7 @@ export {
 
 export interface Stand {
   dataDir: string;
-  /** How long anything is waited for. */
+  /** The timeout for every wait. */
   patienceMs: number;
   hub: KubeClient;
   temporal: Client;
@@ -34,18 +37,18 @@ export interface Stand {
   history: HubHistory;
   east: SiteHandle;
   west: SiteHandle;
-  /** Kills parts of the hub. */
+  /** Kills processes of the hub. */
   kill(...parts: ProcessName[]): Promise<void>;
-  /** Starts again what was killed. @returns the names of that */
+  /** Restarts the processes that were killed. @returns their names */
   heal(): Promise<string[]>;
-  /** The same, and all knobs are as at first. */
+  /** Restarts the processes that were killed, and restores the initial simulator settings. */
   reset(): Promise<void>;
   /** While a release is being recorded, saves the histories of a workflow. */
   record(name: string, workflowId: string): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A minute of the storage is three seconds, and a line is written every 200 ms. */
+/** One minute of simulated storage time lasts three seconds, and the application writes a line every 200 ms. */
 const KNOBS: Partial<Knobs> = { timeScale: 1 / 20, write: 200 };
 const WAITS = ['ANSWER', 'APPLIED', 'GATE', 'SECONDARY', 'FINAL_SYNC', 'RESTORE', 'DELETE'];
 const BRIDGE = {
@@ -57,10 +60,10 @@ const BRIDGE = {
 };
 
 /**
- * Brings a stand up. The worker has the rights of `deploy/placement` and no others.
+ * Starts the test environment. The worker has only the permissions in `deploy/placement`.
  *
- * @param options.isDurable Temporal keeps its data when it is killed
- * @param options.bridge further settings of the bridge
+ * @param options.isDurable whether Temporal keeps its data when it is killed
+ * @param options.bridge additional environment variables for the bridge
  */
 export async function startStand(
   options: {

@@ -1,22 +1,20 @@
-/** Looks at all copies of an application's volumes after each step, for {@link lossesOf}. */
+/** Takes a snapshot of all copies of an application's volumes after each step, for {@link lossesOf}. */
 import type { Manual } from './by-hand.js';
 import { lossesOf, type Loss, type Sight } from './losses.js';
 import type { SiteName, Stand } from './stand.js';
 
-/** Looks on while something is done. */
 export interface Watcher {
   /**
-   * Looks, and remembers it under the name of the step that was just done.
+   * Takes a snapshot, and labels it with the step that just finished.
    *
-   * @param about.runsIn where the application is to run; its volume is bound there
+   * @param about.runsIn the cluster on which the application should run and its volume is bound
    */
   note(step: string, about?: { runsIn?: SiteName; takes?: SiteName }): Promise<void>;
   losses(): Loss[];
-  /** What was lost in short: `step: how`, each once. */
+  /** Returns the distinct losses as `step: how`. */
   told(): string[];
 }
 
-/** Watches the volumes of an application. */
 export function watch({ east, west }: Stand, manual: Manual): Watcher {
   const sights: Sight[] = [];
   const sites = { east, west };
