@@ -37,7 +37,10 @@ export interface ListOptions extends CallOptions {
   resourceVersionMatch?: 'NotOlderThan' | 'Exact';
   /** Requests only `metadata`, so the items have no spec or status. */
   metadataOnly?: boolean;
-  /** Maximum response size in bytes. A larger response throws `ResponseTooLargeError`. Default: unlimited. */
+  /**
+   * Maximum response size in bytes. A larger response throws a KubeError with reason `AnswerTooLarge`. Default:
+   * unlimited.
+   */
   maxBytes?: number;
 }
 
