@@ -1,17 +1,16 @@
 /**
- * When an API server refuses an object, its message repeats parts of the object, whole manifests among them. None of
- * that may get into a log, a status or an Event.
+ * When the API server rejects an object, its message echoes parts of the object, sometimes whole manifests. That
+ * content must never reach a log, a status or an Event.
  */
 
-/** Longest value that is repeated, in characters: names, and what is wrong about them, are shorter. */
+/** Maximum length of an echoed value that is kept, in characters. Names and their validation errors are shorter. */
 const MAX_ECHO = 256;
-/** Longest message; its end says what was wrong. */
+/** Maximum message length. The end of a longer message is kept because it states the error. */
 const MAX_MESSAGE = 4000;
 const END = 500;
 
 /**
- * A message without the objects of refused patches, and with every long value that it repeats, quoted or in braces,
- * replaced by its size.
+ * Removes the objects of rejected patches from a message, and replaces every long quoted or braced value with its size.
  */
 export function withoutEcho(text: string): string {
   const message = withoutPatched(text);
@@ -30,19 +29,19 @@ export function withoutEcho(text: string): string {
 }
 
 /**
- * For a patch that does not fit its kind, an API server repeats the whole object that would result, however short: a
- * Secret with all it holds. For a value of the wrong type, it repeats the value.
+ * If a patch does not match the schema, the API server echoes the whole resulting object, however short, including all
+ * data of a Secret. For a value of the wrong type, it echoes the value.
  */
 function withoutPatched(text: string): string {
   const quoted = /^(\s*"" is invalid: patch: )?Invalid value: "(?:[^"\\]|\\.)*": /s.exec(text);
   if (quoted !== null) {
     const rest = text.slice(quoted[0].length);
-    if (quoted[1] !== undefined) return `the patch does not fit the kind: ${rest}`;
+    if (quoted[1] !== undefined) return `the patch does not match the schema: ${rest}`;
     if (/^(strict decoding error|json): /.test(rest)) return rest;
   }
   const item = / does not contain declared merge key: (.*)$/s.exec(text);
-  if (item !== null && text.startsWith('map: ')) return `an item of a list has no ${item[1]}`;
-  return text.replaceAll(/&value\.valueUnstructured\{[^\n]*\}$/gm, 'something else');
+  if (item !== null && text.startsWith('map: ')) return `a list item has no ${item[1]}`;
+  return text.replaceAll(/&value\.valueUnstructured\{[^\n]*\}$/gm, 'a value of another type');
 }
 
 const sizeText = (characters: number): string => `(${characters} characters)`;
@@ -52,7 +51,10 @@ interface Span {
   end: number;
 }
 
-/** Quoted texts and braced values, the outer before the inner. In one pass: the text may have megabytes. */
+/**
+ * Finds quoted strings and braced values, outer before inner. Uses a single pass because the text can be megabytes
+ * long.
+ */
 function valuesIn(text: string): Span[] {
   const found: Span[] = [];
   const open: number[] = [];
@@ -72,7 +74,7 @@ function valuesIn(text: string): Span[] {
       if (start !== undefined) found.push({ start, end: at + 1 });
     }
   }
-  // A value that is cut off in the middle is a value all the same; a brace in prose is none.
+  // A truncated value still counts as a value, but a stray brace in prose does not.
   const start = Math.min(quote ?? text.length, open[0] ?? text.length);
   if (quote !== undefined || text.length - start > MAX_MESSAGE) found.push({ start, end: text.length });
   return found.sort((a, b) => a.start - b.start || b.end - a.end);

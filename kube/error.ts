@@ -1,11 +1,11 @@
-/** A `Status` answer of the API server, or the lack of an answer. */
+/** A `Status` response from the API server, or a failure to get a response. */
 export class KubeError extends Error {
   override readonly name = 'KubeError';
-  /** HTTP status; 0 when no answer came. */
+  /** HTTP status code, or 0 if there was no response. */
   readonly code: number;
   /** Machine-readable reason: `NotFound`, `AlreadyExists`, `Conflict`, `Invalid`, `Forbidden`, `Unreachable`, … */
   readonly reason: string;
-  /** Milliseconds the server asked to wait. */
+  /** The delay requested by the server's Retry-After header, in milliseconds. */
   readonly retryAfterMs: number | undefined;
   /** `details` of the Status. */
   readonly details: StatusDetails | undefined;
@@ -28,7 +28,7 @@ export class KubeError extends Error {
   }
 }
 
-/** What a Status says about what went wrong. */
+/** The `details` field of a Status. */
 export interface StatusDetails {
   kind?: string;
   name?: string;
@@ -37,7 +37,7 @@ export interface StatusDetails {
   retryAfterSeconds?: number;
 }
 
-/** Whether trying again may help: no answer, conflict, too many requests, or the server's own fault. */
+/** Whether a retry may succeed: no response, a conflict, rate limiting, or a server error. */
 export function isRetryable(error: unknown): boolean {
   return (
     error instanceof KubeError &&
@@ -46,24 +46,20 @@ export function isRetryable(error: unknown): boolean {
   );
 }
 
-/**
- * Whether the error says that the object is not there. A server that does not know the path at all has said nothing
- * about the object.
- */
+/** Whether the object does not exist. A 404 for an unknown kind or path does not prove that. */
 export const isNotFound = (error: unknown): error is KubeError =>
   error instanceof KubeError &&
   error.code === 404 &&
   error.reason !== 'KindNotFound' &&
   error.reason !== 'UnknownPath';
 
-/** Whether the error says that an object of that name is there already. */
 export const isAlreadyExists = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'AlreadyExists';
 
-/** Whether the error says that a precondition (resourceVersion, uid) or an ownership did not hold. */
+/** Whether a precondition (resourceVersion, uid) failed or field ownership conflicted. */
 export const isConflict = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.code === 409 && error.reason !== 'AlreadyExists';
 
-/** Whether an answer was larger than the caller can take. */
+/** Whether a response exceeded the caller's size limit. */
 export const isTooLarge = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'AnswerTooLarge';

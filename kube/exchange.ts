@@ -1,32 +1,34 @@
-/** What a request asks for, in the words of Kubernetes' RBAC. */
+/** A request's verb, as Kubernetes RBAC names it. */
 export type RequestVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete';
 
-/** One request to an API server and its answer, as it is counted. */
+/** One API server request and its response, for metrics. */
 export interface Exchange {
   verb: RequestVerb;
-  /** Such as `pods`, `jobs.batch` or `pods/log`; `none` for what is about no resource, such as discovery and readiness. */
+  /**
+   * For example `pods`, `jobs.batch` or `pods/log`. `none` for non-resource requests such as discovery and readiness.
+   */
   resource: string;
-  /** HTTP status; `unreachable` where there was no answer, `aborted` where nobody waited for it any more. */
+  /** The HTTP status code, `unreachable` if there was no response, or `aborted` if the caller canceled the request. */
   code: string;
-  /** Time to the head of the answer. */
+  /** Time until the response headers arrived. */
   seconds: number;
 }
 
-/** Called for every exchange, failed ones and repetitions included. */
+/** Called for every request, including failed ones and retries. */
 export type OnExchange = (exchange: Exchange) => void;
 
 const VERBS = { POST: 'create', PUT: 'update', PATCH: 'patch', DELETE: 'delete' } as const;
-/** Parts of a namespace itself: what follows any other name of a namespace is a resource in it. */
+/** Subresources of a Namespace. Any other path segment after a namespace's name is a resource in that namespace. */
 const OF_NAMESPACES: ReadonlySet<string | undefined> = new Set([undefined, 'status', 'finalize']);
 
-/** As much of a request as says what it is about. */
+/** The parts of a request that determine its verb and resource. */
 interface Asked {
   method: 'GET' | keyof typeof VERBS;
   path: string;
   query?: Record<string, string | number | boolean | undefined>;
 }
 
-/** What a request is about. Names of objects and of namespaces are left out. */
+/** Derives a request's verb and resource, without object or namespace names. */
 export function subjectOf({ method, path, query }: Asked): Pick<Exchange, 'verb' | 'resource'> {
   const [, root, ...parts] = path.split('/');
   const isGroup = root === 'apis';

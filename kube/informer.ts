@@ -12,46 +12,45 @@ import type { WatchEvent } from './watch.js';
 export type { CacheCheck } from './cache-check.js';
 export type { Cacheable, Change } from './object-store.js';
 
-/** A local copy of all objects of one kind, kept fresh by a watch. */
+/** A local cache of all objects of one kind, kept up to date by a watch. */
 export interface Informer<T extends Cacheable = Cacheable> {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Whether the first list is in. */
+  /** Whether the first list has completed. */
   readonly synced: boolean;
-  /** Resolves with the first complete list. */
+  /** Resolves when the first list has completed. */
   whenSynced(): Promise<void>;
   get(namespace: string | undefined, name: string): T | undefined;
   list(): T[];
-  /** How many objects there are. */
   readonly size: number;
-  /** Takes in the answer to a write of our own, so that the next read sees it without waiting for the watch. */
+  /** Caches the response to a write, so that the next read sees it without waiting for the watch. */
   learn(object: T): void;
-  /** Calls the handler for every object there is, and for every change from now on. */
+  /** Calls the handler for every cached object and for every later change. */
   onChange(handler: (change: Change<T>) => void): void;
   /** Lists and watches until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** What an informer is made of. */
 export interface InformerOptions<T extends Cacheable> {
   kube: KubeClient;
   apiVersion: string;
   kind: string;
-  /** Only objects with these labels; one that loses them is gone. */
+  /** Caches only matching objects. An object that stops matching is treated as deleted. */
   labelSelector?: string;
-  /** Reduces what is kept of an object; gets a private copy. Without it all but `metadata.managedFields` is kept. */
+  /**
+   * Trims an object before it is cached, and receives a private copy. The default drops only `metadata.managedFields`.
+   */
   trim?: (object: T) => T;
   /** Called for failed lists, watches and checks. */
   onError?: (error: unknown) => void;
-  /** Called for every complete list and for every event of a watch; a quiet server sends a bookmark about once a minute. */
+  /** Called after every complete list and every watch event. An idle server sends a bookmark about once a minute. */
   onHeard?: (by: 'list' | 'watch') => void;
-  /** First and longest wait between two attempts, in milliseconds (default 200 and 10,000). */
+  /** Initial and maximum retry delay, in milliseconds (default 200 and 10,000). */
   backoff?: Backoff;
-  /** Compares the cache with the API server from time to time; without it, a lost event goes unnoticed. */
+  /** Periodically compares the cache with the API server. Without it, a lost event goes undetected. */
   check?: CacheCheck;
 }
 
-/** An informer over a raw client. */
 export function createInformer<T extends Cacheable>(options: InformerOptions<T>): Informer<T> {
   const { apiVersion, kind, onError, check } = options;
   const store = createObjectStore<T>({ apiVersion, kind, trim: options.trim ?? withoutManagers });
@@ -82,7 +81,7 @@ export function createInformer<T extends Cacheable>(options: InformerOptions<T>)
   };
 }
 
-/** Something that happens once. */
+/** A one-time event. */
 interface Latch {
   open: () => void;
   isOpen: () => boolean;
@@ -102,13 +101,13 @@ function createLatch(): Latch {
   };
 }
 
-/** Keeps a store as the API server has it. */
+/** Keeps a store in sync with the API server. */
 interface StoreMirror<T extends Cacheable> extends CheckedCache<T> {
   /** Lists and watches until the signal aborts. */
   follow: (signal: AbortSignal) => Promise<void>;
 }
 
-/** @param onListed called with every complete list */
+/** @param onListed called after every complete list */
 function createMirror<T extends Cacheable>(
   options: InformerOptions<T>,
   store: StoreMirror<T>['store'],
@@ -117,13 +116,13 @@ function createMirror<T extends Cacheable>(
   const { kube, apiVersion, kind, backoff = { minMs: 200, maxMs: 10_000 } } = options;
   const type = { apiVersion, kind };
   const selected = options.labelSelector === undefined ? {} : { labelSelector: options.labelSelector };
-  /** The newest version that a list or the watch has reported: a later list must not be older. */
+  /** The latest resource version reported by a list or the watch. A later list must not be older. */
   let latest: string | undefined;
 
   async function list(signal: AbortSignal): Promise<{ version: string }> {
     const present = new Set<string | undefined>();
     let version = '';
-    // Page by page, so that no more than one of them is ever held whole.
+    // Process page by page so that only one untrimmed page is in memory at a time.
     for await (const page of listPages<T>(kube, type, { ...selected, signal })) {
       for (const object of page.items) {
         present.add(object.metadata.uid);
@@ -151,16 +150,16 @@ function createMirror<T extends Cacheable>(
   }
 
   /**
-   * A server whose storage was restored from a backup has not reached the version yet that a watch would go on from,
-   * and reports nothing until it does: changes in between would be missed. The restore restarted it, so the watch broke
-   * off.
+   * After its storage is restored from a backup, the API server is behind the version that the watch would resume from,
+   * and sends no events until it catches up. The changes in between would be lost. A restore restarts the server, which
+   * ends the watch, so it is enough to check before resuming.
    */
   async function refuseFuture(version: string, signal: AbortSignal): Promise<void> {
     const { metadata } = await kube.list(type, { ...selected, limit: 1, metadataOnly: true, signal });
     if (!isNewer(version, metadata.resourceVersion)) return;
     setBack();
     throw new KubeError(
-      `the server's storage was set back from version ${version} to ${metadata.resourceVersion}`,
+      `the API server's storage was rolled back from version ${version} to ${metadata.resourceVersion}`,
       { code: 410, reason: 'SetBack' },
     );
   }
@@ -181,7 +180,7 @@ function createMirror<T extends Cacheable>(
           take(step.event);
         } else if (step.kind === 'failed' && !isExpired(step.error)) options.onError?.(step.error);
       } catch (error) {
-        // A handler that throws keeps nothing else from being heard of.
+        // A handler that throws must not stop later events from being processed.
         options.onError?.(error);
       }
     }

@@ -1,4 +1,7 @@
-/** Clients for clusters of kubeconfigs. Apart from {@link createEndpointClient}: the kubeconfig library is slow to load. */
+/**
+ * Creates clients from kubeconfigs. Separate from {@link createEndpointClient} because the kubeconfig library is slow
+ * to load.
+ */
 import type { AgentOptions } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import type { Dispatcher } from 'undici';
@@ -10,18 +13,19 @@ import type { KubeClient } from './client.js';
 import { KEEP_ALIVE_MS } from './certificate-endpoint.js';
 import type { Credentials, Endpoint, TransportOptions } from './transport.js';
 
-/** How long headers made by credential plugins are used before the plugins are asked again. */
+/** How long headers from credential plugins are cached. */
 const CREDENTIALS_TTL_MS = 60_000;
 
-/** A client for the current context of a kubeconfig. */
+/** Creates a client for the current context of a kubeconfig. */
 export function createKubeClient(config: KubeConfig, options?: TransportOptions): KubeClient {
   return createEndpointClient(endpointOf(config), options);
 }
 
 /**
- * The current context of a kubeconfig. TLS, tokens, exec plugins and proxies are the kubeconfig library's business.
+ * Creates an endpoint for the current context of a kubeconfig. The kubeconfig library handles TLS, tokens, exec plugins
+ * and proxies.
  *
- * @throws Error when the kubeconfig has no current cluster.
+ * @throws Error if the kubeconfig has no current cluster.
  */
 export function endpointOf(config: KubeConfig): Endpoint {
   const cluster = config.getCurrentCluster();
@@ -44,7 +48,7 @@ export function endpointOf(config: KubeConfig): Endpoint {
       const known = renew ? undefined : credentials;
       credentials = {
         headers: context.getHeaders(),
-        // The first dispatcher is kept: it holds the open connections.
+        // Reuse the first dispatcher, because it holds the open connections.
         dispatcher: known?.dispatcher ?? (await connectionsOf(config)) ?? context.getDispatcher(),
         until: Date.now() + CREDENTIALS_TTL_MS,
       };
@@ -53,7 +57,10 @@ export function endpointOf(config: KubeConfig): Endpoint {
   };
 }
 
-/** Direct connections as the kubeconfig wants them, kept for longer; undefined where a proxy lies between. */
+/**
+ * Creates a dispatcher with the kubeconfig's TLS settings and a longer keep-alive. Returns undefined if a proxy is
+ * configured.
+ */
 async function connectionsOf(config: KubeConfig): Promise<Dispatcher | undefined> {
   const wanted: AgentOptions = {};
   await config.applyToHTTPSOptions(wanted);

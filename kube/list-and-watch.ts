@@ -4,38 +4,37 @@ import type { Backoff } from '../api/core/backoff.js';
 import { isRetryable, KubeError } from './error.js';
 import type { WatchEvent } from './watch.js';
 
-/** What listing and watching comes to, one after the other. */
+/** An item yielded by {@link listAndWatch}. */
 export type ListOrEvent<T, State> =
-  /** The present state: what was told before it is outdated. */
+  /** The current state, which supersedes everything yielded before. */
   | { kind: 'read'; state: State }
   | { kind: 'event'; event: WatchEvent<T> }
-  /** A read failed, or a watch did or broke off; it is tried again. */
+  /** A read or watch failed or was disconnected, and will be retried. */
   | { kind: 'failed'; during: 'read' | 'watch'; error: unknown };
 
-/** What is listed and watched, and how. */
 export interface ListAndWatchOptions<T, State extends { version: string }> {
-  /** Reads the present state; a watch goes on from its version. */
+  /** Reads the current state. The watch starts from its version. */
   read: () => Promise<State>;
   watch: (version: string) => AsyncIterable<WatchEvent<T>>;
-  /** Version of a state that the caller has already: the first watch goes on from it. */
+  /** The version of a state that the caller already has. The first watch starts from it. */
   known?: string | undefined;
   /**
-   * Called before a watch goes on where the last one has ended; throws when it may not. Without it the state is read anew
-   * after every watch, which costs no more where it is small.
+   * Called before a watch resumes where the previous one ended. Throws if resuming is unsafe. If unset, the state is
+   * read again after every watch, which is just as cheap for a small state.
    */
   resume?: (version: string) => Promise<void>;
-  /** Whether to go on after a failure; by default after one that passes by itself, and a version that is too old. */
+  /** Whether to retry after an error. By default, transient errors and expired versions are retried. */
   goesOn?: (error: unknown) => boolean;
-  /** Waits after a failure. */
+  /** Delay before a retry. */
   backoff: Backoff;
   signal: AbortSignal;
 }
 
 /**
- * Reads a state, then follows its changes, and does both again whenever that breaks off: until the signal aborts, or the
- * caller has seen enough.
+ * Reads the state and watches for changes, and repeats both after a disconnect. Runs until the signal aborts or the
+ * caller stops iterating.
  *
- * @throws whatever `goesOn` does not want to go on after
+ * @throws any error for which `shouldRetry` returns false
  */
 export async function* listAndWatch<T, State extends { version: string }>(
   options: ListAndWatchOptions<T, State>,
@@ -74,12 +73,12 @@ export async function* listAndWatch<T, State extends { version: string }>(
   }
 }
 
-/** Whether the changes since a version cannot be had any more. */
+/** Whether the resource version is too old to watch from. */
 export const isExpired = (error: unknown): boolean => error instanceof KubeError && error.code === 410;
 
 const mayPass = (error: unknown): boolean => isRetryable(error) || isExpired(error);
 
-/** A kind that was not there for a while comes back with versions that go on, but its objects may be others. */
+/** When a CRD is deleted and recreated, resource versions keep increasing, but the objects may be different. */
 const isVersionLost = (error: unknown): boolean =>
   isExpired(error) || (error instanceof KubeError && error.reason === 'KindNotFound');
 

@@ -1,10 +1,10 @@
-/** Longest time that a timer of Node takes, in milliseconds; with more it fires at once. */
+/** The maximum delay of a Node.js timer, in milliseconds. A longer timer fires immediately. */
 const MAX_MS = 2 ** 31 - 1;
 
 /**
- * Calls back once after a time of any length.
+ * Like `setTimeout`, but for a delay of any length.
  *
- * @returns a function that ends the timer
+ * @returns a function that cancels the timer
  */
 export function startTimer(ms: number, fire: () => void, options: { unref?: boolean } = {}): () => void {
   let left = ms;

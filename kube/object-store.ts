@@ -1,4 +1,4 @@
-/** What a cache needs to know of an object, however it is typed. */
+/** The fields that a cache needs from an object of any type. */
 export interface Cacheable {
   apiVersion?: string;
   kind?: string;
@@ -12,14 +12,14 @@ export interface Cacheable {
     finalizers?: string[];
   };
   status?: object;
-  /** Only on an object that `trim` has reduced so far that it is enough to decide by, but not to write from. */
+  /** Set only if `trim` reduced the object so much that it supports decisions but must not be the basis of a write. */
   stub?: object;
 }
 
-/** What happened to an object of a cache. */
+/** A change to a cached object. */
 export type Change<T> = { kind: 'set'; object: T; previous?: T } | { kind: 'gone'; object: T };
 
-/** An object as a list of names and versions shows it. */
+/** An item of a metadata-only list. */
 export interface Listed {
   namespace: string | undefined;
   name: string;
@@ -28,40 +28,39 @@ export interface Listed {
 }
 
 /**
- * The objects of one kind, put together from lists, watches and answers to writes, which overtake each other: the newest
- * version counts, and what is gone stays gone.
+ * The objects of one kind, assembled from lists, watches and write responses, which can arrive out of order. The newest
+ * version wins, and a deleted object stays deleted.
  */
 export interface ObjectStore<T extends Cacheable> {
   get: (namespace: string | undefined, name: string) => T | undefined;
   list: () => T[];
   size: () => number;
-  /** Takes an object in, unless a newer one is known. */
+  /** Stores an object unless a newer version is already stored. */
   set: (raw: T) => void;
-  /** @param at version at which it was seen to be gone */
+  /** @param at the resource version at which the deletion was observed */
   remove: (object: T, at: string | undefined) => void;
-  /** Takes out what a complete list of that version does not have. */
+  /** Removes the objects that are missing from a complete list at that version. */
   keepOnly: (uids: ReadonlySet<string | undefined>, version: string) => void;
-  /** The server's storage was set back: until the next complete list, earlier versions mean nothing. */
+  /** Records that the server's storage was rolled back. Stored versions are ignored until the next complete list. */
   setBack: () => void;
-  /** Compares what is here with a complete list of names and versions. */
+  /** Compares the store with a complete list of names and versions. */
   compare: (items: readonly Listed[], version: string) => Comparison<T>;
-  /** Calls the handler for every object there is, and for every change from now on. */
+  /** Calls the handler for every stored object and for every later change. */
   onChange: (handler: (change: Change<T>) => void) => void;
 }
 
-/** How the objects here differ from a complete list. */
+/** The differences between the store and a complete list. */
 export interface Comparison<T> {
-  /** Listed, and here not, or in an earlier version. */
+  /** Listed objects that the store lacks or holds in an older version. */
   missed: Listed[];
-  /** Here, and not listed any more. */
+  /** Stored objects that are no longer listed. */
   left: T[];
-  /** A listed version is older than the one here: the server's storage was set back. */
+  /** Whether a listed version is older than the stored one, which means that the server's storage was rolled back. */
   isSetBack: boolean;
 }
 
 const TOMBSTONES = 4096;
 
-/** An empty store. */
 export function createObjectStore<T extends Cacheable>({
   apiVersion,
   kind,
@@ -88,7 +87,7 @@ export function createObjectStore<T extends Cacheable>({
     const sameUid = previous !== undefined && previous.metadata.uid === uid;
     if (sameUid && !wasSetBack && !isNewer(raw.metadata.resourceVersion, previous.metadata.resourceVersion))
       return;
-    // Lists leave out the type of their items.
+    // List items lack apiVersion and kind.
     const typed: T = { ...raw, apiVersion, kind };
     const object = trim(typed);
     objects.set(key, object);
@@ -113,7 +112,7 @@ export function createObjectStore<T extends Cacheable>({
     remove,
     keepOnly(uids, version) {
       for (const object of [...objects.values()]) {
-        // What a write of our own added after the list was taken stays.
+        // Keep objects that were added by a write after the list was taken.
         const isLater = !wasSetBack && isNewer(object.metadata.resourceVersion, version);
         if (!uids.has(object.metadata.uid) && !isLater) remove(object, version);
       }
@@ -143,7 +142,8 @@ function compare<T extends Cacheable>(
     if (known === undefined) return !isGone(item);
     if (known.uid !== item.uid) return !isNewer(known.resourceVersion, version);
     if (isNewer(item.resourceVersion, known.resourceVersion)) return true;
-    // The list should have had this version: the server was set back and has counted on past it since.
+    // The list should have included the stored version. The server was rolled back and has since passed that version
+    // again.
     const isUndone = item.resourceVersion !== known.resourceVersion;
     if (!isUndone || isNewer(known.resourceVersion, version)) return false;
     isSetBack = true;
@@ -156,12 +156,12 @@ function compare<T extends Cacheable>(
   return { missed, left, isSetBack };
 }
 
-/** By uid, the version at which an object disappeared. */
+/** The resource version at which each object disappeared, by UID. */
 interface Tombstones {
   add: (uid: string | undefined, at: string | undefined) => void;
   /**
-   * Whether an object is gone: a late answer to a write must not bring it back. One that only stopped matching the
-   * selector may come back, with a newer version.
+   * Whether this version predates the object's removal. A late write response must not resurrect a deleted object. An
+   * object that only stopped matching the selector may return with a newer version.
    */
   covers: (seen: { uid?: string | undefined; resourceVersion?: string | undefined }) => boolean;
   clear: () => void;
@@ -183,10 +183,10 @@ function createTombstones(): Tombstones {
   };
 }
 
-/** How an object is called within its kind. */
+/** An object's key within its kind. */
 export const keyOf = (namespace: string | undefined, name: string): string => `${namespace ?? ''}/${name}`;
 
-/** Resource versions of one server are integers of growing size; a longer one is a later one. */
+/** Compares resource versions of one server. They are increasing integers, so a longer one is newer. */
 export function isNewer(candidate: string | undefined, known: string | undefined): boolean {
   if (candidate === undefined || known === undefined) return true;
   return candidate.length === known.length ? candidate > known : candidate.length > known.length;

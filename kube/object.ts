@@ -6,13 +6,12 @@ export interface KubeObject {
   [field: string]: unknown;
 }
 
-/** An object that says what it is, as one in a file does. */
+/** An object with apiVersion and kind set, as in a manifest. */
 export interface TypedObject extends KubeObject {
   apiVersion: string;
   kind: string;
 }
 
-/** Metadata of an object. */
 export interface KubeMeta {
   name: string;
   generateName?: string;
@@ -36,18 +35,18 @@ export interface KubeMeta {
   managedFields?: ManagedFields[];
 }
 
-/** One field manager's share of an object. */
+/** One field manager's entry in `metadata.managedFields`. */
 export interface ManagedFields {
   manager?: string;
   operation?: string;
   subresource?: string;
   apiVersion?: string;
-  /** When it last wrote, by the clock of the API server. */
+  /** The time of the manager's last write, by the API server's clock. */
   time?: string;
   fieldsV1?: Record<string, unknown>;
 }
 
-/** Names an object. */
+/** Identifies an object. */
 export interface ObjectKey {
   apiVersion: string;
   kind: string;
@@ -55,6 +54,6 @@ export interface ObjectKey {
   name: string;
 }
 
-/** `kind namespace/name`, as messages show it. */
+/** Formats a key as `kind namespace/name` for messages. */
 export const describeKey = (key: { kind: string; namespace?: string; name: string }): string =>
   `${key.kind} ${key.namespace === undefined ? '' : `${key.namespace}/`}${key.name}`;

@@ -1,23 +1,24 @@
 import type { KubeClient } from './client.js';
 import { KubeError } from './error.js';
 
-/** What an API server says about the fields of its kinds (OpenAPI v3). */
+/** Reads the OpenAPI v3 schemas that an API server publishes. */
 export interface OpenApi<T> {
   /**
-   * What `make` made of the document of a group and version; undefined where the server has none.
+   * Returns the result of `transform` for the document of a group version, or undefined if the server has no such
+   * document.
    *
-   * A document is read to its end and kept even if the caller has left: the next one finds it.
+   * A document is read to completion and cached even if the caller stops waiting, so that the next caller can use it.
    *
-   * @throws KubeError when the server does not answer within {@link READ_MS}, or refuses the caller
+   * @throws KubeError if the server does not respond within {@link READ_MS} or denies the request
    */
   of(apiVersion: string): Promise<T | undefined>;
 }
 
-/** How long the list of documents, each with a hash of its content, counts as current. */
+/** How long the index is cached. It lists the documents, each with a content hash. */
 const INDEX_FRESH_MS = 5000;
-/** Time for one answer of the server. */
+/** Timeout for one request. */
 const READ_MS = 10_000;
-/** Documents have up to some megabytes; the results of this many are kept. */
+/** Maximum number of cached results. A document can be several megabytes. */
 const MAX_KEPT = 16;
 
 interface Index {
@@ -25,9 +26,9 @@ interface Index {
 }
 
 /**
- * Reads documents when they are asked for, and again when they have changed.
+ * Reads documents on demand, and again when they change.
  *
- * @param make makes what is kept of a document, from its `components.schemas`
+ * @param transform derives the value to cache from a document's `components.schemas`
  */
 export function createOpenApi<T>(
   kube: Pick<KubeClient, 'raw'>,
@@ -42,7 +43,7 @@ export function createOpenApi<T>(
       return await kube.raw<R>({ method: 'GET', path, signal });
     } catch (error) {
       if (!signal.aborted) throw error;
-      throw new KubeError(`GET ${path}: no answer within ${READ_MS / 1000} s`, {
+      throw new KubeError(`GET ${path}: no response within ${READ_MS / 1000} s`, {
         code: 0,
         reason: 'Unreachable',
         cause: error,
@@ -68,7 +69,7 @@ export function createOpenApi<T>(
       try {
         path = (await readIndex()).paths[name]?.serverRelativeURL;
       } catch (error) {
-        // Servers before 1.24 have none.
+        // Servers before 1.24 do not serve OpenAPI v3.
         if (error instanceof KubeError && error.code === 404) return undefined;
         throw error;
       }

@@ -1,32 +1,32 @@
 /**
- * Lists page by page, sized by bytes and not by count: a page is held whole, and one object may be a thousand times as
- * large as another.
+ * Paginated listing with pages sized by bytes instead of by count. A whole page is held in memory, and object sizes can
+ * differ by a factor of 1,000.
  */
 import type { KubeClient, KubeList, ListOptions } from './client.js';
 import { isTooLarge } from './error.js';
 
-/** Size that a page is meant to have, in bytes. */
+/** Target page size, in bytes. */
 const PAGE_BYTES = 2 * 1024 * 1024;
-/** Largest size of a page of more than one object, in bytes: the reading of a larger one is broken off. */
+/** Maximum size of a page with more than one object, in bytes. Reading a larger page is aborted. */
 const MAX_PAGE_BYTES = 8 * 1024 * 1024;
-/** Objects of the first page: nothing is known of their size yet. */
+/** The limit for the first page, when object sizes are still unknown. */
 const FIRST_LIMIT = 16;
 const MAX_LIMIT = 500;
-/** A limit grows by this factor at most: after a page of small objects the next may have large ones. */
+/** Maximum growth factor of the limit. A page of small objects may be followed by large ones. */
 const GROWTH = 4;
 
 /**
- * The pages of a list, in order. The first is small; each further one is asked for by the size of what came before it, and
- * one that is too large after all is asked for again in parts.
+ * Yields the pages of a list in order. The first page is small, and each later limit is based on the size of the
+ * previous page. A page that is too large is requested again with a lower limit.
  *
- * @throws KubeError, 410 when the list took longer than the server keeps its state for
+ * @throws KubeError with code 410 if the continue token expires
  */
 export async function* listPages<T>(
   kube: Pick<KubeClient, 'list'>,
   type: { apiVersion: string; kind: string },
   options: Omit<ListOptions, 'limit' | 'continue' | 'maxBytes'> = {},
 ): AsyncGenerator<KubeList<T>> {
-  // The server knows where a continued list begins, and refuses a request that states it again.
+  // The API server rejects resourceVersion in a request that has a continue token.
   const { resourceVersion, resourceVersionMatch, ...rest } = options;
   const from = {
     ...(resourceVersion !== undefined && { resourceVersion }),
@@ -56,9 +56,9 @@ export async function* listPages<T>(
 }
 
 /**
- * How many objects to ask for next.
+ * Computes the limit for the next page.
  *
- * @param page what came for the last limit; without bytes nothing is known of their size
+ * @param page the previous page; without `bytes`, the limit is unchanged
  */
 export function nextLimit(limit: number, page: { count: number; bytes?: number | undefined }): number {
   const { count, bytes } = page;

@@ -1,41 +1,40 @@
 /**
- * Looks for the controller that Drover takes over from. While it runs, both would act on the same executions, so nothing
- * may be begun (S5.14).
+ * Detects the controller that Drover replaces. While it runs, both would act on the same executions, so Drover must not
+ * start any (S5.14).
  */
 import { GROUP } from '../api/core/group.js';
 import type { KubeClient } from './client.js';
 import { isNotFound } from './error.js';
 import type { KubeObject } from './object.js';
 
-/** Where to look. */
 export interface PreviousControllerOptions {
-  /** Parts of the names of its Deployments. */
+  /** Substrings of its Deployment names. */
   names: readonly string[];
-  /** Only in this namespace; absent: in all. */
+  /** The namespace to search. Default: all namespaces. */
   namespace?: string;
 }
 
-/** One sign that it runs. */
+/** Evidence that the previous controller is running. */
 export interface ControllerSign {
   kind: 'Deployment' | 'Lease';
   namespace: string;
   name: string;
-  /** What shows that it runs, in words. */
+  /** A user-facing description of the evidence. */
   why: string;
 }
 
-/** A webhook configuration of somebody else that is asked about our kinds. */
+/** A webhook configuration that does not belong to Drover but intercepts Drover's kinds. */
 export interface ForeignWebhook {
   kind: 'ValidatingWebhookConfiguration' | 'MutatingWebhookConfiguration';
   name: string;
-  /** Whether our objects are refused when nobody answers it. */
+  /** Whether Drover objects are rejected while the webhook is unreachable. */
   blocks: boolean;
 }
 
-/** Parts of the names under which its releases install its Deployment. */
+/** Substrings of the Deployment names that bcs-drplan-controller releases use. */
 export const PREVIOUS_CONTROLLER_NAMES: readonly string[] = ['drplan-controller'];
 
-/** What its releases call the Lease by which their replicas elect a leader. */
+/** The name of bcs-drplan-controller's leader election Lease. */
 const LEASE_NAME = '65498215.bkbcs.tencent.com';
 const PAGE_SIZE = 500;
 const TIMEOUT_MS = 10_000;
@@ -51,10 +50,10 @@ interface WebhookConfiguration extends KubeObject {
 }
 
 /**
- * Finds out whether the previous controller runs: a Deployment of its name that has pods, be they ready, starting or
- * still ending, or a leader's Lease that is being renewed.
+ * Finds evidence that the previous controller is running: a matching Deployment with ready, starting or terminating
+ * pods, or a leader Lease that is being renewed.
  *
- * @throws KubeError when the API server does not answer or does not allow to look
+ * @throws KubeError if the API server is unreachable or denies the request
  */
 export async function findPreviousController(
   kube: KubeClient,
@@ -67,13 +66,13 @@ export async function findPreviousController(
   return [...deployments, ...leases];
 }
 
-/** The signs in one sentence. */
+/** Joins the evidence into one sentence. */
 export function describeSigns(signs: readonly ControllerSign[]): string {
   const found = signs.map(({ kind, namespace, name, why }) => `${kind} "${namespace}/${name}" ${why}`);
   return found.join(', ');
 }
 
-/** Other webhook configurations that are asked about our kinds, such as those that the previous controller has left. */
+/** Finds other webhook configurations that intercept Drover's kinds, such as those left by the previous controller. */
 export async function findForeignWebhooks(kube: KubeClient, own: string): Promise<ForeignWebhook[]> {
   const kinds = ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'] as const;
   const found = await Promise.all(
@@ -103,7 +102,7 @@ async function findDeployments(
   const candidates: KubeObject[] = [];
   let next: string | undefined;
   do {
-    // Names and no more: a large cluster has thousands of Deployments.
+    // List only metadata, because a large cluster has thousands of Deployments.
     const { items, metadata } = await kube.list<KubeObject>(
       { apiVersion: 'apps/v1', kind: 'Deployment' },
       {
@@ -127,7 +126,7 @@ async function findDeployments(
       const why =
         readyReplicas > 0
           ? `has ${readyReplicas} ready replica${readyReplicas === 1 ? '' : 's'}`
-          : `has pods that are ${replicas > 0 ? 'starting' : 'ending'}`;
+          : `has pods that are ${replicas > 0 ? 'starting' : 'terminating'}`;
       return [{ kind: 'Deployment', namespace: at, name, why }];
     }),
   );
@@ -154,10 +153,10 @@ async function findLeases(
   }
   return items.flatMap(({ metadata, spec }): ControllerSign[] => {
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 15 } = spec ?? {};
-    // The Lease shows when it was written by the clock of its holder, and by that of the API server.
+    // The Lease records its last write by both the holder's clock and the API server's clock.
     const written = [renewTime, ...(metadata.managedFields ?? []).map(({ time = '' }) => time)];
     const renewed = Math.max(...written.map((time) => Date.parse(time)).filter((ms) => !Number.isNaN(ms)));
-    // Twice its duration: a holder that is late is still one.
+    // Allow twice the lease duration, because a holder that renews late is still running.
     if (holderIdentity === '' || renewed + 2 * leaseDurationSeconds * 1000 <= kube.now()) return [];
     const { name, namespace: at = '' } = metadata;
     return [{ kind: 'Lease', namespace: at, name, why: `is held by "${holderIdentity}"` }];

@@ -1,19 +1,19 @@
-/** The keys of seals as a Secret of the installation (docs/operate/security.md#seals). */
+/** Stores the seal keys in a Secret of the installation (docs/operate/security.md#seals). */
 import { newSealKey } from '../api/core/seal.js';
 import type { KubeClient } from './client.js';
 import { isAlreadyExists, isNotFound } from './error.js';
 import type { KubeObject } from './object.js';
 
-/** Name of the Secret, in the namespace of the installation. */
+/** Name of the Secret in the installation's namespace. */
 export const SEAL_SECRET = 'drover-seal';
 
 type Secret = KubeObject & { data?: Record<string, string> };
 
 /**
- * Reads the entries of the ring; each has a key's id as its name and 32 bytes in base64 as its text.
+ * Creates a reader for the keyring entries. Each entry maps a key ID to 32 bytes in base64.
  *
- * @param options.make makes the Secret where there is none, as the first bridge does; others wait for it
- * @returns reads the entries; throws an Error with a message for people while they cannot be had
+ * @param options.createIfMissing whether to create the Secret, as the first bridge does; other components wait for it
+ * @returns the reader, which throws an Error with a user-facing message while the entries are unavailable
  */
 export function sealSecret(options: {
   kube: KubeClient;
@@ -38,11 +38,11 @@ export function sealSecret(options: {
     try {
       await kube.create(secret);
     } catch (error) {
-      // Another replica was faster: its key is as good.
+      // Another replica created the Secret first, and its key is equally valid.
       if (isAlreadyExists(error)) return;
       if (!isNotFound(error)) throw error;
       throw new Error(
-        `${where} cannot be made: there is no namespace ${namespace}; apply deploy/rbac/bridge.yaml from the Drover package, or name the namespace of this installation by DROVER_NAMESPACE`,
+        `cannot create ${where}: namespace ${namespace} does not exist; apply deploy/rbac/bridge.yaml from the Drover package, or set DROVER_NAMESPACE to the namespace of this installation`,
         { cause: error },
       );
     }
@@ -56,7 +56,7 @@ export function sealSecret(options: {
     }
     if (found === undefined) {
       throw new Error(
-        `${where}, which keeps the keys of seals, is not there; the bridge makes it when it starts: is it running, with the same DROVER_NAMESPACE?`,
+        `${where}, which holds the seal keys, does not exist; the bridge creates it at startup, so check that the bridge is running with the same DROVER_NAMESPACE`,
       );
     }
     return Object.fromEntries(

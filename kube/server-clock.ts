@@ -1,28 +1,28 @@
 /**
- * The time on a server, taken from its answers. Times that an API server has written, such as the beginning of a
- * deletion, are compared with this: machines' clocks differ, and a bound of minutes must not depend on that.
+ * A server's time, estimated from its responses. Timestamps written by the API server, such as a deletionTimestamp, are
+ * compared with this clock, so that a timeout of minutes does not depend on clock skew between machines.
  */
 export interface ServerClock {
-  /** Takes note of the header `Date` of an answer that has just come. */
+  /** Records the `Date` header of a response that just arrived. */
   learn(date: string | string[] | undefined): void;
   /**
-   * Milliseconds since the epoch, behind by less than a second plus the travel time of an answer. This machine's own
-   * time until the server has reported its own.
+   * Unix time in milliseconds. Lags the server by less than one second plus the response latency. Uses the local clock
+   * until the server has reported its time.
    */
   now(): number;
 }
 
 /**
- * Answers give whole seconds and take time to arrive; a time further back than this means that the server's clock was
- * set back.
+ * `Date` headers have one-second resolution and arrive with some latency. A time further in the past than this means
+ * that the server's clock was set back.
  */
 const SLACK_MS = 2_000;
 
 /**
- * A clock that has heard nothing yet.
+ * Creates a clock with no samples.
  *
- * @param options.own milliseconds since the epoch, by this machine
- * @param options.steady milliseconds that never jump
+ * @param options.own the local clock, in Unix milliseconds
+ * @param options.steady a monotonic clock, in milliseconds
  */
 export function createServerClock(options: { own?: () => number; steady?: () => number } = {}): ServerClock {
   const { own = Date.now, steady = () => performance.now() } = options;
@@ -31,7 +31,7 @@ export function createServerClock(options: { own?: () => number; steady?: () => 
     learn(date) {
       const seen = Date.parse(typeof date === 'string' ? date : '') - steady();
       if (Number.isNaN(seen)) return;
-      // Each answer gives a time that has passed already: the one furthest ahead is nearest to the truth.
+      // Every sample is already in the past, so the one furthest ahead is the most accurate.
       if (ahead === undefined || seen > ahead || ahead - seen > SLACK_MS) ahead = seen;
     },
     now: () => (ahead === undefined ? own() : steady() + ahead),

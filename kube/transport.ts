@@ -20,11 +20,11 @@ export interface RawRequest {
   body?: unknown;
   contentType?: string;
   signal?: AbortSignal;
-  /** Longest time without any answer, in milliseconds (default 30,000; 0 = none). */
+  /** Idle timeout in milliseconds (default 30,000; 0 disables it). */
   timeoutMs?: number;
-  /** Longest JSON answer that is read, in bytes (default: any). */
+  /** Maximum size of a JSON response in bytes (default: unlimited). */
   maxBytes?: number;
-  /** Clock of the server that answers, where that is not the server that is asked. */
+  /** The clock of the responding server, if the request is proxied to another server. */
   clock?: ServerClock;
 }
 
@@ -32,51 +32,49 @@ export interface RawRequest {
 export interface Transport {
   /** Base URL of the API server. */
   readonly server: string;
-  /** Sends and reads a JSON answer. Throws {@link KubeError} for every answer that is not 2xx. */
+  /** Sends a request and parses the JSON response. Throws {@link KubeError} for any status other than 2xx. */
   json<T>(raw: RawRequest): Promise<T>;
-  /** The same, with the length of the answer in bytes. */
+  /** Like `json`, and also returns the response size in bytes. */
   sized<T>(raw: RawRequest): Promise<{ value: T; bytes: number }>;
-  /** Sends and gives the open body of a 2xx answer. */
+  /** Sends a request and returns the body stream of a 2xx response. */
   stream(raw: RawRequest): Promise<Dispatcher.ResponseData['body']>;
   /** The server's time: see {@link ServerClock.now}. */
   now(): number;
 }
 
 const READINESS_TIMEOUT_MS = 5000;
-/** A server takes less than this from listening to knowing its roles. */
+/** An upper bound on the time between a server starting to listen and loading its RBAC roles. */
 const SILENCE_DOUBTED_MS = 60_000;
-/** A server that has not said for a minute whether it is ready is treated as one that never says, for this long. */
+/** How long to remember that a server denies /readyz permanently, after it has done so for a minute. */
 const SILENCE_KNOWN_MS = 600_000;
-/** Reason of a 404 that is not about an object. */
+/** The reason for a 404 that refers to a path and not to an object. */
 const UNKNOWN_PATH = 'UnknownPath';
 
-/** What a request is authenticated with. */
 export interface Credentials {
   headers: Record<string, string>;
   dispatcher: Dispatcher | undefined;
 }
 
-/** An API server, and how to get in. */
+/** An API server and how to authenticate to it. */
 export interface Endpoint {
   /** Base URL. */
   server: string;
-  /** What the cluster is called in messages, for one that is not the cluster this program belongs to. */
+  /** The cluster's name in messages. Set for clusters other than the one that this component belongs to. */
   name?: string;
-  /** `renew` asks for fresh credentials after a 401. */
+  /** `renew` requests fresh credentials after a 401. */
   authenticate(renew: boolean): Promise<Credentials>;
-  /** What an error of the connection means, where it is more than a server that does not answer. */
+  /** Maps a connection error to a more specific error than "unreachable", if there is one. */
   explain?(error: unknown): KubeError | undefined;
 }
 
-/** What a client of an API server may be made with. */
 export interface TransportOptions {
-  /** Called for every exchange with the server. */
+  /** Called for every request to the server. */
   onExchange?: OnExchange;
-  /** Shows requests in the trace that they are made in (default: in none). */
+  /** Adds requests to the current trace (default: no tracing). */
   traceRequest?: TraceRequest;
 }
 
-/** A transport to an API server. Requests are plain JSON: typed clients drop or rename fields that they do not know. */
+/** Creates a transport to an API server. It uses plain JSON, because typed clients drop or rename unknown fields. */
 export function createTransport(
   endpoint: Endpoint,
   { onExchange, traceRequest = untraced }: TransportOptions = {},
@@ -102,10 +100,10 @@ export function createTransport(
   };
 }
 
-/** What the requests to one API server share. */
+/** State shared by all requests to one API server. */
 interface Wire {
   endpoint: Endpoint;
-  /** The API server in messages. */
+  /** The API server's name in messages. */
   shown: string;
   clock: ServerClock;
   silence: Silence;
@@ -113,11 +111,11 @@ interface Wire {
   traceRequest: TraceRequest;
 }
 
-/** How long an API server has refused to say whether it is ready. */
+/** Tracks how long an API server has been denying access to /readyz. */
 interface Silence {
-  /** It has answered, or the connection has broken: that may be a restart. */
+  /** Called when /readyz responds, or when the connection fails, which may indicate a restart. */
   end(): void;
-  /** It has refused once more. Returns whether that has gone on for so long that it is treated as one that never says. */
+  /** Records another denial. Returns whether denials have lasted long enough to be considered permanent. */
   goesOn(): boolean;
 }
 
@@ -131,7 +129,7 @@ function createSilence(): Silence {
     },
     goesOn: () => {
       const now = Date.now();
-      // A long gap may be a restart, after which it is doubted again.
+      // A long gap may hide a restart, so tracking starts over.
       const longest = known !== undefined && isFinal(known) ? SILENCE_KNOWN_MS : SILENCE_DOUBTED_MS;
       const isSame = known !== undefined && now - known.last <= longest;
       known = { since: isSame && known !== undefined ? known.since : now, last: now };
@@ -140,7 +138,7 @@ function createSilence(): Silence {
   };
 }
 
-/** Sends one request and returns its answer, whatever the status. */
+/** Sends one request and returns the response, whatever its status. */
 async function exchange(wire: Wire, raw: RawRequest, renew: boolean): Promise<Dispatcher.ResponseData> {
   const { endpoint, shown, silence } = wire;
   const credentials = await endpoint.authenticate(renew);
@@ -202,7 +200,7 @@ function ask(
     ...(raw.body !== undefined && { body: jsonBody(raw.body) }),
     ...(dispatcher !== undefined && { dispatcher }),
     ...(raw.signal !== undefined && { signal: raw.signal }),
-    // By itself undici closes the connection after a DELETE that has a body.
+    // By default, undici closes the connection after a DELETE that has a body.
     reset: false,
     headersTimeout: timeout,
     bodyTimeout: timeout,
@@ -210,9 +208,9 @@ function ask(
 }
 
 /**
- * An API server that has just started listens before it has read its roles and definitions: for some seconds it
- * refuses what is allowed and does not know the paths of what is installed. A 403 or an unknown path counts only from
- * a server that is ready.
+ * An API server starts listening before it has loaded its RBAC roles and CRDs. For a few seconds it denies permitted
+ * requests and returns 404 for installed resources. A 403 or an unknown path is therefore trusted only if the server is
+ * ready.
  */
 async function send(
   wire: Wire,
@@ -239,8 +237,8 @@ async function send(
 }
 
 /**
- * A server that has only just started refuses this question, too: a refusal is taken as final only after it has gone
- * on for a while. A broken connection or a long gap may be a restart, after which it is doubted again.
+ * A starting server also denies /readyz, so a denial is considered permanent only after it has persisted for a while. A
+ * connection failure or a long gap may indicate a restart and resets the tracking.
  */
 async function isStarting(wire: Wire, { signal }: RawRequest): Promise<boolean> {
   const { statusCode, body } = await exchange(
@@ -271,7 +269,7 @@ async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes:
       bytes += (chunk as Buffer).length;
       if (bytes > (raw.maxBytes ?? Number.POSITIVE_INFINITY)) {
         throw new KubeError(
-          `${shown} answered ${raw.method} ${raw.path} with more than ${raw.maxBytes} bytes`,
+          `${shown} returned more than ${raw.maxBytes} bytes for ${raw.method} ${raw.path}`,
           { code: 0, reason: 'AnswerTooLarge' },
         );
       }
@@ -280,7 +278,7 @@ async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes:
   } catch (error) {
     if (error instanceof KubeError) throw error;
     if (raw.signal?.aborted === true) throw raw.signal.reason ?? error;
-    throw new KubeError(`${shown} broke off its answer to ${raw.method} ${raw.path}: ${describe(error)}`, {
+    throw new KubeError(`${shown} did not complete its response to ${raw.method} ${raw.path}: ${describe(error)}`, {
       code: 0,
       reason: 'Unreachable',
       cause: error,
@@ -288,7 +286,7 @@ async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes:
   }
 }
 
-/** The innermost message of a network error: undici wraps them. */
+/** Returns the innermost message of a network error, which undici wraps. */
 function describe(error: unknown): string {
   if (error instanceof AggregateError && error.errors.length > 0) return describe(error.errors[0]);
   if (error instanceof Error) return error.cause instanceof Error ? describe(error.cause) : error.message;
@@ -304,7 +302,7 @@ async function toError(response: Dispatcher.ResponseData, raw: RawRequest): Prom
     status = { message: text.slice(0, 500).trimEnd() };
   }
   const seconds = Number(response.headers['retry-after']);
-  const message = status.message || `${raw.method} ${raw.path} answered ${response.statusCode}`;
+  const message = status.message || `${raw.method} ${raw.path} returned ${response.statusCode}`;
   return new KubeError(withoutEcho(message), {
     code: response.statusCode,
     reason: status.reason || (response.statusCode === 404 ? UNKNOWN_PATH : `HTTP${response.statusCode}`),
@@ -324,9 +322,9 @@ const withoutEchoes = ({ causes, ...details }: StatusDetails): StatusDetails => 
 });
 
 /**
- * JSON as the API server itself writes it. It keeps some fields, such as a ControllerRevision's data, byte by byte and
- * later compares them with its own writing, which escapes these characters. If we wrote it in another way, any patch of
- * the object would count as a change of the field.
+ * Serializes JSON with the same escaping as the API server. The server stores some fields byte for byte, such as a
+ * ControllerRevision's data, and later compares them with its own serialization, which escapes these characters. With
+ * different escaping, any patch of the object would count as a change to that field.
  */
 function jsonBody(value: unknown): string {
   return JSON.stringify(value).replaceAll(

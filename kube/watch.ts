@@ -13,9 +13,10 @@ interface ErrorEvent {
 }
 
 /**
- * Reads the lines of a watch answer.
+ * Parses the lines of a watch response.
  *
- * @throws KubeError for an ERROR event (410 `Expired` means: list again) and `Unreachable` for a broken connection.
+ * @throws KubeError for an ERROR event (410 `Expired` requires a relist), or with reason `Unreachable` for a broken
+ *   connection.
  */
 export async function* readWatch<T>(
   body: Dispatcher.ResponseData['body'],
@@ -41,7 +42,7 @@ export async function* readWatch<T>(
     }
   } catch (error) {
     if (error instanceof KubeError || signal?.aborted === true) throw error;
-    throw new KubeError(`watch broke off: ${errorMessage(error)}`, {
+    throw new KubeError(`watch disconnected: ${errorMessage(error)}`, {
       code: 0,
       reason: 'Unreachable',
       cause: error,

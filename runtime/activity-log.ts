@@ -1,10 +1,9 @@
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 
 /**
- * Lets the lines that Temporal's SDK writes about an activity, such as that an attempt has failed, name what it was about as
- * our own lines do.
+ * Adds Drover's log fields to the lines that the Temporal SDK logs about an activity, such as a failed attempt.
  *
- * @param about names by the input of an activity
+ * @param getLogFields derives the fields from the activity's input
  */
 export const nameActivities =
   (about: (input: unknown) => Record<string, string>): ActivityInterceptorsFactory =>

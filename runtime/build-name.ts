@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 
-/** Hexadecimal digits of the digest in a build's name. */
+/** Number of hexadecimal digits of the digest in a build name. */
 const DIGEST_LENGTH = 12;
 
 /**
- * What a build of workers is called unless it is told its name.
+ * Returns the default name of a worker build.
  *
- * @param bundle the workflow code: whether a run can be carried on depends on it alone
+ * @param bundle the workflow code, which alone determines whether a run can resume on this build
  */
 export function buildName(version: string, bundle: string): string {
   return `${version}-${createHash('sha256').update(bundle).digest('hex').slice(0, DIGEST_LENGTH)}`;

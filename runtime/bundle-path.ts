@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { packageRoot } from './package-root.js';
 
 /**
- * Where the build leaves the workflow code and where a worker looks for it. An installation that encrypts has its own:
- * how failures are written is part of the bundle. Operators have theirs (`flow`), for each run evaluates all of its bundle.
+ * The path where the build writes a workflow bundle and the worker loads it. Encrypted installations use a separate
+ * bundle, because the failure converter is part of it. Operators have their own bundle (`flow`), because every run
+ * evaluates its whole bundle.
  */
 export const bundlePath = ({
   encrypted,

@@ -3,10 +3,10 @@ import type { Client } from '@temporalio/client';
 import type { ClaimNote } from './cluster-claim.js';
 
 /**
- * The word of a cluster id, kept as the note of a paused Schedule, which never starts anything: a namespace has no other
- * place that can be read and written by name.
+ * Stores the claim token of a cluster ID in the note of a paused Schedule, which never starts a workflow. A Temporal
+ * namespace has no other storage that can be read and written by name.
  *
- * @param cluster id of the cluster, as in ids of runs
+ * @param cluster the cluster ID, as used in workflow IDs
  */
 export function createClaimNote(
   client: Pick<Client, 'schedule' | 'workflowService' | 'options'>,

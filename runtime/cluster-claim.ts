@@ -1,60 +1,59 @@
 /**
- * Two installations that were restored from one backup of etcd have the same cluster id, so that they would share task
- * queues and ids of runs: one would do the other's work in the wrong cluster. So the one that answers for a cluster id
- * writes a new random word every now and then, first in its own cluster and then in Temporal. An installation that
- * reads a word in Temporal that its own cluster does not know is not the one.
+ * Two installations restored from the same etcd backup have the same cluster ID. They would share task queues and
+ * workflow IDs, and each would do the other's work in the wrong cluster. To prevent this, the owner of a cluster ID
+ * periodically writes a new random token, first to its own cluster and then to Temporal. An installation that finds a
+ * token in Temporal that its own cluster does not know is not the owner.
  */
 import { randomBytes } from 'node:crypto';
 
-/** The words that an installation has written, each as `place/word`, as its own cluster remembers them. */
+/** The tokens that an installation has written, stored in its own cluster as `place/token` entries. */
 export interface ClaimWords {
-  /** The last words, newest first; empty where there are none. */
+  /** Returns the latest entries, newest first. */
   read(): Promise<readonly string[]>;
-  /** Replaces those that were read last; false when another replica was faster. */
+  /** Replaces the entries that were last read. Returns false if another replica wrote first. */
   write(words: readonly string[]): Promise<boolean>;
 }
 
-/** The place in Temporal that holds the current word. */
+/** The record in Temporal that holds the current token. */
 export interface ClaimNote {
   /**
-   * The current word; none where nobody has ever claimed the id. Another Temporal than before may be behind the same
-   * address: `place` names the one that has answered.
+   * Returns the current token, or undefined if the ID was never claimed. `place` identifies the Temporal namespace that
+   * responded, because the same address may now lead to a different Temporal server.
    */
   read(): Promise<{ place: string; word: string | undefined }>;
   /**
-   * @param isFirst whether there was no word before
-   * @returns false when somebody else has written the first word
+   * @param isFirst whether no token existed before
+   * @returns false if another process wrote the first token
    */
   write(word: string, isFirst: boolean): Promise<boolean>;
 }
 
-/** Whose the cluster id is. `taken`: another installation's; its word has stood unchanged for at least `stillMs`. */
+/**
+ * Who owns the cluster ID. `taken` means another installation, whose token has been unchanged for at least `stillMs`.
+ */
 export type ClaimState = { kind: 'held' } | { kind: 'taken'; stillMs: number };
 
-/** One program's view of a claim. */
+/** One process's view of a claim. */
 export interface ClusterClaim {
-  /** Checks whose the id is, and writes a new word when it is time. Rejects when it cannot find out. */
+  /** Checks who owns the ID and renews the token when it is due. Rejects if ownership cannot be determined. */
   look(): Promise<ClaimState>;
 }
 
-/** Words of a place that an installation remembers: one may be lost by a crash between the two writes, and another after it. */
+/** Tokens remembered per place. A crash between the two writes can lose one, and a second crash another. */
 export const REMEMBERED_WORDS = 3;
 /**
- * Places whose words it remembers: an installation that is led to another Temporal and back must find its own word
- * there.
+ * Number of places whose tokens are remembered. An installation that is pointed at another Temporal server and then
+ * back must recognize its own token.
  */
 const REMEMBERED_PLACES = 4;
-/**
- * A word that has stood for this long is replaced; a little less than the time between two looks, so that every look
- * replaces it.
- */
+/** The age at which a token is renewed. Slightly less than the check interval, so that every check renews it. */
 const RENEW_MS = 15_000;
-/** A word that nobody has replaced for this long counts as left by an installation that no longer exists. */
+/** A token that has not been renewed for this long is considered abandoned by an installation that no longer exists. */
 const TAKE_OVER_MS = 60_000;
 
 /**
- * @param options.renews false: only looks, as a worker does
- * @param options.now monotonic clock in milliseconds: clocks of machines are never compared
+ * @param options.renews if false, the claim is only checked, as in a worker
+ * @param options.now a monotonic clock in milliseconds; clocks of different machines are never compared
  */
 export function createClusterClaim(options: {
   words: ClaimWords;
@@ -67,14 +66,14 @@ export function createClusterClaim(options: {
   const { words, note, renews, now = () => performance.now() } = options;
   const { renewMs = RENEW_MS, takeOverMs = TAKE_OVER_MS } = options;
   let last: { said: string | undefined; since: number } | undefined;
-  // Words known to be ours stay ours, even if the cluster's memory is set back under a running program.
+  // A token known to be ours stays ours, even if the cluster's storage is rolled back while the process runs.
   let ours: readonly string[] = [];
 
   const remember = (said: string): void => {
     ours = latest([said, ...ours]);
   };
 
-  /** @param standing undefined: nobody has ever claimed the id */
+  /** @param current undefined if the ID was never claimed */
   async function renew(
     place: string,
     standing: string | undefined,
@@ -82,9 +81,9 @@ export function createClusterClaim(options: {
   ): Promise<boolean> {
     const word = randomBytes(12).toString('base64url');
     const said = `${place}/${word}`;
-    // The current word is never forgotten: it stays in Temporal for as long as Temporal accepts no other.
+    // Always retain the current token, because it stays in Temporal until a write of a new one succeeds.
     const known = [...ours.filter((one) => one === standing), ...own];
-    // Remember it first: a word that only Temporal knows would look like a stranger's.
+    // Write to the cluster first. A token that exists only in Temporal would appear to be another installation's.
     if (!(await words.write(latest([said, ...known])))) return true;
     const isSaid = await note.write(word, standing === undefined);
     if (isSaid) {
@@ -96,7 +95,7 @@ export function createClusterClaim(options: {
 
   return {
     async look() {
-      // In this order: a word that Temporal holds was remembered before it was written there.
+      // The order matters: a token in Temporal was written to the cluster first.
       const { place, word } = await note.read();
       const own = await words.read();
       const said = word === undefined ? undefined : `${place}/${word}`;
@@ -111,14 +110,14 @@ export function createClusterClaim(options: {
         if (renews && stillMs >= renewMs) await renew(place, said, own);
         return { kind: 'held' };
       }
-      // The next look shows whether another installation has taken over at the same moment.
+      // The next check detects whether another installation took over at the same time.
       if (renews && stillMs >= takeOverMs) await renew(place, said, own);
       return { kind: 'taken', stillMs };
     },
   };
 }
 
-/** Which of these words, newest first, are remembered: a few for each of a few places. */
+/** Keeps the newest few entries for each of the newest few places. The input is ordered newest first. */
 function latest(words: readonly string[]): string[] {
   const placeOf = (said: string): string => said.slice(0, said.indexOf('/'));
   const all = [...new Set(words)];

@@ -1,6 +1,6 @@
 /**
- * Large payloads travel compressed: the input of a run of 2,000 actions, or its status. Temporal accepts 2 MiB for one
- * payload and 50 MiB for a history, and stores each payload several times.
+ * Compresses large payloads, such as the input or status of a run with 2,000 actions. Temporal limits a payload to 2
+ * MiB and a history to 50 MiB, and stores each payload several times.
  */
 import { promisify } from 'node:util';
 import { deflate, inflate } from 'node:zlib';
@@ -9,13 +9,13 @@ import protocol from '@temporalio/proto';
 
 const proto = protocol.temporal.api.common.v1.Payload;
 
-/** `encoding` of a compressed payload, as Temporal's Go SDK names it: its tools open them too. */
+/** The `encoding` of a compressed payload. It matches Temporal's Go SDK, so that SDK's tools can decode it too. */
 export const COMPRESSED = 'binary/zlib';
-/** Smaller ones stay as they are: people read them in the Web UI. */
+/** Smaller payloads are not compressed, so that they stay readable in the Web UI. */
 const MIN_BYTES = 16 * 1024;
 /**
- * Largest inflated size of a payload, and largest ratio to its compressed size: whoever can write into a history must
- * not be able to use up all memory. Texts of plans shrink to a tenth to a fiftieth.
+ * Maximum decompressed size and compression ratio. They prevent anyone who can write to a history from exhausting
+ * memory. Plans typically compress by a factor of 10 to 50.
  */
 const MAX_BYTES = 16 * 1024 * 1024;
 const MAX_RATIO = 200;
@@ -24,22 +24,21 @@ const compress = promisify(deflate);
 const decompress = promisify(inflate);
 
 /**
- * A codec that compresses large payloads where that helps. On reading, payloads that are not compressed pass as they
- * are.
+ * Creates a codec that compresses large payloads when that saves space. Uncompressed payloads are decoded unchanged.
  */
 export function createCompressionCodec(): PayloadCodec {
   return {
     encode: (payloads) => Promise.all(payloads.map(shrink)),
     async decode(payloads) {
       const expanded: Payload[] = [];
-      // One after the other, so that the temporary buffers of one payload can be freed before the next is inflated.
+      // Decode sequentially, so that one payload's temporary buffers can be freed before the next is inflated.
       for (const payload of payloads) expanded.push(await expand(payload));
       return expanded;
     },
   };
 }
 
-/** The data converter without keys: compression alone. */
+/** The data converter for an installation without keys. It only compresses. */
 export const compressingConverter = (): DataConverter => ({ payloadCodecs: [createCompressionCodec()] });
 
 async function shrink(payload: Payload): Promise<Payload> {
@@ -51,7 +50,7 @@ async function shrink(payload: Payload): Promise<Payload> {
     : payload;
 }
 
-/** A payload that shrinks too well could not be told from an attack when it is read, and stays as it is. */
+/** A payload that compresses too well would be rejected as a decompression bomb, so it is left uncompressed. */
 const isWorthIt = (whole: number, compressed: number): boolean =>
   compressed < whole && whole <= Math.min(MAX_BYTES, compressed * MAX_RATIO);
 
@@ -64,7 +63,7 @@ async function expand(payload: Payload): Promise<Payload> {
   return proto.decode(await decompress(data, { maxOutputLength }));
 }
 
-/** Codecs one after the other, as one. They are undone in the opposite order. */
+/** Combines codecs into one. Decoding applies them in reverse order. */
 export const chainCodecs = (...codecs: readonly PayloadCodec[]): PayloadCodec => ({
   async encode(payloads) {
     let encoded = payloads;
